@@ -52,6 +52,11 @@ test: ## run the tests (PKG=./store for one package)
 race: ## run the tests with the race detector
 	go test -race -timeout 15m $(PKG)
 
+.PHONY: e2e
+e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
+	go test -tags e2e -timeout 20m -p 1 -v -run '^TestE2E' \
+	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
+
 .PHONY: fuzz
 fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	@grep -rl --include='*_test.go' '^func Fuzz' $(patsubst %/...,%,$(PKG)) | sort | while read -r file; do \
@@ -61,7 +66,7 @@ fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	done
 
 .PHONY: check
-check: fmt vet lint imports conformance torture race ## all that must pass before a change goes in
+check: fmt vet lint imports conformance torture race e2e ## all that must pass before a change goes in
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -73,7 +78,7 @@ format: $(LINT) ## format all files
 
 .PHONY: vet
 vet: ## run go vet
-	go vet ./...
+	go vet -tags e2e ./...
 
 .PHONY: lint
 lint: $(LINT) ## run golangci-lint
