@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
 // healthTimeout is how long a quorum may take to answer (contract §4.5).
@@ -30,40 +31,23 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, `{"health":"true"}`)
 }
 
-// handleLive says that the process serves requests; whoever gets no answer may
-// restart it.
-func (s *Server) handleLive(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set(headerContentType, "text/plain; charset=utf-8")
-	_, _ = io.WriteString(w, "ok\n")
-}
-
 // handleReady says whether clients should be sent here, and if not, why.
 func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
-	reasons := s.unreadiness(r.Context())
-	if len(reasons) > 0 {
-		http.Error(w, strings.Join(reasons, "\n"), http.StatusServiceUnavailable)
-		return
+	_, hasLeader := s.backend.Leader()
+	quorum := httpserver.Check{Name: "quorum"}
+	if err := s.healthy(r.Context()); err != nil {
+		quorum.Failure = "no quorum: " + strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	s.handleLive(w, r)
+	httpserver.WriteProbe(w, r,
+		httpserver.Require("shutdown", !s.drainer.Draining() && s.closing.Err() == nil, "the server is shutting down"),
+		httpserver.Require("started", s.backend.Caught(), "the member has not caught up with its cluster since it started"),
+		httpserver.Require("leader", hasLeader, "the cluster has no leader"),
+		quorum,
+	)
 }
 
-// unreadiness lists what keeps this member from serving as it should.
-func (s *Server) unreadiness(ctx context.Context) []string {
-	var reasons []string
-	if s.closing.Err() != nil {
-		reasons = append(reasons, "the server is shutting down")
-	}
-	if !s.backend.Caught() {
-		reasons = append(reasons, "the member has not caught up with its cluster since it started")
-	}
-	if _, ok := s.backend.Leader(); !ok {
-		reasons = append(reasons, "the cluster has no leader")
-	}
-	if err := s.healthy(ctx); err != nil {
-		reasons = append(reasons, "no quorum: "+strings.ReplaceAll(err.Error(), "\n", "; "))
-	}
-	return reasons
-}
+// Drain moves clients to other members before Close. See httpserver.Drainer.
+func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
 
 // encodeVersions returns the answer to /version.
 func encodeVersions(server string) []byte {

@@ -41,8 +41,8 @@ func (s *Server) routes() http.Handler {
 
 	get.HandleFunc("/version", s.handleVersion)
 	get.HandleFunc("/health", s.handleHealth)
-	get.HandleFunc("/livez", s.handleLive)   // ours
-	get.HandleFunc("/readyz", s.handleReady) // ours
+	get.HandleFunc("/livez", httpserver.Live) // ours
+	get.HandleFunc("/readyz", s.handleReady)  // ours
 	return r
 }
 

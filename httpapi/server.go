@@ -83,6 +83,8 @@ type Server struct {
 	// clusterID is the value of X-Etcd-Cluster-Id, shared by all answers.
 	clusterID []string
 
+	drainer httpserver.Drainer
+
 	// closing is done when Close begins. It ends waiting, and nothing else:
 	// requests have until the end of Close to finish.
 	closing context.Context

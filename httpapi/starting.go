@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -36,21 +37,28 @@ func (s *Server) handle(h http.Handler) { s.handler.Store(&h) }
 
 // serveNow answers a request as the member can at that moment.
 func (s *Server) serveNow(w http.ResponseWriter, r *http.Request) {
-	(*s.handler.Load()).ServeHTTP(w, r)
+	if s.drainer.Admit(w, r) {
+		(*s.handler.Load()).ServeHTTP(w, r)
+	}
 }
 
 func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 	path := routePath(r.URL.Path)
 	if path == "/livez" {
-		s.handleLive(w, r)
+		httpserver.Live(w, r)
 		return
-	}
-	body := appendError(nil, &store.Error{Code: store.CodeRaftInternal, Cause: "the member has not started yet: " + *s.waiting.Load()})
-	if path == "/health" { // what checks made for etcd look for
-		body = append([]byte(`{"health":"false",`), body[1:]...)
 	}
 	h := w.Header()
 	h[headerRetryAfter] = []string{retryStarting}
+	cause := "the member has not started yet: " + *s.waiting.Load()
+	if path == "/readyz" {
+		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: cause})
+		return
+	}
+	body := appendError(nil, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
+	if path == "/health" { // what checks made for etcd look for
+		body = append([]byte(`{"health":"false",`), body[1:]...)
+	}
 	h[headerContentLength] = []string{strconv.Itoa(len(body))}
 	h[headerContentType] = jsonType
 	w.WriteHeader(http.StatusServiceUnavailable)

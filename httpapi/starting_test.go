@@ -41,7 +41,7 @@ func TestStarting(t *testing.T) {
 	}
 	for _, r := range [][3]string{
 		{"GET", "/v2/keys/a"}, {"PUT", "/v2/keys/a", "value=1"}, {"DELETE", "/v2/keys/a"}, {"GET", "/v2/keys/a?wait=true"}, {"GET", "/v2/members"},
-		{"GET", "/health"}, {"GET", "/readyz"}, {"GET", "/nowhere"},
+		{"GET", "/health"}, {"GET", "/nowhere"},
 	} {
 		resp, body := ask(r[0], r[1], r[2])
 		var e struct {
@@ -58,6 +58,10 @@ func TestStarting(t *testing.T) {
 	}
 	if resp, body := ask("HEAD", "/v2/keys/a", ""); resp.StatusCode != http.StatusServiceUnavailable || body != "" {
 		t.Errorf("HEAD: %s %q", resp.Status, body)
+	}
+	const unready = `{"status":"failed","reasons":["the member has not started yet: it waits for infra2"]}` + "\n"
+	if resp, body := ask("GET", "/readyz", ""); resp.StatusCode != http.StatusServiceUnavailable || body != unready {
+		t.Errorf("/readyz: %s %s", resp.Status, body)
 	}
 	s.Start(m)
 	if resp, body := ask("PUT", "/v2/keys/a", "value=1"); resp.StatusCode != http.StatusCreated {

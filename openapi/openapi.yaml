@@ -480,13 +480,20 @@ paths:
       operationId: getLive
       summary: Whether the process serves requests
       description: Who gets no answer may restart it. It answers while the member still starts, too.
+      parameters:
+        - &verbose
+          name: verbose
+          in: query
+          description: List every check. The name alone, `?verbose`, is enough.
+          allowEmptyValue: true
+          schema: { type: boolean }
       responses:
         '200': &ok
-          description: '`ok`.'
+          description: All checks have passed.
           content:
-            text/plain:
-              schema: { type: string }
-              example: "ok\n"
+            application/json:
+              schema: { $ref: '#/components/schemas/Probe' }
+              example: { status: ok }
     head:
       tags: [health]
       operationId: headLive
@@ -497,16 +504,15 @@ paths:
       tags: [health]
       operationId: getReady
       summary: Whether clients should be sent here
+      parameters: [*verbose]
       responses:
         '200': *ok
         '503':
-          description: Why not, a reason a line.
+          description: A check has failed.
           content:
-            text/plain:
-              schema: { type: string }
-              example: "the cluster has no leader\n"
             application/json:
-              schema: { $ref: '#/components/schemas/Error' }
+              schema: { $ref: '#/components/schemas/Probe' }
+              example: { status: failed, reasons: [the server is shutting down] }
     head:
       tags: [health]
       operationId: headReady
@@ -713,6 +719,25 @@ components:
           example: { message: 'No such member: 5282b16e923af92f' }
 
   schemas:
+    Probe:
+      type: object
+      required: [status]
+      properties:
+        status: { type: string, description: '`ok` or `failed`.' }
+        reasons:
+          type: array
+          description: One for each check that has failed.
+          items: { type: string }
+        checks:
+          type: array
+          description: With `verbose`, every check.
+          items:
+            type: object
+            required: [name, status]
+            properties:
+              name: { type: string }
+              status: { type: string, description: '`ok` or `failed`.' }
+              reason: { type: string }
     Node:
       type: object
       description: A key with a value, or a directory.

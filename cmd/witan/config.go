@@ -61,6 +61,8 @@ type config struct {
 	LogLevel string     `flag:"log-level" validate:"oneof=debug info warn error dpanic panic fatal"`
 	Debug    bool       `flag:"debug"`
 
+	ShutdownDelay time.Duration `flag:"shutdown-delay" validate:"min=0"`
+
 	ConfigFile  string `flag:"config-file"`
 	PrintConfig bool   `flag:"print-config"`
 	Version     bool   `flag:"version"`

@@ -78,6 +78,7 @@ func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients 
 	select {
 	case <-ctx.Done():
 		log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")
+		c.delayShutdown(g.Drain, log)
 		return nil
 	case err = <-ended:
 		return fmt.Errorf("serving clients ended: %w", err)

@@ -98,6 +98,7 @@ func (p *program) wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		p.log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")
+		p.config.delayShutdown(p.server.Drain, p.log)
 		return nil
 	case <-p.node.Removed():
 		p.config.sayRemoved(p.log)

@@ -77,6 +77,8 @@ type Gateway struct {
 	transport *http.Transport
 	client    *http.Client // for questions of our own
 
+	drainer httpserver.Drainer
+
 	// closing is done when Close begins. It ends the watches, and only them:
 	// other requests have until the end of Close to finish.
 	closing    context.Context
@@ -140,6 +142,9 @@ func (g *Gateway) Serve(l net.Listener) error {
 	}
 	return nil
 }
+
+// Drain moves clients to other gateways before Close. See httpserver.Drainer.
+func (g *Gateway) Drain(delay time.Duration) { g.drainer.Drain(delay) }
 
 // Close refuses new connections, ends all watches and waits for the other
 // requests to finish. When ctx ends first, what is left is cut off and the

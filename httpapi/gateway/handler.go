@@ -26,7 +26,7 @@ func (g *Gateway) handler() http.Handler {
 	onlyGet := httpserver.Allow(http.MethodGet)
 	own := map[string]http.Handler{
 		"/v2/config/local/proxy": onlyGet(http.HandlerFunc(g.showEndpoints)),
-		"/livez":                 onlyGet(http.HandlerFunc(g.showLive)),
+		"/livez":                 onlyGet(http.HandlerFunc(httpserver.Live)),
 		"/readyz":                onlyGet(http.HandlerFunc(g.showReady)),
 	}
 	received := g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -45,7 +45,9 @@ func (g *Gateway) handler() http.Handler {
 	}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS(g.config.CORS).Allow(w.Header(), r)
-		received.ServeHTTP(w, r)
+		if g.drainer.Admit(w, r) {
+			received.ServeHTTP(w, r)
+		}
 	})
 }
 
@@ -57,21 +59,12 @@ func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
 	}{texts(g.line.candidates())})
 }
 
-func (g *Gateway) showLive(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, _ = io.WriteString(w, "ok\n")
-}
-
 // showReady says whether clients should be sent here, and if not, why.
 func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
-	switch {
-	case g.closing.Err() != nil:
-		http.Error(w, "the gateway is shutting down", http.StatusServiceUnavailable)
-	case g.line.empty():
-		http.Error(w, "no member is known yet", http.StatusServiceUnavailable)
-	default:
-		g.showLive(w, r)
-	}
+	httpserver.WriteProbe(w, r,
+		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),
+		httpserver.Require("members", !g.line.empty(), "no member is known yet"),
+	)
 }
 
 // forward hands a request to the members. Its body is here already, so that it

@@ -133,6 +133,7 @@ func TestReadOnly(t *testing.T) {
 func TestOwnPaths(t *testing.T) {
 	member := startBackend(t, answer)
 	g, base := startGateway(t, Config{}, member.URL)
+	const ok = `{"status":"ok"}` + "\n"
 	endpoints := `{"endpoints":["` + member.URL + `"]}` + "\n"
 	for _, tc := range []struct {
 		method, path string
@@ -141,8 +142,8 @@ func TestOwnPaths(t *testing.T) {
 	}{
 		{"GET", "/v2/config/local/proxy", 200, endpoints},
 		{"PUT", "/v2/config/local/proxy", 405, "Method Not Allowed\n"},
-		{"GET", "/livez", 200, "ok\n"},
-		{"GET", "/readyz", 200, "ok\n"},
+		{"GET", "/livez", 200, ok},
+		{"GET", "/readyz", 200, ok},
 		{"HEAD", "/readyz", 200, ""},
 		{"POST", "/readyz", 405, "Method Not Allowed\n"},
 		{"GET", "/health", 200, "GET "},
@@ -155,7 +156,9 @@ func TestOwnPaths(t *testing.T) {
 	}
 	setLine(g)
 	for path, want := range map[string]string{
-		"/livez": "200 ok\n", "/readyz": "503 no member is known yet\n", "/v2/config/local/proxy": "200 {\"endpoints\":[]}\n",
+		"/livez":                 "200 " + ok,
+		"/readyz":                `503 {"status":"failed","reasons":["no member is known yet"]}` + "\n",
+		"/v2/config/local/proxy": "200 {\"endpoints\":[]}\n",
 	} {
 		status, body := send(t, newRequest(t, "GET", base+path, ""))
 		if got := fmt.Sprint(status, " ", body); got != want {

@@ -5,5 +5,6 @@
 //
 // Its parts: server.go has the limits, framing.go refuses requests that do not say
 // clearly where they end, body.go receives bodies, form.go reads parameters, cors.go
-// and methods.go are middleware, errors.go writes errors, checks.go serves monitors.
+// and methods.go are middleware, errors.go writes errors, checks.go and probe.go serve
+// monitors, drain.go moves clients away before a stop, requestid.go names requests.
 package httpserver

@@ -1,0 +1,52 @@
+package httpserver
+
+import (
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// refusalTime is how long a server refuses requests before it closes.
+const refusalTime = 500 * time.Millisecond
+
+// Drainer moves clients away from a server before it closes. A client whose
+// connection is closed under a write cannot know whether the write was done, so
+// no client should be sending by then. The zero Drainer is ready to use, and
+// safe for concurrent use.
+type Drainer struct {
+	draining, refusing atomic.Bool
+}
+
+// Drain returns when the server may be closed. It has two phases:
+//
+//  1. For delay, readiness is false, so that load balancers choose other
+//     servers. Requests are served, and each answer ends its connection.
+//  2. For half a second, requests get 503 with Retry-After, which tells clients
+//     that do not look at readiness to send them to another server.
+func (d *Drainer) Drain(delay time.Duration) {
+	d.draining.Store(true)
+	time.Sleep(delay)
+	d.refusing.Store(true)
+	time.Sleep(refusalTime)
+}
+
+// Draining reports whether Drain has been called.
+func (d *Drainer) Draining() bool { return d.draining.Load() }
+
+// Admit reports whether a request is to be served. If not, it has answered it.
+func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
+	if !d.draining.Load() {
+		return true
+	}
+	w.Header().Set("Connection", "close")
+	if !d.refusing.Load() || isCheck(r.URL.Path) {
+		return true
+	}
+	w.Header().Set("Retry-After", "1")
+	WriteError(w, http.StatusServiceUnavailable, &store.Error{
+		Code: store.CodeRaftInternal, Cause: "the server is shutting down and has done nothing; send the request to another one",
+	})
+	return false
+}

@@ -1,0 +1,58 @@
+package httpserver
+
+import (
+	"encoding/json"
+	"net/http"
+)
+
+// Check is the result of one condition of /livez or /readyz.
+type Check struct {
+	Name    string
+	Failure string // why the condition does not hold; empty if it does
+}
+
+// Require returns a check that has failed, for the given reason, unless ok.
+func Require(name string, ok bool, failure string) Check {
+	if ok {
+		failure = ""
+	}
+	return Check{name, failure}
+}
+
+// probe is the body of /livez and /readyz.
+type probe struct {
+	Status  string        `json:"status"`
+	Reasons []string      `json:"reasons,omitempty"`
+	Checks  []checkResult `json:"checks,omitempty"`
+}
+
+type checkResult struct {
+	Name   string `json:"name"`
+	Status string `json:"status"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// WriteProbe answers with 200 if all checks have passed, and otherwise with 503
+// and the reasons. With ?verbose the answer lists every check.
+func WriteProbe(w http.ResponseWriter, r *http.Request, checks ...Check) {
+	query := r.URL.Query()
+	verbose := query.Has("verbose") && query.Get("verbose") != "false"
+	status, body := http.StatusOK, probe{Status: "ok"}
+	for _, c := range checks {
+		result := checkResult{c.Name, "ok", c.Failure}
+		if c.Failure != "" {
+			status, body.Status, result.Status = http.StatusServiceUnavailable, "failed", "failed"
+			body.Reasons = append(body.Reasons, c.Failure)
+		}
+		if verbose {
+			body.Checks = append(body.Checks, result)
+		}
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) // fails only if the client is gone
+}
+
+// Live answers /livez. It checks only that the process serves requests: a
+// restart does not repair a lost quorum, and a member whose disk fails exits.
+func Live(w http.ResponseWriter, r *http.Request) { WriteProbe(w, r, Check{Name: "serving"}) }
