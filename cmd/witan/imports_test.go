@@ -93,6 +93,10 @@ func rooms() map[string]room {
 			reason: "of store it knows types only: events, keys, errors, and what is asked of the history",
 		},
 		"openapi": {reason: "it is a document"},
+		"openapi/client": {
+			ours:   []string{"openapi/client", "openapi/client/api"},
+			reason: "a program that imports the client gets nothing of the server",
+		},
 		"scripts": {
 			ours:   []string{"openapi/client"},
 			reason: "scripts see the server from outside, as users do",

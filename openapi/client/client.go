@@ -1,0 +1,152 @@
+package client
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	defaultEndpoint = "http://127.0.0.1:2379"
+	// defaultTimeout is longer than a member's own time-out, so that its error arrives.
+	defaultTimeout = 10 * time.Second
+	dialTimeout    = 3 * time.Second
+	// idleTimeout is shorter than a member's, so that a write never meets a closing connection.
+	idleTimeout  = 90 * time.Second
+	maxIdleConns = 256
+)
+
+// Config configures a [Client]. The zero value connects to 127.0.0.1:2379.
+type Config struct {
+	// Endpoints are client URLs of members or gateways, tried in this order.
+	// The scheme defaults to http, or to https if TLS is set.
+	Endpoints []string
+	// Username and Password are sent by basic authentication, if there is a Username.
+	Username, Password string
+	// TLS configures https endpoints. It is not used if Transport is set.
+	TLS *tls.Config
+	// Transport sends the requests. It must not repeat writes by itself.
+	Transport http.RoundTripper
+	// Timeout is how long one endpoint may take to begin its answer; 10 s by
+	// default. It does not limit how long a watch waits.
+	Timeout time.Duration
+}
+
+// Client talks to one cluster. It is safe for concurrent use.
+type Client struct {
+	config Config
+
+	mu        sync.Mutex
+	endpoints []*url.URL // never empty; the first is in use; replaced, never modified
+	index     uint64     // the highest X-Etcd-Index seen
+}
+
+// New returns a client. It does not connect; it fails only for a malformed endpoint.
+func New(config Config) (*Client, error) {
+	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
+	if len(config.Endpoints) == 0 {
+		config.Endpoints = []string{defaultEndpoint}
+	}
+	if config.Transport == nil {
+		config.Transport = &http.Transport{
+			Proxy:               http.ProxyFromEnvironment,
+			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			TLSClientConfig:     config.TLS,
+			TLSHandshakeTimeout: config.Timeout,
+			IdleConnTimeout:     idleTimeout,
+			MaxIdleConnsPerHost: maxIdleConns,
+		}
+	}
+	c := &Client{config: config}
+	if err := c.SetEndpoints(config.Endpoints); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// Close closes idle connections. Requests and watches end with their contexts.
+func (c *Client) Close() {
+	if t, ok := c.config.Transport.(interface{ CloseIdleConnections() }); ok {
+		t.CloseIdleConnections()
+	}
+}
+
+// Index returns the highest index that an answer to this client has shown.
+func (c *Client) Index() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.index
+}
+
+func (c *Client) raiseIndex(index uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.index = max(c.index, index)
+}
+
+func (c *Client) resetIndex() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.index = 0
+}
+
+// Endpoints returns the endpoints in the order in which the next request tries them.
+func (c *Client) Endpoints() []string {
+	var all []string
+	for _, u := range c.endpointURLs() {
+		all = append(all, u.String())
+	}
+	return all
+}
+
+// SetEndpoints replaces the endpoints. After an error they are unchanged.
+func (c *Client) SetEndpoints(endpoints []string) error {
+	if len(endpoints) == 0 {
+		return errors.New("at least one endpoint is needed")
+	}
+	scheme := "http://"
+	if c.config.TLS != nil {
+		scheme = "https://"
+	}
+	var parsed []*url.URL
+	for _, endpoint := range endpoints {
+		if !strings.Contains(endpoint, "://") {
+			endpoint = scheme + endpoint
+		}
+		u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return fmt.Errorf("endpoint %q is not of the form http://HOST:PORT or https://HOST:PORT", endpoint)
+		}
+		if u.User != nil {
+			return fmt.Errorf("endpoint %s contains a user; give the user and the password separately", u.Redacted())
+		}
+		parsed = append(parsed, u)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endpoints = parsed
+	return nil
+}
+
+func (c *Client) endpointURLs() []*url.URL {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.endpoints
+}
+
+// demote moves an endpoint that failed to the end of the list.
+func (c *Client) demote(endpoint *url.URL) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.Index(c.endpoints, endpoint); i >= 0 {
+		c.endpoints = slices.Concat(c.endpoints[:i], c.endpoints[i+1:], c.endpoints[i:i+1])
+	}
+}

@@ -1,0 +1,21 @@
+// Package client is the Go client of witan. It also works with any other
+// server of etcd's v2 API, except for what is marked "witan only".
+//
+// Package api is generated from the OpenAPI document. This package adds what a
+// generator cannot: fail-over between endpoints, keys as paths, the watch loop
+// and errors as values. Package recipe builds locks, elections, queues,
+// barriers and a service registry on it.
+//
+// # Fail-over
+//
+// Requests go to one endpoint until it fails. A failed read is sent to the next
+// endpoint. A write is sent again only if it certainly had no effect: no
+// connection was made, or the member declined it. Otherwise the error matches
+// [ErrOutcomeUnknown], and the caller must read before it writes again.
+//
+// # Consistency
+//
+// A member answers reads from its own replica, which may be a moment behind.
+// To read your own writes after a fail-over or through a gateway, set
+// [GetOptions.MinIndex] to [Client.Index], or set [GetOptions.Quorum].
+package client

@@ -1,0 +1,159 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+const headerIndex = "X-Etcd-Index"
+
+// Do sends any request with the client's credentials and fail-over. Only the
+// path and the query of its URL are used. As with [http.Client], an answer of
+// any status is no error (see [CheckResponse]) and the caller closes its body.
+// Redirects are not followed. A body without GetBody goes to one endpoint only.
+func (c *Client) Do(req *http.Request) (*http.Response, error) {
+	resp, _, err := c.failOver(req)
+	return resp, err
+}
+
+// failOver tries each endpoint at most once, and also returns the one that answered.
+func (c *Client) failOver(req *http.Request) (*http.Response, *url.URL, error) {
+	endpoints := c.endpointURLs()
+	if req.Body != nil && req.Body != http.NoBody && req.GetBody == nil {
+		endpoints = endpoints[:1]
+	}
+	ctx := req.Context()
+	var failures []error
+	for i, endpoint := range endpoints {
+		if err := ctx.Err(); err != nil {
+			return nil, nil, err
+		}
+		resp, err := c.send(req, endpoint)
+		if err == nil && !isServerFailure(resp.StatusCode) {
+			return resp, endpoint, nil
+		}
+		if !errors.Is(ctx.Err(), context.Canceled) {
+			c.demote(endpoint)
+		}
+		if err == nil {
+			if i == len(endpoints)-1 || isWrite(req) && !isDeclined(resp) {
+				return resp, endpoint, nil
+			}
+			err = CheckResponse(resp)
+		}
+		if errors.Is(err, ErrOutcomeUnknown) {
+			return nil, nil, err
+		}
+		failures = append(failures, err)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	return nil, nil, &UnavailableError{Errors: failures}
+}
+
+// send makes one attempt at one endpoint.
+func (c *Client) send(req *http.Request, endpoint *url.URL) (*http.Response, error) {
+	// A request is certainly unsent only while the transport waits for a
+	// connection. A transport that reports nothing may have sent it.
+	var connecting atomic.Bool
+	ctx, cancel := context.WithCancel(httptrace.WithClientTrace(req.Context(), &httptrace.ClientTrace{
+		GetConn: func(string) { connecting.Store(true) },
+		GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
+	}))
+	out, err := c.address(ctx, req, endpoint)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	limit := c.config.Timeout + serverWait(req)
+	timer := time.AfterFunc(limit, cancel)
+	resp, err := c.config.Transport.RoundTrip(out)
+	timedOut := !timer.Stop()
+	if err == nil {
+		c.raiseIndex(indexOf(resp.Header))
+		resp.Request = out
+		resp.Body = cancelOnClose{resp.Body, cancel}
+		return resp, nil
+	}
+	cancel()
+	if req.Context().Err() != nil {
+		err = req.Context().Err()
+	} else if timedOut {
+		err = fmt.Errorf("%s did not answer within %s", endpoint, limit)
+	}
+	if isWrite(req) && !connecting.Load() {
+		err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
+	}
+	return nil, err
+}
+
+// address returns a copy of req for one endpoint.
+func (c *Client) address(ctx context.Context, req *http.Request, endpoint *url.URL) (out *http.Request, err error) {
+	out = req.Clone(ctx)
+	out.Host = ""
+	// Without RawPath, the slashes that generated calls escape are slashes again.
+	out.URL = &url.URL{Scheme: endpoint.Scheme, Host: endpoint.Host, Path: endpoint.Path + req.URL.Path, RawQuery: req.URL.RawQuery}
+	if c.config.Username != "" {
+		out.SetBasicAuth(c.config.Username, c.config.Password)
+	}
+	// With several groups this orders the write after all that the client has seen.
+	if index := c.Index(); index > 0 && isWrite(req) && out.Header.Get(headerIndex) == "" {
+		out.Header.Set(headerIndex, strconv.FormatUint(index, 10))
+	}
+	if req.GetBody != nil {
+		out.Body, err = req.GetBody()
+	}
+	return out, err
+}
+
+// serverWait returns how long the request asks the server to wait before it answers.
+func serverWait(req *http.Request) time.Duration {
+	timeout := req.URL.Query().Get("timeout")
+	d, err := time.ParseDuration(timeout)
+	if err != nil {
+		d, _ = time.ParseDuration(timeout + "s") // a bare number is seconds
+	}
+	return max(d, 0)
+}
+
+func isWrite(req *http.Request) bool {
+	return req.Method != http.MethodGet && req.Method != http.MethodHead
+}
+
+// isServerFailure reports whether another member, or a later attempt, may answer differently.
+func isServerFailure(status int) bool {
+	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError && status != http.StatusNotImplemented
+}
+
+// isDeclined reports whether the server says that it has not acted on the
+// request. A 503 without Retry-After may come from a proxy that has passed it on.
+func isDeclined(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusTooManyRequests ||
+		resp.StatusCode == http.StatusServiceUnavailable && resp.Header.Get("Retry-After") != ""
+}
+
+// indexOf returns the X-Etcd-Index of an answer, or 0.
+func indexOf(h http.Header) uint64 {
+	index, _ := strconv.ParseUint(h.Get(headerIndex), 10, 64)
+	return index
+}
+
+// cancelOnClose releases the context of a request when its answer is closed.
+type cancelOnClose struct {
+	io.ReadCloser
+	cancel context.CancelFunc
+}
+
+func (b cancelOnClose) Close() error {
+	defer b.cancel()
+	return b.ReadCloser.Close()
+}

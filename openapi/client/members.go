@@ -1,0 +1,76 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// ErrNoClientURLs says that no member advertises a client URL that [Client.Sync] can use.
+var ErrNoClientURLs = errors.New("no member advertises a usable client URL")
+
+// Member is one server of the cluster. Name and ClientURLs are empty until it has started.
+type Member struct {
+	ID         string   `json:"id"`
+	Name       string   `json:"name"`
+	PeerURLs   []string `json:"peerURLs"`
+	ClientURLs []string `json:"clientURLs"`
+}
+
+// Members lists the members.
+func (c *Client) Members(ctx context.Context) ([]Member, error) {
+	var list struct{ Members []Member }
+	err := c.Call(ctx, http.MethodGet, "/v2/members", nil, &list)
+	return list.Members, err
+}
+
+// Leader returns the leader.
+func (c *Client) Leader(ctx context.Context) (Member, error) {
+	var m Member
+	err := c.Call(ctx, http.MethodGet, "/v2/members/leader", nil, &m)
+	return m, err
+}
+
+// AddMember adds a member, which is to be started afterwards.
+func (c *Client) AddMember(ctx context.Context, peerURLs []string) (Member, error) {
+	var m Member
+	err := c.Call(ctx, http.MethodPost, "/v2/members", map[string]any{"peerURLs": peerURLs}, &m)
+	return m, err
+}
+
+// UpdateMember changes the peer URLs of a member.
+func (c *Client) UpdateMember(ctx context.Context, id string, peerURLs []string) error {
+	return c.Call(ctx, http.MethodPut, "/v2/members/"+url.PathEscape(id), map[string]any{"peerURLs": peerURLs}, nil)
+}
+
+// RemoveMember removes a member. If it was removed before, [Error.Status] is 410.
+func (c *Client) RemoveMember(ctx context.Context, id string) error {
+	return c.Call(ctx, http.MethodDelete, "/v2/members/"+url.PathEscape(id), nil, nil)
+}
+
+// Sync replaces the endpoints by the client URLs that the members advertise.
+// The endpoint in use stays in use if it is among them. A client that uses
+// https takes no http URLs. Do not call Sync behind a gateway or a load balancer.
+func (c *Client) Sync(ctx context.Context) error {
+	members, err := c.Members(ctx)
+	if err != nil {
+		return err
+	}
+	current := c.endpointURLs()[0]
+	var urls []string
+	for _, m := range members {
+		for _, u := range m.ClientURLs {
+			if strings.HasPrefix(u, "https://") || strings.HasPrefix(u, current.Scheme+"://") {
+				urls = append(urls, u)
+			}
+		}
+	}
+	if len(urls) == 0 {
+		return ErrNoClientURLs
+	}
+	first := max(slices.Index(urls, current.String()), 0)
+	return c.SetEndpoints(slices.Concat(urls[first:], urls[:first]))
+}

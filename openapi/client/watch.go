@@ -1,0 +1,193 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+const (
+	minBackoff           = 50 * time.Millisecond
+	maxBackoff           = 2 * time.Second
+	defaultProbeInterval = 10 * time.Second
+)
+
+// WatchOptions are the options of a watch. Nil means the zero value.
+type WatchOptions struct {
+	// Recursive also watches all below the key.
+	Recursive bool
+	// Since is the first index to report. With 0 the watch begins when the loop does.
+	Since uint64
+	// Snapshot makes the watch yield the current state, as a response with
+	// [ActionGet]: first if Since is 0, and again whenever changes were missed
+	// because the history was cleared. Its Node is nil if the key does not exist.
+	Snapshot bool
+	// Stream receives all changes over one request instead of one request each.
+	// Witan only: the streams of etcd lose changes.
+	Stream bool
+	// Base64 is as in [GetOptions].
+	Base64 bool
+	// ProbeInterval is how often the health of the member is checked while the
+	// watch waits; 10 s by default. A member that hangs or has lost its quorum
+	// reports no changes, so the watch moves to another.
+	ProbeInterval time.Duration
+	// Retry is called after each temporary failure. If it returns false, the
+	// watch ends with that error. By default the watch retries until ctx ends.
+	Retry func(error) bool
+}
+
+// Watch yields the changes of a key, each once and in index order. When a
+// connection or a member fails, it resumes at the next index.
+//
+// The sequence ends with one error: that of ctx, or one that no retry can cure,
+// such as [ErrUnauthorized] or, without opts.Snapshot, [ErrHistoryCleared].
+func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter.Seq2[*Response, error] {
+	return func(yield func(*Response, error) bool) {
+		w := watcher{client: c, key: key, WatchOptions: orZero(opts), yield: yield}
+		if err := w.run(ctx); !errors.Is(err, errLoopLeft) {
+			yield(nil, err)
+		}
+	}
+}
+
+// errLoopLeft says that the caller has left its range loop.
+var errLoopLeft = errors.New("the loop was left")
+
+// watcher is the state of one Watch loop. Invariant: every change below Since
+// has been yielded, or is part of a snapshot that has.
+type watcher struct {
+	WatchOptions
+	client  *Client
+	key     string
+	yield   func(*Response, error) bool
+	backoff time.Duration
+}
+
+func (w *watcher) run(ctx context.Context) error {
+	for {
+		step := w.receive
+		if w.Snapshot && w.Since == 0 {
+			step = w.snapshot
+		}
+		err := step(ctx)
+		switch {
+		case err == nil:
+			continue
+		case errors.Is(err, errLoopLeft):
+			return err
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(err, ErrHistoryCleared) && w.Snapshot:
+			w.Since = 0
+		case err == io.EOF: //nolint:errorlint // unwrapped: the server has ended the watch in good order
+		case !IsTemporary(err), w.Retry != nil && !w.Retry(err):
+			return err
+		}
+		w.backoff = min(max(2*w.backoff, minBackoff), maxBackoff)
+		sleep(ctx, w.backoff/2+rand.N(w.backoff/2)) //nolint:gosec // jitter
+	}
+}
+
+// deliver yields r, which covers all changes up to index.
+func (w *watcher) deliver(r *Response, index uint64) error {
+	w.Since, w.backoff = index+1, 0
+	if !w.yield(r, nil) {
+		return errLoopLeft
+	}
+	return nil
+}
+
+// snapshot yields the current state. It is a quorum read, so it is never older
+// than what was yielded before.
+func (w *watcher) snapshot(ctx context.Context) error {
+	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Base64: w.Base64})
+	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrKeyNotFound || e.Code == ErrNotDir) {
+		r, err = &Response{Event: Event{Action: ActionGet}, Index: e.Index}, nil
+	}
+	if err != nil {
+		return err
+	}
+	return w.deliver(r, r.Index)
+}
+
+// receive makes one watch request and yields its events.
+func (w *watcher) receive(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	p := params{"wait": true, "waitIndex": w.Since, "recursive": w.Recursive, "stream": w.Stream, "encoding": encoding(w.Base64)}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target("/v2/keys"+CleanKey(w.key), p), nil)
+	if err != nil {
+		return err
+	}
+	resp, endpoint, err := w.client.failOver(req.WithContext(ctx))
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if err := CheckResponse(resp); err != nil {
+		return err
+	}
+	go func() { cancel(w.awaitUnhealthy(ctx, endpoint)) }()
+	w.Since = cmp.Or(w.Since, indexOf(resp.Header)+1)
+	return w.readEvents(resp)
+}
+
+// readEvents yields the events of one answer. It returns io.EOF if there was none.
+func (w *watcher) readEvents(resp *http.Response) error {
+	atEnd := io.EOF
+	for decoder := json.NewDecoder(resp.Body); ; atEnd = nil {
+		r := &Response{Index: indexOf(resp.Header), Header: resp.Header}
+		if err := decoder.Decode(&r.Event); errors.Is(err, io.EOF) {
+			return atEnd
+		} else if err != nil {
+			return fmt.Errorf("%w from %s: %w", errIncomplete, resp.Request.URL.Host, err)
+		}
+		if r.Node == nil {
+			return errNoNode
+		}
+		if err := decodeValues(r.Node, r.PrevNode); err != nil {
+			return err
+		}
+		w.client.raiseIndex(r.Node.ModifiedIndex)
+		if err := w.deliver(r, r.Node.ModifiedIndex); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitUnhealthy returns when the endpoint fails a health check, or ctx ends.
+func (w *watcher) awaitUnhealthy(ctx context.Context, endpoint *url.URL) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/health", nil)
+	for err == nil && sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
+		var resp *http.Response
+		if resp, err = w.client.send(req, endpoint); err == nil {
+			_, _ = io.Copy(io.Discard, resp.Body)
+			_ = resp.Body.Close()
+			if resp.StatusCode >= http.StatusInternalServerError {
+				err = fmt.Errorf("%s is not healthy", endpoint)
+			}
+		}
+	}
+	if ctx.Err() == nil {
+		w.client.demote(endpoint)
+	}
+	return err
+}
+
+// sleep waits for d and reports whether ctx lasted that long.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,197 @@
+package witantest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Member is one server process. Its methods are not safe for concurrent use.
+type Member struct {
+	Name    string
+	URL     string // the client URL
+	PeerURL string
+	DataDir string
+
+	t       testing.TB
+	argv    []string
+	logFile string
+	process *os.Process
+	exited  chan struct{}
+}
+
+// Cluster is the members of one cluster.
+type Cluster []*Member
+
+// URLs returns the client URLs of the members.
+func (c Cluster) URLs() []string {
+	urls := make([]string, len(c))
+	for i, m := range c {
+		urls[i] = m.URL
+	}
+	return urls
+}
+
+// Start starts a cluster of one member with further flags, and waits until it is healthy.
+func Start(t testing.TB, flags ...string) *Member {
+	t.Helper()
+	return StartCluster(t, 1, flags...)[0]
+}
+
+// StartCluster starts members named m0, m1, … and waits until all are healthy.
+func StartCluster(t testing.TB, size int, flags ...string) Cluster {
+	t.Helper()
+	return startCluster(t, Binary(t, "witan"), size, flags)
+}
+
+// StartEtcd is [Start] for the installed etcd with its v2 API; see [Program].
+func StartEtcd(t testing.TB, flags ...string) *Member {
+	t.Helper()
+	return startCluster(t, Program(t, "etcd"), 1, append([]string{"--enable-v2"}, flags...))[0]
+}
+
+// StartGateway starts a gateway to the cluster of a member, and waits until it is healthy.
+func StartGateway(t testing.TB, to *Member, flags ...string) *Member {
+	t.Helper()
+	g := newMember(t, Binary(t, "witan"), "gateway")
+	g.argv = append(append(g.argv, "--proxy", "on", "--initial-cluster", to.Name+"="+to.PeerURL), flags...)
+	g.Restart()
+	g.AwaitHealthy()
+	return g
+}
+
+func startCluster(t testing.TB, program string, size int, flags []string) Cluster {
+	t.Helper()
+	cluster := make(Cluster, size)
+	peers := make([]string, size)
+	for i := range cluster {
+		m := newMember(t, program, fmt.Sprintf("m%d", i))
+		m.PeerURL = "http://" + FreeAddr(t)
+		cluster[i], peers[i] = m, m.Name+"="+m.PeerURL
+	}
+	for _, m := range cluster {
+		m.argv = append(m.argv, "--advertise-client-urls", m.URL, "--listen-peer-urls", m.PeerURL,
+			"--initial-advertise-peer-urls", m.PeerURL, "--initial-cluster", strings.Join(peers, ","))
+		m.argv = append(m.argv, flags...)
+		m.Restart()
+	}
+	for _, m := range cluster {
+		m.AwaitHealthy()
+	}
+	return cluster
+}
+
+func newMember(t testing.TB, program, name string) *Member {
+	dir := t.TempDir()
+	m := &Member{Name: name, URL: "http://" + FreeAddr(t), DataDir: filepath.Join(dir, "data"), t: t, logFile: filepath.Join(dir, "log")}
+	m.argv = []string{program, "--name", name, "--data-dir", m.DataDir, "--listen-client-urls", m.URL}
+	t.Cleanup(func() {
+		m.Kill()
+		if t.Failed() {
+			log := m.Log()
+			t.Logf("the log of %s ends:\n%s", name, log[max(0, len(log)-2000):])
+		}
+	})
+	return m
+}
+
+// Restart kills the member if it runs, and starts it with the same data and
+// ports. It does not wait; see [Member.AwaitHealthy].
+func (m *Member) Restart() {
+	m.t.Helper()
+	m.Kill()
+	log, err := os.OpenFile(m.logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer log.Close()
+	cmd := exec.Command(m.argv[0], m.argv[1:]...) //nolint:gosec // the arguments come from tests
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, processAttributes()
+	if err := cmd.Start(); err != nil {
+		m.t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	m.process, m.exited = cmd.Process, exited
+	go func() {
+		_ = cmd.Wait()
+		close(exited)
+	}()
+}
+
+// AwaitHealthy waits until the member's /health answers with 200.
+func (m *Member) AwaitHealthy() {
+	m.t.Helper()
+	probe := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	Eventually(m.t, m.Name+" is healthy", func() bool {
+		select {
+		case <-m.exited:
+			m.t.Fatalf("%s has exited", m.Name)
+		default:
+		}
+		resp, err := probe.Get(m.URL + "/health")
+		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
+	})
+}
+
+// Kill ends the member with SIGKILL and waits until it is gone.
+func (m *Member) Kill() {
+	if m.process != nil {
+		_ = m.process.Kill()
+		<-m.exited
+	}
+}
+
+// Signal sends a signal to the member.
+func (m *Member) Signal(sig os.Signal) {
+	m.t.Helper()
+	if err := m.process.Signal(sig); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// Log returns what the member has logged.
+func (m *Member) Log() string {
+	log, _ := os.ReadFile(m.logFile)
+	return string(log)
+}
+
+// FreeAddr returns a loopback HOST:PORT that is reserved until the test ends.
+// The port is below those that the kernel hands out, and the UDP port of the
+// same number is held as a lock against other tests.
+func FreeAddr(t testing.TB) string {
+	t.Helper()
+	const firstPort, ports = 10000, 10000
+	for range ports {
+		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+rand.N(ports)) //nolint:gosec // any port will do
+		lock, err := net.ListenPacket("udp", addr)
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { _ = lock.Close() })
+		// A trial listener could live on in a child that is being forked; dialling cannot.
+		conn, err := net.Dial("tcp", addr)
+		if err != nil {
+			return addr
+		}
+		_ = conn.Close()
+	}
+	t.Fatal("no port is free")
+	return ""
+}
+
+// Eventually polls a condition, and fails the test if it is not true within a minute.
+func Eventually(t testing.TB, what string, condition func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("not true after a minute: %s", what)
+		}
+	}
+}
