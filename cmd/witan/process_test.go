@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"sync"
 	"syscall"
@@ -175,6 +176,9 @@ func TestReadyLines(t *testing.T) {
 // TestSignalEndsInOrder expects a clean stop that the parent sees as death by
 // the signal, and the data to be there at the next start.
 func TestSignalEndsInOrder(t *testing.T) {
+	// Children inherit an ignored SIGINT ("make test &"), but not one that is caught.
+	_, restore := signal.NotifyContext(t.Context(), syscall.SIGINT)
+	defer restore()
 	dir := t.TempDir()
 	for i, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		p := startProcess(t, dir, "--initial-cluster-state", []string{"new", "existing"}[i])

@@ -11,7 +11,10 @@ import (
 )
 
 // signalled is the cause of a context that a signal ended.
-type signalled struct{ syscall.Signal }
+type signalled struct {
+	syscall.Signal
+	ignored bool // by this process when it started
+}
 
 func (s signalled) Error() string { return fmt.Sprintf("received %v", s.Signal) }
 
@@ -21,12 +24,13 @@ func (s signalled) Error() string { return fmt.Sprintf("received %v", s.Signal) 
 func catchSignals(parent context.Context) (ctx context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	received := make(chan os.Signal, 1)
+	ignoresInterrupt := signal.Ignored(syscall.SIGINT) // Go does not inherit this for SIGTERM
 	signal.Notify(received, syscall.SIGINT, syscall.SIGTERM)
 	go func() {
 		select {
 		case s := <-received:
 			signal.Stop(received)
-			cancel(signalled{s.(syscall.Signal)})
+			cancel(signalled{s.(syscall.Signal), s == syscall.SIGINT && ignoresInterrupt})
 		case <-ctx.Done():
 		}
 	}()
@@ -38,14 +42,15 @@ func catchSignals(parent context.Context) (ctx context.Context, release func()) 
 
 // endAsSignalled ends the process the way the signal that stopped it would
 // have, so that its parent sees "terminated by SIGTERM" as with etcd (contract
-// §5.9). Process 1 has no default signal actions and exits with 0. Without a
-// signal it returns.
+// §5.9). Process 1 has no default signal actions and exits with 0, and so does
+// a process that was started with the signal ignored, as a shell script does with
+// SIGINT for "witan &". Without a signal it returns.
 func endAsSignalled(ctx context.Context) {
 	var s signalled
 	if !errors.As(context.Cause(ctx), &s) {
 		return
 	}
-	if os.Getpid() == 1 {
+	if os.Getpid() == 1 || s.ignored {
 		os.Exit(0)
 	}
 	if err := syscall.Kill(os.Getpid(), s.Signal); err != nil {

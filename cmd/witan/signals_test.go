@@ -32,3 +32,13 @@ func TestSecondSignalEndsAtOnce(t *testing.T) {
 		t.Errorf("it ended with %v", cmd.ProcessState)
 	}
 }
+
+// TestInterruptInBackground starts a member as "witan &" in a script does.
+func TestInterruptInBackground(t *testing.T) {
+	p := launchCommand(t, exec.Command("sh", "-c", `trap "" INT; exec witan "$@"`, "sh", "--data-dir", t.TempDir(),
+		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:2379", "--listen-peer-urls", "http://127.0.0.1:0"))
+	p.await(t)
+	if status := p.stop(t, syscall.SIGINT); status.ExitStatus() != exitOK {
+		t.Errorf("it ended with %v", p.cmd.ProcessState)
+	}
+}
