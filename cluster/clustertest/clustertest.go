@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // startTimeout is how long members may take to form a cluster. It is long for
@@ -67,7 +67,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 	dir := tb.TempDir()
 	var peers []cluster.Peer
 	for i := range max(o.Members, 1) {
-		url := "http://" + freeAddress(tb)
+		url := "http://" + freeport.Address(tb)
 		peers = append(peers, cluster.Peer{Name: fmt.Sprintf("m%d", i), URLs: []string{url}})
 	}
 	for i, p := range peers {
@@ -134,7 +134,7 @@ func (c *Cluster) Join(by int) int {
 func (c *Cluster) next() cluster.Config {
 	cfg := c.configs[0]
 	i := len(c.configs)
-	url := "http://" + freeAddress(c.tb)
+	url := "http://" + freeport.Address(c.tb)
 	cfg.Name, cfg.Join = fmt.Sprintf("m%d", i), cluster.JoinExisting
 	cfg.DataDir = filepath.Join(filepath.Dir(cfg.DataDir), cfg.Name)
 	cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{url}, []string{url}
@@ -199,29 +199,10 @@ func all(n int) []int {
 	return is
 }
 
-// given are the addresses that freeAddress has returned: members that are stopped come back to theirs.
-var given sync.Map
-
-// freeAddress returns an address nobody listens on just now, and a new one each time.
-func freeAddress(tb testing.TB) string {
-	tb.Helper()
-	for {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			tb.Fatal(err)
-		}
-		address := l.Addr().String()
-		l.Close()
-		if _, taken := given.LoadOrStore(address, true); !taken {
-			return address
-		}
-	}
-}
-
 // Move gives a stopped member other peer URLs and returns them.
 func (c *Cluster) Move(i int) []string {
 	c.tb.Helper()
-	urls := []string{"http://" + freeAddress(c.tb)}
+	urls := []string{"http://" + freeport.Address(c.tb)}
 	c.configs[i].ListenPeerURLs, c.configs[i].AdvertisePeerURLs = urls, urls
 	return urls
 }

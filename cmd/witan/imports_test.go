@@ -42,18 +42,20 @@ func rooms() map[string]room {
 			reason: "the command opens and closes; what a request does is decided below",
 		},
 		"httpapi": {
-			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/park", "httpapi/budget", "httpapi/httpserver"},
+			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
-		"httpapi/budget": {reason: "it counts bytes and need not know of what"},
+		"httpapi/apidocs":  {reason: "it serves files"},
+		"httpapi/v3compat": {reason: "it knows a member or a gateway by its http.Handler only"},
+		"httpapi/budget":   {reason: "it counts bytes and need not know of what"},
 		"httpapi/park": {
 			ours:   []string{"store", "watch", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "github.com/go-chi/": "it serves requests through one http.Handler"},
 			reason: "it moves events from watchers to connections and need not know what they mean",
 		},
 		"httpapi/httpserver": {
-			ours:   []string{"store", "httpapi/budget"},
+			ours:   []string{"store", "httpapi/budget", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "github.com/go-chi/": "it has no routes"},
 			reason: "it serves members and gateways alike; of store it knows Error",
 		},
@@ -77,7 +79,7 @@ func rooms() map[string]room {
 			reason: "it finds members before there is a node; of cluster it knows Peer and how ids are made",
 		},
 		"cluster/clustertest": {
-			ours:   []string{"cluster", "store", "watch"},
+			ours:   []string{"cluster", "store", "watch", "internal/freeport"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "tests drive members through what cluster exports",
 		},
@@ -94,11 +96,13 @@ func rooms() map[string]room {
 		},
 		"openapi": {reason: "it is a document"},
 		"openapi/client": {
-			ours:   []string{"openapi/client", "openapi/client/api"},
+			ours:   []string{"openapi/client", "openapi/client/api", "internal/freeport"},
 			reason: "a program that imports the client gets nothing of the server",
 		},
+		"internal/freeport":   {reason: "it knows sockets only"},
+		"openapi/openapitest": {ours: []string{"openapi"}, reason: "it compares the document with what it is shown"},
 		"scripts": {
-			ours:   []string{"openapi/client"},
+			ours:   []string{"internal/freeport", "openapi", "openapi/openapitest", "openapi/client"},
 			reason: "scripts see the server from outside, as users do",
 		},
 	}

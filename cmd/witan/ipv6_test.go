@@ -6,20 +6,22 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // freeURL6 is freeURL on ::1. It skips the test where there is no IPv6.
 func freeURL6(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "[::1]:0")
+	address, release, err := freeport.Reserve("::1")
 	if err != nil {
 		if os.Getenv("CI") != "" {
 			t.Fatal(err)
 		}
 		t.Skipf("no IPv6: %v", err)
 	}
-	defer func() { _ = l.Close() }()
-	return "http://" + l.Addr().String()
+	t.Cleanup(release)
+	return "http://" + address
 }
 
 // TestIPv6AndHostNames runs a cluster of two, one known by addresses of IPv6

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 func TestListenSaysWhichAddressIsTaken(t *testing.T) {
@@ -129,12 +131,7 @@ func accepted(t *testing.T, l net.Listener) net.Conn {
 // freeURL returns a URL nobody listens on at the moment.
 func freeURL(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return "http://" + l.Addr().String()
+	return "http://" + freeport.Address(t)
 }
 
 // The limit of files can change under a running process.

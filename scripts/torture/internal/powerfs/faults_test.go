@@ -145,7 +145,14 @@ func TestMappedWriteToFullDisk(t *testing.T) {
 	must(t, err)
 	defer func() { must(t, unix.Munmap(m)) }()
 	d.Occupy(0)
-	m[0] = 1
+	// The kernel writes to the page, inside a system call. This process serves the
+	// page fault; a goroutine that faulted in Go code could not be stopped for a
+	// garbage collection, and the goroutine that serves it would never run again.
+	zero, err := os.Open("/dev/zero")
+	must(t, err)
+	defer zero.Close()
+	_, err = zero.Read(m[:1])
+	must(t, err)
 	wants(t, "msync", unix.Msync(m, unix.MS_SYNC), syscall.ENOSPC)
 }
 
