@@ -66,7 +66,7 @@ fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	done
 
 .PHONY: check
-check: fmt vet lint imports conformance torture race e2e ## all that must pass before a change goes in
+check: fmt vet lint imports spec conformance torture race e2e ## all that must pass before a change goes in
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -87,6 +87,11 @@ lint: $(LINT) ## run golangci-lint
 .PHONY: imports
 imports: ## check which package imports which
 	go test -count=1 -run 'Imports|StoreHasNoClock|PackageComments' ./cmd/witan
+
+.PHONY: spec
+spec: ## validate the OpenAPI document, and fail if it breaks clients of the last tag (BASE=commit for another)
+	go test -count=1 -run '^TestDocument' ./httpapi
+	scripts/apidiff.sh $(BASE)
 
 .PHONY: conformance
 conformance: build bin/conformance ## compare with etcd 3.4, scripted and random (SEEDS=2 REQUESTS=1500 KEYGROUPS="1 4")

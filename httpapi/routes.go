@@ -6,7 +6,9 @@ import (
 	"github.com/go-chi/chi/v5"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/apidocs"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
 // routes returns the table of paths. A path that is not in it is answered with
@@ -38,6 +40,15 @@ func (s *Server) routes() http.Handler {
 
 	get.HandleFunc("/openapi.yaml", s.handleDocument)     // ours
 	get.HandleFunc("/openapi.json", s.handleDocumentJSON) // ours
+
+	// For people who are new here, or came with a client of etcd's v3 API (all ours).
+	get.HandleFunc("/", handleIndex)
+	get.HandleFunc("/docs", redirectToDocs)
+	get.HandleFunc("/docs/", apidocs.Serve)
+	get.HandleFunc("/docs/{file}", apidocs.Serve)
+	for _, v3 := range []string{"/v3/*", "/v3beta/*", "/v3alpha/*"} {
+		r.With(httpserver.Allow("GET", "POST")).HandleFunc(v3, v3compat.ServeJSONHint)
+	}
 
 	get.HandleFunc("/version", s.handleVersion)
 	get.HandleFunc("/health", s.handleHealth)

@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the server answers into testdata")
@@ -190,7 +191,7 @@ func (s *session) run(step []string) (string, error) {
 		s.conn.close()
 		s.conn = nil
 	}
-	if err := checkDocumented(verb, target, resp, text); err != nil {
+	if err := checkDocumented(openapitest.Request{Method: verb, Target: target, Header: step[1:], Body: body}, resp, text); err != nil {
 		return "", err
 	}
 	return renderHead(resp) + renderBody(text), nil

@@ -18,6 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -38,7 +39,7 @@ func request(t *testing.T, address, method, target, body string, headers ...stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := checkDocumented(method, target, resp, text); err != nil {
+	if err := checkDocumented(openapitest.Request{Method: method, Target: target, Header: headers, Body: body}, resp, text); err != nil {
 		t.Error(err)
 	}
 	return resp, string(text)
@@ -360,10 +361,13 @@ func TestGroupStats(t *testing.T) {
 func TestEveryRouteIsTested(t *testing.T) {
 	elsewhere := map[string]string{
 		"/v2/stats/groups": "TestGroupStats",
-		"/openapi.yaml":    "TestDocumentIsServed",
-		"/openapi.json":    "TestDocumentIsServed",
-		"/v2/members/*":    "cluster.txt, by a member's id",
-		"/v2/backup":       "TestBackup",
+		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
+		"/v3/*": "TestV3GetsAHint", "/v3alpha/*": "TestV3GetsAHint", "/v3beta/*": "TestV3GetsAHint",
+
+		"/openapi.yaml": "TestDocumentIsServed",
+		"/openapi.json": "TestDocumentIsServed",
+		"/v2/members/*": "cluster.txt, by a member's id",
+		"/v2/backup":    "TestBackup",
 	}
 	var asked strings.Builder
 	for _, file := range scripts(t) {

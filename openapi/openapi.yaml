@@ -42,6 +42,12 @@ tags:
     description: For load balancers, supervisors and people on call.
   - name: operations
     description: Statistics and backups.
+  - name: documentation
+    description: This document, and pages to read and try it.
+  - name: v3
+    description: |
+      etcd's v3 API is not served. Its clients are told so at once, over JSON and over gRPC. Only `etcdctl member list`,
+      `endpoint status` and `endpoint health` also work with `ETCDCTL_API=3`.
 
 paths:
   /v2/keys:
@@ -396,9 +402,78 @@ paths:
       summary: The headers of a backup
       responses: *plainHead
 
+  /:
+    get:
+      tags: [documentation]
+      operationId: getIndex
+      summary: The main paths
+      description: A browser (a client that accepts `text/html`) is sent to `/docs/`.
+      responses:
+        '200':
+          description: What this server is, and where to go from here.
+          content:
+            application/json:
+              schema: { type: object, additionalProperties: { type: string } }
+        '302': &toDocs
+          description: Go to the API pages.
+          headers:
+            Location: { description: '`docs/`', schema: { type: string } }
+    head:
+      tags: [documentation]
+      operationId: headIndex
+      summary: The headers of that
+      responses: *plainHead
+  /docs:
+    get:
+      tags: [documentation]
+      operationId: getDocsRedirect
+      summary: A redirect to /docs/
+      responses:
+        '302': *toDocs
+    head:
+      tags: [documentation]
+      operationId: headDocsRedirect
+      summary: The headers of that
+      responses: *plainHead
+  /docs/:
+    get:
+      tags: [documentation]
+      operationId: getDocs
+      summary: This document as a page on which requests can be tried
+      description: The page loads nothing from other servers.
+      responses:
+        '200':
+          description: The page.
+          content:
+            text/html: { schema: { type: string } }
+    head:
+      tags: [documentation]
+      operationId: headDocs
+      summary: The headers of that
+      responses: *plainHead
+  /docs/{file}:
+    parameters:
+      - { name: file, in: path, required: true, description: A name that the page refers to., schema: { type: string }, example: start.js }
+    get:
+      tags: [documentation]
+      operationId: getDocsFile
+      summary: A script or style sheet of that page
+      responses:
+        '200':
+          description: The file.
+          content:
+            text/javascript: { schema: { type: string } }
+            text/css: { schema: { type: string } }
+        '404':
+          description: There is no such file.
+    head:
+      tags: [documentation]
+      operationId: headDocsFile
+      summary: The headers of that
+      responses: *plainHead
   /openapi.yaml:
     get:
-      tags: [operations]
+      tags: [documentation]
       operationId: getDocument
       summary: This document
       responses:
@@ -408,13 +483,13 @@ paths:
             application/yaml:
               schema: { type: object }
     head:
-      tags: [operations]
+      tags: [documentation]
       operationId: headDocument
       summary: The headers of that
       responses: *plainHead
   /openapi.json:
     get:
-      tags: [operations]
+      tags: [documentation]
       operationId: getDocumentJSON
       summary: This document in JSON
       responses:
@@ -424,10 +499,49 @@ paths:
             application/json:
               schema: { type: object }
     head:
-      tags: [operations]
+      tags: [documentation]
       operationId: headDocumentJSON
       summary: The headers of that
       responses: *plainHead
+
+  /v3/{call}:
+    parameters: &v3Parameters
+      - { name: call, in: path, required: true, description: Any call., schema: { type: string }, example: kv/range }
+    post:
+      tags: [v3]
+      operationId: postV3
+      summary: Refused, with a hint
+      responses: &v3Responses
+        '501':
+          description: The hint, in the error format of etcd's v3 gateway.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: { type: integer, description: '12, which is Unimplemented in gRPC.' }
+                  error: { type: string }
+                  message: { type: string }
+    get: { tags: [v3], operationId: getV3, summary: 'Refused, with a hint', responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3, summary: The status alone, responses: *plainHead }
+  /v3beta/{call}:
+    parameters: *v3Parameters
+    post:
+      tags: [v3]
+      operationId: postV3beta
+      summary: Refused, with a hint
+      responses: *v3Responses
+    get: { tags: [v3], operationId: getV3beta, summary: 'Refused, with a hint', responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3beta, summary: The status alone, responses: *plainHead }
+  /v3alpha/{call}:
+    parameters: *v3Parameters
+    post:
+      tags: [v3]
+      operationId: postV3alpha
+      summary: Refused, with a hint
+      responses: *v3Responses
+    get: { tags: [v3], operationId: getV3alpha, summary: 'Refused, with a hint', responses: *v3Responses }
+    head: { tags: [v3], operationId: headV3alpha, summary: The status alone, responses: *plainHead }
 
   /version:
     get:
@@ -694,6 +808,8 @@ components:
     Unavailable:
       description: The member starts, or is short of memory for large answers. Try again, or another member.
       headers:
+        X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
         Retry-After:
           description: After how many seconds.
           schema: { type: integer }
@@ -706,6 +822,8 @@ components:
     Message:
       description: Why not.
       headers:
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+        Retry-After: { description: 'With 429 and 503: after how many seconds to try again.', schema: { type: integer } }
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
       content:
         application/json:
@@ -797,6 +915,10 @@ components:
             startTime: { type: string, format: date-time }
         recvAppendRequestCnt: { type: integer, format: int64 }
         sendAppendRequestCnt: { type: integer, format: int64 }
+        recvPkgRate: { type: number, description: Messages a second. }
+        recvBandwidthRate: { type: number, description: Bytes a second. }
+        sendPkgRate: { type: number, description: Messages a second. }
+        sendBandwidthRate: { type: number, description: Bytes a second. }
     LeaderStats:
       type: object
       required: [leader, followers]

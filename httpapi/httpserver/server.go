@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
 // Limits of a connection. How many there are is bounded by the listener.
@@ -36,8 +38,16 @@ const (
 // New returns a server for h whose requests have contexts below base. What it serves
 // must count lengths, as the connections of CountLengths do.
 func New(h http.Handler, base context.Context, logger zerolog.Logger) *http.Server { //nolint:revive // base is no context of this call
+	protocols := new(http.Protocols)
+	protocols.SetHTTP1(true)
+	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
 	return &http.Server{
-		Handler:           refuseTwoLengths(h),
+		Handler:   v3compat.Wrap(refuseTwoLengths(h)),
+		Protocols: protocols,
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: WriteTimeout,
+		},
+
 		ReadHeaderTimeout: HeaderTimeout,
 		IdleTimeout:       IdleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,

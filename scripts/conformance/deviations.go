@@ -268,6 +268,12 @@ func answerDeviations() []deviation {
 			return x.reqs[left].method == "HEAD" && x.answers[left].status == 405 && x.answers[right].status != 405
 		},
 	}, {
+		name: "index", where: "design §10",
+		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
+		explains: func(x *exchange, _ difference) bool {
+			return x.reqs[left].path() == "/" && x.answers[left].status == 404 && (x.answers[right].status == 200 || x.answers[right].status == 405)
+		},
+	}, {
 		name: "ttl-cause", where: "contract §1.4",
 		why: "the cause of a 202 tells a ttl that is too large from one that is no number, and names the largest",
 		explains: func(x *exchange, d difference) bool {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
 // player runs the steps of one source, a script or a seed, on one pair of
@@ -77,6 +79,9 @@ func (pl *player) judge(x *exchange, c *comparer) error {
 	if pl.trace != nil {
 		fmt.Fprintf(pl.trace, "%s %s\n%s", label(pl.source, pl.position), x.reqs[left], x.answers[left])
 	}
+	if err := pl.checkDocumented(x); err != nil {
+		return err
+	}
 	c, skip := pl.amend(x, c)
 	if skip {
 		return nil
@@ -95,6 +100,22 @@ func (pl *player) judge(x *exchange, c *comparer) error {
 		return nil // both sides closed the connection without a word
 	}
 	return pl.learn(x)
+}
+
+// checkDocumented reports a finding if witan's side of an exchange is not as the
+// OpenAPI document says. No deviation excuses that.
+func (pl *player) checkDocumented(x *exchange) error {
+	r, a := x.reqs[right], x.answers[right]
+	if a.err != nil || pl.pair.sides[right].name != "witan" {
+		return nil
+	}
+	err := openapitest.Check(
+		openapitest.Request{Method: r.method, Target: r.target, Header: r.header, Body: r.body},
+		openapitest.Response{Status: a.status, Header: a.header, Body: a.body})
+	if err != nil {
+		return pl.found(finding{differences: []difference{{class: "openapi", detail: err.Error()}}, exchange: x})
+	}
+	return nil
 }
 
 // found reports a finding. A source with too many of them is given up: either

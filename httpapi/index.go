@@ -1,0 +1,39 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+)
+
+// index is the answer to GET /: where to go from here.
+type index struct {
+	Name    string `json:"name"`
+	API     string `json:"api"`
+	Docs    string `json:"docs"`
+	OpenAPI string `json:"openapi"`
+	Keys    string `json:"keys"`
+	Members string `json:"members"`
+	Health  string `json:"health"`
+	Version string `json:"version"`
+}
+
+// handleIndex sends a browser to the API pages, and tells other clients the main paths.
+func handleIndex(w http.ResponseWriter, r *http.Request) {
+	w.Header().Add("Vary", "Accept")
+	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+		redirectToDocs(w, r)
+		return
+	}
+	writeJSON(w, http.StatusOK, index{
+		Name: "witan", API: "etcd v2", Docs: "/docs/", OpenAPI: "/openapi.yaml",
+		Keys: keysPrefix, Members: membersPrefix, Health: "/health", Version: "/version",
+	}, "\n")
+}
+
+// redirectToDocs answers / and /docs. The location is relative, so that it is
+// also right below a path of a reverse proxy.
+func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Location", "docs/")
+	w.Header().Set(headerContentLength, "0")
+	w.WriteHeader(http.StatusFound)
+}

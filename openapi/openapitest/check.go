@@ -1,0 +1,180 @@
+// Package openapitest checks real HTTP exchanges against the OpenAPI document,
+// so that the document cannot drift from the server.
+//
+// It is stricter than the document is for clients. A client must accept a
+// status, header or field that it does not know; here each is an error.
+package openapitest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/getkin/kin-openapi/openapi3filter"
+)
+
+const formType = "application/x-www-form-urlencoded"
+
+// Request is a request as it was sent.
+type Request struct {
+	Method string
+	Target string   // path and query, not decoded
+	Header []string // lines such as "Accept: text/plain"
+	Body   string   // a form, unless Header has a Content-Type
+}
+
+// Response is the answer to a Request. An empty Body is not checked: a watch
+// may end without an event.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   []byte
+}
+
+// Check returns an error if the server accepted a request that the document
+// forbids, or gave an answer that the document does not describe. It is safe
+// for concurrent use.
+func Check(req Request, resp Response) error {
+	if err := check(req, resp); err != nil {
+		return fmt.Errorf("%s %.200s, answered with %d, is not as openapi.yaml says: %w", req.Method, req.Target, resp.Status, err)
+	}
+	return nil
+}
+
+func check(req Request, resp Response) error {
+	router, err := loadRouter()
+	if err != nil {
+		return err
+	}
+	r, ok := req.normalized()
+	if !ok || r.Method == http.MethodOptions || refusedByNetHTTP(resp) {
+		return nil
+	}
+	route, params, err := router.FindRoute(r)
+	if err != nil {
+		if resp.Status >= http.StatusBadRequest || IsQuirk(r.Method, r.URL.Path) {
+			return nil
+		}
+		return err
+	}
+	options := &openapi3filter.Options{
+		AuthenticationFunc:  openapi3filter.NoopAuthenticationFunc,
+		SkipSettingDefaults: true,
+		ExcludeRequestBody:  !bodyIsParsed(r, route.Operation),
+		ExcludeResponseBody: len(resp.Body) == 0 || isRaw(r) && resp.Status == http.StatusOK,
+	}
+	options.WithCustomSchemaErrorFunc(func(e *openapi3.SchemaError) string { // by default with the whole schema
+		return "/" + strings.Join(e.JSONPointer(), "/") + ": " + e.Reason
+	})
+	in := &openapi3filter.RequestValidationInput{Request: r, PathParams: params, Route: route, Options: options}
+	if resp.Status < http.StatusBadRequest {
+		// The server takes indexes of 64 bits without a sign, which OpenAPI has no format for.
+		if err := openapi3filter.ValidateRequest(context.Background(), in); err != nil && !errors.Is(err, strconv.ErrRange) {
+			return err
+		}
+	}
+	if err := checkHead(r.Method, route.Operation, resp); err != nil {
+		return err
+	}
+	return openapi3filter.ValidateResponse(context.Background(), &openapi3filter.ResponseValidationInput{
+		RequestValidationInput: in, Options: options,
+		Status: resp.Status, Header: resp.Header, Body: io.NopCloser(bytes.NewReader(resp.Body)),
+	})
+}
+
+// refusedByNetHTTP reports whether the request never reached an operation. Such
+// answers begin with their status, as "404 page not found" does.
+func refusedByNetHTTP(resp Response) bool {
+	return resp.Status >= http.StatusBadRequest && bytes.HasPrefix(resp.Body, fmt.Appendf(nil, "%d ", resp.Status))
+}
+
+// checkHead requires that the operation names the status and the headers of
+// the answer. "default" only covers what any route can answer.
+func checkHead(method string, op *openapi3.Operation, resp Response) error {
+	if method == http.MethodHead {
+		return nil // described by its GET
+	}
+	described := op.Responses.Status(resp.Status)
+	if described == nil {
+		anyRoute := []int{400, 401, 403, 408, 413, 421, 429, 500, 503}
+		if op.Responses.Default() != nil && slices.Contains(anyRoute, resp.Status) {
+			return nil
+		}
+		return fmt.Errorf("%s lacks this status", op.OperationID)
+	}
+	known := make(http.Header)
+	for name := range described.Value.Headers {
+		known.Set(name, "described")
+	}
+	for name := range resp.Header {
+		if isAPIHeader(name) && known[name] == nil {
+			return fmt.Errorf("this response of %s lacks the header %s", op.OperationID, name)
+		}
+	}
+	return nil
+}
+
+// isAPIHeader tells headers that programs read from those for proxies and browsers.
+func isAPIHeader(name string) bool {
+	return slices.ContainsFunc([]string{"X-Etcd-", "X-Raft-", "X-Witan-", "Etag", "Link", "Location", "Retry-After"},
+		func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// isRaw reports whether the body is a value, which may be anything.
+func isRaw(r *http.Request) bool { return r.URL.Query().Get("raw") == "true" }
+
+// bodyIsParsed reports whether the server reads fields from the body of r.
+func bodyIsParsed(r *http.Request, op *openapi3.Operation) bool {
+	return op.RequestBody != nil && !isRaw(r) && op.RequestBody.Value.Content[r.Header.Get("Content-Type")] != nil
+}
+
+// normalized returns the request as the server understands it. ok is false if
+// its target is no URL.
+func (req Request) normalized() (r *http.Request, ok bool) {
+	u, err := url.ParseRequestURI(req.Target)
+	if err != nil {
+		return nil, false
+	}
+	header := http.Header{"Content-Type": {formType}}
+	for _, line := range req.Header {
+		name, value, _ := strings.Cut(line, ":")
+		header.Set(name, strings.TrimSpace(value))
+	}
+	body, query := req.Body, parseForm(u.RawQuery)
+	if header.Get("Content-Type") == formType {
+		form := parseForm(body)
+		for name := range form {
+			query.Del(name) // the body's value wins
+		}
+		body = encodeForm(form)
+	}
+	return &http.Request{
+		Method: req.Method, Host: "witan", Header: header,
+		URL:  &url.URL{Path: cleanPath(u.Path), RawQuery: encodeForm(query)},
+		Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body)),
+	}, true
+}
+
+func parseForm(text string) url.Values {
+	form, _ := url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")) // the server refuses a malformed one
+	return form
+}
+
+// encodeForm applies two rules of v2 that OpenAPI cannot express: the first of
+// repeated parameters counts, and an empty one is absent.
+func encodeForm(form url.Values) string {
+	for name, values := range form {
+		if form[name] = values[:1]; values[0] == "" {
+			delete(form, name)
+		}
+	}
+	return form.Encode()
+}

@@ -1,0 +1,82 @@
+package openapitest
+
+import (
+	"net/http"
+	"path"
+	"strings"
+	"sync"
+
+	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/getkin/kin-openapi/openapi3filter"
+	"github.com/getkin/kin-openapi/routers"
+	"github.com/getkin/kin-openapi/routers/gorillamux"
+
+	"github.com/witan-kv/witan/openapi"
+)
+
+// loadRouter returns what finds the operation of a request, in a copy of the
+// document whose responses allow no unknown fields.
+var loadRouter = sync.OnceValues(func() (routers.Router, error) {
+	for _, opaque := range []string{"application/zstd", "text/html", "text/css", "text/javascript", "text/event-stream"} {
+		openapi3filter.RegisterBodyDecoder(opaque, openapi3filter.FileBodyDecoder)
+	}
+	// OpenAPI allows no slash in a path parameter, but keys have them.
+	text := strings.NewReplacer("/{key}:", "/{key:.*}:", "/{call}:", "/{call:.*}:").Replace(openapi.YAML())
+	doc, err := openapi3.NewLoader().LoadFromData([]byte(text))
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range doc.Paths.Map() {
+		for _, op := range item.Operations() {
+			for _, response := range op.Responses.Map() {
+				if media := response.Value.Content["application/json"]; media != nil {
+					forbidUnknownFields(media.Schema)
+				}
+			}
+		}
+	}
+	return gorillamux.NewRouter(doc)
+})
+
+func forbidUnknownFields(ref *openapi3.SchemaRef) {
+	if ref == nil || ref.Value.AdditionalProperties.Has != nil { // this also ends the recursion of Node
+		return
+	}
+	s := ref.Value
+	if len(s.Properties) > 0 && s.AdditionalProperties.Schema == nil {
+		s.AdditionalProperties.Has = new(false)
+	}
+	forbidUnknownFields(s.Items)
+	forbidUnknownFields(s.AdditionalProperties.Schema)
+	for _, property := range s.Properties {
+		forbidUnknownFields(property)
+	}
+}
+
+// cleanPath cleans a path as the server does: ".." never leads out of a key.
+func cleanPath(p string) string {
+	for _, prefix := range []string{"/v2/keys/", "/v2/history/"} {
+		if key, ok := strings.CutPrefix(p, prefix); ok {
+			return path.Join(prefix, path.Clean("/"+key))
+		}
+	}
+	clean := path.Clean("/" + p)
+	if strings.HasSuffix(p, "/") && (clean == "/docs" || clean == "/v2/members/leader") { // only there the slash matters
+		clean += "/"
+	}
+	return clean
+}
+
+// IsQuirk reports whether an operation is served because etcd serves it, and
+// is left out of the document because nobody should use it. A POST below
+// /v2/members ignores the rest of its path; the other methods take "leader"
+// for an id, or try to read an id, and find nothing.
+func IsQuirk(method, path string) bool {
+	switch {
+	case !strings.HasPrefix(path, "/v2/members/"):
+		return false
+	case strings.HasSuffix(path, "/leader"):
+		return method != http.MethodGet && method != http.MethodHead
+	}
+	return method != http.MethodPut && method != http.MethodDelete
+}
