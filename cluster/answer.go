@@ -14,6 +14,7 @@ type Read struct {
 	Recursive bool
 	Quorum    bool   // linearizable, by ReadIndex; otherwise what this member has
 	Seen      uint64 // the client's X-Etcd-Index: the answer is not older (design §3)
+	At        uint64 // read the tree as it was right after this index; 0 means now
 }
 
 // Answer is what a read or a write gave, with the position it stands at.

@@ -75,6 +75,9 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	if err := n.reach(ctx, r.Seen); err != nil {
 		return Answer{}, err
 	}
+	if r.At != 0 {
+		return n.getAt(ctx, r)
+	}
 	if r.Key.IsRoot() && n.order != nil {
 		return n.getRoot(ctx, r)
 	}

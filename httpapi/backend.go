@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/store"
@@ -18,6 +19,9 @@ type Backend interface {
 	Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error)
 	// Get reads one node or a tree.
 	Get(ctx context.Context, r cluster.Read) (cluster.Answer, error)
+	// WaitIndex returns when this member knows every change of key, and below it,
+	// up to index. A timeout of 0 means the member's request time-out.
+	WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error
 	// Watch registers a watcher; the Answer has no Event, only positions. The
 	// caller closes the watcher.
 	Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error)

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/base64"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -27,25 +28,51 @@ func sizeHint(n *store.Node) int {
 }
 
 // appendEvent appends an event and its line end.
-func appendEvent(b []byte, e *store.Event) []byte {
+func appendEvent(b []byte, e *store.Event) []byte { return appendEventAs(b, e, false) }
+
+// valueFormat is how the value of a node is shown.
+type valueFormat uint8
+
+const (
+	textValue valueFormat = iota
+	base64Value
+	noValue
+)
+
+// base64End closes a value in base64 and says that it is one.
+const base64End = `","encoding":"base64"`
+
+// appendEventAs is appendEvent with values as text or in base64.
+func appendEventAs(b []byte, e *store.Event, inBase64 bool) []byte {
+	node, prev := textValue, textValue
+	if inBase64 {
+		node, prev = base64Value, base64Value
+	}
+	if e.Action.Removes() {
+		node = noValue
+	}
 	b = append(b, `{"action":"`...)
 	b = append(b, e.Action.String()...)
 	b = append(b, `","node":`...)
-	b = appendNode(b, e.Node, e.Action.Removes())
+	b = appendNode(b, e.Node, node)
 	if e.Prev != nil {
 		b = append(b, `,"prevNode":`...)
-		b = appendNode(b, e.Prev, false)
+		b = appendNode(b, e.Prev, prev)
 	}
 	return append(b, "}\n"...)
 }
 
-// appendNode appends a node, without what is in it (listing.go). One that was
-// removed has no value any more.
-func appendNode(b []byte, n *store.Node, removed bool) []byte {
+// appendNode appends a node, without what is in it (listing.go).
+func appendNode(b []byte, n *store.Node, format valueFormat) []byte {
 	b = append(b, '{')
 	start := len(b)
 	b = appendKey(b, n)
-	if !n.Dir && !removed {
+	switch {
+	case n.Dir || format == noValue:
+	case format == base64Value:
+		b = append(appendName(b, start, "value"), '"')
+		b = append(base64.StdEncoding.AppendEncode(b, []byte(n.Value)), base64End...)
+	default:
 		b = appendName(b, start, "value")
 		b = appendString(b, n.Value)
 	}

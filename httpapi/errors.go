@@ -72,6 +72,8 @@ func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
 		return http.StatusRequestEntityTooLarge, &store.Error{Code: store.CodeInvalidForm, Cause: large.Error()}
 	case errors.Is(err, cluster.ErrIndexTooHigh):
 		return http.StatusBadRequest, &store.Error{Code: store.CodeIndexNaN, Cause: cluster.ErrIndexTooHigh.Error()}
+	case errors.Is(err, cluster.ErrIndexNotReached), errors.Is(err, errCountTimeout):
+		return http.StatusGatewayTimeout, &store.Error{Code: store.CodeRaftInternal, Cause: err.Error()}
 	case errors.Is(err, budget.ErrExhausted):
 		return http.StatusServiceUnavailable, &store.Error{Code: store.CodeRaftInternal, Cause: budget.ErrExhausted.Error()}
 	case errors.Is(err, context.Canceled): // the client is gone

@@ -29,6 +29,28 @@ const (
 	paramPrevExist
 	paramRefresh
 	paramValue
+
+	// Not in etcd.
+	paramRaw
+	paramEncoding
+	paramLimit
+	paramAfter
+	paramMaxBytes
+	paramDepth
+	paramKeysOnly
+	paramCountNodes
+	paramHidden
+	paramAtIndex
+	paramMinIndex
+	paramTimeout
+	paramHeartbeat
+	paramSince
+	paramPrefix
+	paramQuery
+	paramIn
+	paramMatch
+	paramCase
+
 	paramCount
 )
 
@@ -47,12 +69,31 @@ var paramNames = [paramCount]string{
 	paramPrevExist:        "prevExist",
 	paramRefresh:          "refresh",
 	paramValue:            "value",
+	paramRaw:              "raw",
+	paramEncoding:         "encoding",
+	paramLimit:            "limit",
+	paramAfter:            "after",
+	paramMaxBytes:         "maxBytes",
+	paramDepth:            "depth",
+	paramKeysOnly:         "keysOnly",
+	paramCountNodes:       "count",
+	paramHidden:           "hidden",
+	paramAtIndex:          "atIndex",
+	paramMinIndex:         "minIndex",
+	paramTimeout:          "timeout",
+	paramHeartbeat:        "heartbeat",
+	paramSince:            "since",
+	paramPrefix:           "prefix",
+	paramQuery:            "q",
+	paramIn:               "in",
+	paramMatch:            "match",
+	paramCase:             "case",
 }
 
 func (p param) quoted() string { return strconv.Quote(paramNames[p]) }
 
 func paramNamed(name string) (param, bool) {
-	for p, n := range paramNames {
+	for p, n := range &paramNames {
 		if n == name {
 			return param(p), true
 		}

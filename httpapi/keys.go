@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -21,28 +22,34 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		s.write(w, r, key, &p)
-	case p.wait && !p.quorum:
+	case p.wait && !p.quorum && p.read == readOptions{}:
 		s.watch(w, r, key, &p)
+	case p.wait && park.IsTrial(w): // it will not be parked, so it comes again
+	case p.wait && !p.quorum:
+		s.watchWithOptions(w, r, key, &p)
 	default:
 		s.read(w, r, key, &p)
 	}
 }
 
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
-	answer, err := s.backend.Get(r.Context(), cluster.Read{
-		Key:       key,
-		Recursive: p.recursive,
-		Quorum:    p.quorum && r.Method != http.MethodHead, // contract §1.2
-		Seen:      p.seen,
-	})
-	if err != nil {
+	answer, err := s.get(r, key, p)
+	switch {
+	case err != nil:
 		s.writeError(w, r, err)
-		return
+	case p.read.raw:
+		s.readRaw(w, r, answer)
+	case !p.read.count && isNotModified(r, answer.Event.Node):
+		writeEmpty(w, http.StatusNotModified, answer)
+	case answer.Tree != nil || len(answer.Event.Node.Value) > longValue || p.read != readOptions{}:
+		s.list(w, r, answer, &p.read)
+	default:
+		writeNode(w, answer)
 	}
-	if answer.Tree != nil || len(answer.Event.Node.Value) > longValue {
-		s.list(w, r, answer)
-		return
-	}
+}
+
+// writeNode answers a plain read of a short value.
+func writeNode(w http.ResponseWriter, answer cluster.Answer) {
 	// A read's event is this answer's alone, so its bytes need not outlive it.
 	buf := takeBuffer()
 	defer buf.release()

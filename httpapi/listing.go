@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -46,6 +47,11 @@ type listing struct {
 	begun  bool        // the head was sent, without a length
 	turn   bool        // one of server.turns is ours
 	open   []container // the nodes whose objects are not complete, the innermost last
+
+	options   readOptions
+	entered   []*store.Node // the subdirectories in which a page starts
+	charged   int           // bytes of buf that share holds for a page
+	turnStart int           // the tree's work when next last took a turn
 }
 
 // container is a node whose object is not complete.
@@ -54,9 +60,14 @@ type container struct {
 	nodes             bool // something is in it
 }
 
+// newListing returns an answer that the caller closes.
+func (s *Server) newListing(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) listing {
+	return listing{server: s, w: w, r: r, answer: a, options: *o, buf: takeBuffer(), share: s.memory.Share()}
+}
+
 // list answers with a directory and what is in it, or with a file of any length.
-func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer) {
-	l := listing{server: s, w: w, r: r, answer: a, buf: takeBuffer(), share: s.memory.Share()}
+func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) {
+	l := s.newListing(w, r, a, o)
 	defer l.close()
 	switch err := l.write(); {
 	case err == nil, errors.Is(err, errHeadDone):
@@ -81,6 +92,9 @@ func (l *listing) close() {
 
 // write makes the answer and sends it.
 func (l *listing) write() error {
+	if l.options.count {
+		return l.writeCount()
+	}
 	root := l.answer.Event.Node
 	if len(root.Value) > writeChunk && l.r.Method != http.MethodHead && !l.share.Take(len(root.Value)) {
 		return budget.ErrExhausted
@@ -94,7 +108,15 @@ func (l *listing) write() error {
 			return err
 		}
 	}
-	l.end()
+	for len(l.open) > 0 {
+		l.end()
+	}
+	return l.finish()
+}
+
+// finish closes the outermost object and sends what is left.
+func (l *listing) finish() error {
+	l.endTurn()
 	l.buf.b = append(l.buf.b, "}\n"...)
 	if l.begun {
 		return l.send()
@@ -105,31 +127,35 @@ func (l *listing) write() error {
 
 // nodes writes what is in the directory.
 func (l *listing) nodes() error {
+	if err := l.selectDirectory(); err != nil {
+		return err
+	}
+	if l.options.paged {
+		return l.page()
+	}
 	for {
 		e, err := l.answer.Tree.Next()
-		if err != nil {
+		if err != nil || e == nil {
 			return err
 		}
-		level := 1
-		if e != nil {
-			level = e.Level
-		}
-		for len(l.open) > level {
-			l.end()
-		}
-		if e == nil {
-			return nil
-		}
-		if dir := &l.open[level-1]; dir.nodes {
-			l.buf.b = append(l.buf.b, ',')
-		} else {
-			l.buf.b = append(l.buf.b, `,"nodes":[`...)
-			dir.nodes = true
-		}
-		if err := l.begin(&e.Node, e.Large); err != nil {
+		if err := l.add(e); err != nil {
 			return err
 		}
 	}
+}
+
+// add begins the object of an entry inside that of its directory.
+func (l *listing) add(e *store.Entry) error {
+	for len(l.open) > e.Level {
+		l.end()
+	}
+	if dir := &l.open[e.Level-1]; dir.nodes {
+		l.buf.b = append(l.buf.b, ',')
+	} else {
+		l.buf.b = append(l.buf.b, `,"nodes":[`...)
+		dir.nodes = true
+	}
+	return l.begin(&e.Node, e.Large)
 }
 
 // notFirst stands for the start of an object that has a field already.
@@ -141,7 +167,7 @@ func (l *listing) begin(n *store.Node, large int) error {
 	l.open = append(l.open, container{modified: n.ModifiedIndex, created: n.CreatedIndex})
 	l.buf.b = append(l.buf.b, '{')
 	l.buf.b = appendKey(l.buf.b, n)
-	if !n.Dir {
+	if !n.Dir && !l.options.keysOnly {
 		l.buf.b = append(l.buf.b, `,"value":"`...)
 		var err error
 		if large > 0 {
@@ -152,7 +178,6 @@ func (l *listing) begin(n *store.Node, large int) error {
 		if err != nil {
 			return err
 		}
-		l.buf.b = append(l.buf.b, '"')
 	}
 	l.buf.b = appendTTL(l.buf.b, notFirst, n)
 	return l.flush()
@@ -170,8 +195,11 @@ func (l *listing) end() {
 	l.buf.b = append(l.buf.b, '}')
 }
 
-// text writes what is between the quotes of a value.
+// text writes a value from after its opening quote.
 func (l *listing) text(s string) error {
+	if l.options.base64 {
+		return l.textInBase64(s)
+	}
 	for len(s) > piece {
 		n := cutRunes(s, piece)
 		l.buf.b = appendEscaped(l.buf.b, s[:n])
@@ -180,7 +208,20 @@ func (l *listing) text(s string) error {
 			return err
 		}
 	}
-	l.buf.b = appendEscaped(l.buf.b, s)
+	l.buf.b = append(appendEscaped(l.buf.b, s), '"')
+	return nil
+}
+
+func (l *listing) textInBase64(s string) error {
+	for s != "" {
+		n := min(len(s), piece/3*3) // only the last piece may need padding
+		l.buf.b = base64.StdEncoding.AppendEncode(l.buf.b, []byte(s[:n]))
+		s = s[n:]
+		if err := l.flush(); err != nil {
+			return err
+		}
+	}
+	l.buf.b = append(l.buf.b, base64End...)
 	return nil
 }
 
@@ -225,8 +266,11 @@ func (l *listing) wait(size int) error {
 	return l.takeTurn()
 }
 
-// flush sends what is there if it is a chunk.
+// flush sends what is there if it is a chunk. A page is kept until it is complete.
 func (l *listing) flush() error {
+	if l.options.paged {
+		return l.buf.charge(&l.share, &l.charged)
+	}
 	if len(l.buf.b) < writeChunk {
 		return nil
 	}

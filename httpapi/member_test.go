@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"sync"
@@ -164,11 +165,18 @@ func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) 
 	if err := m.refuse(r.Key.Check()); err != nil {
 		return cluster.Answer{}, err
 	}
-	found, refused := m.st.Read(r.Key, r.Recursive)
+	found, refused := m.st.ReadAt(r.Key, r.Recursive, cmp.Or(r.At, m.st.Frontier()))
 	if refused != nil {
 		return cluster.Answer{}, refused
 	}
 	return cluster.Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: 2}, nil
+}
+
+func (m *member) WaitIndex(_ context.Context, _ store.Key, index uint64, _ time.Duration) error {
+	if index > m.st.Frontier() {
+		return cluster.ErrIndexNotReached // without raft nothing is on its way
+	}
+	return nil
 }
 
 func (m *member) Watch(_ context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {

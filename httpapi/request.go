@@ -28,6 +28,7 @@ type params struct {
 	prevExist        bool // if hasPrevExist
 	hasPrevExist     bool
 	seen             uint64 // the request's X-Etcd-Index (design §3)
+	read             readOptions
 }
 
 // parseParams reads the parameters of r and checks them in the contract's
@@ -63,6 +64,9 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 		f.fail(store.CodeRefreshTTLNeeded, "No TTL value set")
 	}
 	p.seen = f.seen(r.Header)
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		f.parseKeyRead(r, &p)
+	}
 	if f.err != nil {
 		return params{}, f.err
 	}

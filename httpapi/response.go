@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
 )
 
 // The headers of answers, spelled as net/http keeps them, so that they can be
@@ -20,6 +21,7 @@ const (
 	headerContentType   = "Content-Type"
 	headerContentLength = "Content-Length"
 	headerRetryAfter    = "Retry-After"
+	headerETag          = "Etag"
 )
 
 // writeChunk is how much is written under one deadline. Answers up to this
@@ -43,7 +45,7 @@ func writeAnswer(w http.ResponseWriter, status int, a cluster.Answer, body []byt
 // negative length means that it is not known yet.
 func startAnswer(h http.Header, a cluster.Answer, length int) {
 	// All numbers share one string, and the values one array.
-	var room [4 * 20]byte
+	var room [5 * 22]byte
 	digits := strconv.AppendUint(room[:0], a.Index, 10)
 	index := len(digits)
 	digits = strconv.AppendUint(digits, a.RaftIndex, 10)
@@ -51,8 +53,12 @@ func startAnswer(h http.Header, a cluster.Answer, length int) {
 	digits = strconv.AppendUint(digits, a.Term, 10)
 	term := len(digits)
 	digits = strconv.AppendInt(digits, int64(length), 10)
+	size := len(digits)
+	if e := a.Event; e != nil && e.Action == store.ActionGet && !e.Node.Dir {
+		digits = appendETag(digits, e.Node)
+	}
 	text := string(digits)
-	values := [...]string{text[:index], text[index:raftIndex], text[raftIndex:term], text[term:]}
+	values := [...]string{text[:index], text[index:raftIndex], text[raftIndex:term], text[term:size], text[size:]}
 
 	h[headerIndex] = values[0:1:1]
 	h[headerRaftIndex] = values[1:2:2]
@@ -60,7 +66,17 @@ func startAnswer(h http.Header, a cluster.Answer, length int) {
 	if length >= 0 {
 		h[headerContentLength] = values[3:4:4]
 	}
+	if values[4] != "" {
+		h[headerETag] = values[4:5:5]
+	}
 	h[headerContentType] = jsonType
+}
+
+// writeEmpty sends the headers of an answer with a status that has no body.
+func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
+	startAnswer(w.Header(), a, -1)
+	delete(w.Header(), headerContentType)
+	w.WriteHeader(status)
 }
 
 // writeBody sends body. A client that is gone is of no interest, so errors

@@ -36,6 +36,9 @@ func (s *Server) routes() http.Handler {
 	get.HandleFunc("/v2/stats/leader", s.handleLeaderStats)
 	get.HandleFunc("/v2/stats/groups", s.handleGroupStats) // ours
 
+	get.HandleFunc("/v2/events", s.handleEvents) // ours
+	get.HandleFunc(searchPath, s.handleSearch)   // ours
+
 	get.HandleFunc("/v2/backup", s.handleBackup) // ours
 
 	get.HandleFunc("/openapi.yaml", s.handleDocument)     // ours

@@ -219,7 +219,7 @@ func TestAccessLog(t *testing.T) {
 }
 
 func TestCORS(t *testing.T) {
-	const methods, headers = "POST, GET, OPTIONS, PUT, DELETE", "accept, content-type, authorization"
+	const methods, headers = "POST, GET, OPTIONS, PUT, DELETE", "accept, content-type, authorization, if-match, if-none-match, last-event-id"
 	tests := []struct {
 		allowed      []string
 		origin, want string

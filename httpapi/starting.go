@@ -55,6 +55,11 @@ func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: cause})
 		return
 	}
+	if path == keysPrefix && httpserver.AcceptsEventStream(r) {
+		httpserver.CORS(s.config.CORS).Allow(h, r)
+		httpserver.RetryEventStream(w, cause)
+		return
+	}
 	body := appendError(nil, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
 	if path == "/health" { // what checks made for etcd look for
 		body = append([]byte(`{"health":"false",`), body[1:]...)

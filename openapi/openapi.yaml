@@ -26,7 +26,7 @@ info:
     | 107 | 400 | the root cannot be changed |
     | 108 | 403 | the directory is not empty |
     | 201, 202, 203, 209, 210, 211, 212, 213 | 400 | a parameter, a form or a key cannot be used; `cause` says which |
-    | 300 | 500, 503 | no quorum, a member that starts or is short of something; try again or another member |
+    | 300 | 500, 503, 504 | no quorum, a member that starts or is short of something; try again or another member |
     | 400, 401 | 400 | a watch was ended, or asks for changes that are no longer kept |
   license:
     name: Apache-2.0
@@ -65,12 +65,31 @@ paths:
         - $ref: '#/components/parameters/waitIndex'
         - $ref: '#/components/parameters/stream'
         - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/rawValue'
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/maxBytes'
+        - $ref: '#/components/parameters/depth'
+        - $ref: '#/components/parameters/keysOnly'
+        - $ref: '#/components/parameters/count'
+        - $ref: '#/components/parameters/hidden'
+        - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/minIndex'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/heartbeat'
+        - $ref: '#/components/parameters/knownETags'
+        - $ref: '#/components/parameters/lastEventID'
       responses: &readResponses
-        '200': { $ref: '#/components/responses/Event' }
+        '200': { $ref: '#/components/responses/Read' }
+        '204': { $ref: '#/components/responses/NoEvent' }
+        '304': { $ref: '#/components/responses/NotModified' }
         '400': { $ref: '#/components/responses/Error' }
+        '403': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
+        '504': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
     head:
       tags: [keys]
@@ -80,12 +99,28 @@ paths:
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/sorted'
         - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/rawValue'
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/maxBytes'
+        - $ref: '#/components/parameters/depth'
+        - $ref: '#/components/parameters/keysOnly'
+        - $ref: '#/components/parameters/count'
+        - $ref: '#/components/parameters/hidden'
+        - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/minIndex'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/knownETags'
       responses: &headResponses
         '200': { $ref: '#/components/responses/Headers' }
+        '304': { $ref: '#/components/responses/Headers' }
         '400': { $ref: '#/components/responses/Headers' }
+        '403': { $ref: '#/components/responses/Headers' }
         '404': { $ref: '#/components/responses/Headers' }
         '500': { $ref: '#/components/responses/Headers' }
         '503': { $ref: '#/components/responses/Headers' }
+        '504': { $ref: '#/components/responses/Headers' }
         default: { $ref: '#/components/responses/Headers' }
     post:
       tags: [keys]
@@ -143,6 +178,13 @@ paths:
 
         To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
         says that the history does not go back that far: read again.
+
+        With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
+        page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+
+        With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
+        action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
+        stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
       parameters: *readParameters
       responses: *readResponses
     head:
@@ -192,6 +234,120 @@ paths:
         - $ref: '#/components/parameters/prevValue'
         - $ref: '#/components/parameters/seen'
       responses: *writeResponses
+
+  /v2/events:
+    get:
+      tags: [keys]
+      operationId: getEvents
+      summary: Read the changes below a prefix, many at a time
+      description: |
+        The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
+        With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
+        below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+      parameters: &eventsParameters
+        - name: since
+          in: query
+          description: The lowest index wanted. Without it, the changes from now on.
+          schema: { type: integer, format: int64, minimum: 0 }
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/maxBytes'
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/hidden'
+        - $ref: '#/components/parameters/minIndex'
+      responses:
+        '200':
+          description: The changes.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/EventPage' }
+              example: { index: 4, events: [{ action: set, node: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }] }
+        '400': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        '504': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [keys]
+      operationId: headEvents
+      summary: The headers of a page of changes
+      description: It cannot `wait`.
+      parameters: *eventsParameters
+      responses: *headResponses
+
+  /v2/search:
+    get:
+      tags: [keys]
+      operationId: search
+      summary: Find nodes by a text in their key or value
+      description: |
+        Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
+        with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+      parameters: &searchParameters
+        - name: q
+          in: query
+          required: true
+          description: The text to find.
+          schema: { type: string, minLength: 1, maxLength: 1024 }
+          example: world
+        - name: in
+          in: query
+          description: Where to look.
+          schema: { type: string, enum: [key, value, both], default: both }
+        - name: match
+          in: query
+          description: With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+          schema: { type: string, enum: [substring, glob], default: substring }
+        - name: case
+          in: query
+          description: Whether upper and lower case differ.
+          schema: { type: string, enum: [exact, ignore], default: exact }
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/maxBytes'
+        - $ref: '#/components/parameters/depth'
+        - $ref: '#/components/parameters/keysOnly'
+        - $ref: '#/components/parameters/hidden'
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/quorum'
+        - $ref: '#/components/parameters/atIndex'
+        - $ref: '#/components/parameters/minIndex'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/seen'
+      responses:
+        '200':
+          description: The nodes that match.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+            Link: { $ref: '#/components/headers/Link' }
+            X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/SearchPage' }
+              example: { action: search, index: 4, nodes: [{ key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 }] }
+        '400': { $ref: '#/components/responses/Error' }
+        '404': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        '504': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [keys]
+      operationId: headSearch
+      summary: The headers of a search
+      parameters: *searchParameters
+      responses: *headResponses
 
   /v2/members:
     get:
@@ -672,6 +828,86 @@ components:
       in: query
       description: With `wait`, go on answering.
       schema: { type: boolean }
+    rawValue:
+      name: raw
+      in: query
+      description: Answer with the value and nothing else. A directory is error 102. Not in etcd.
+      schema: { type: boolean }
+    valueEncoding:
+      name: encoding
+      in: query
+      description: Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+      schema: { type: string, enum: [base64] }
+    limit:
+      name: limit
+      in: query
+      description: The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+      schema: { type: integer, minimum: 1, maximum: 10000 }
+    after:
+      name: after
+      in: query
+      description: Start the page after this key, which is below the directory and need not exist. Not in etcd.
+      schema: { type: string }
+    maxBytes:
+      name: maxBytes
+      in: query
+      description: End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    depth:
+      name: depth
+      in: query
+      description: How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
+      schema: { type: integer, minimum: 1, maximum: 2147483647 }
+    keysOnly:
+      name: keysOnly
+      in: query
+      description: Leave the values out. Not in etcd.
+      schema: { type: boolean }
+    count:
+      name: count
+      in: query
+      description: Answer with the number of nodes that the listing would have. Not in etcd.
+      schema: { type: boolean }
+    hidden:
+      name: hidden
+      in: query
+      description: Include nodes whose names begin with `_`. Not in etcd.
+      schema: { type: boolean }
+    atIndex:
+      name: atIndex
+      in: query
+      description: Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
+      schema: { type: integer, format: int64, minimum: 0 }
+    minIndex:
+      name: minIndex
+      in: query
+      description: First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
+      schema: { type: integer, format: int64, minimum: 0 }
+    timeout:
+      name: timeout
+      in: query
+      description: How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
+      schema: { type: string }
+    heartbeat:
+      name: heartbeat
+      in: query
+      description: With `stream`, send a newline whenever nothing has happened for this long (100ms at least); with server-sent events, a comment. Not in etcd.
+      schema: { type: string }
+    prefix:
+      name: prefix
+      in: query
+      description: The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+      schema: { type: string, default: / }
+    knownETags:
+      name: If-None-Match
+      in: header
+      description: Answer with 304 if the key has one of these ETags. Not in etcd.
+      schema: { type: string }
+    lastEventID:
+      name: Last-Event-ID
+      in: header
+      description: With server-sent events, resume after this index. It wins over `waitIndex`. Not in etcd.
+      schema: { type: integer, format: int64, minimum: 0 }
     value:
       name: value
       in: query
@@ -732,6 +968,15 @@ components:
     X-Raft-Term:
       description: Which leadership it is; of use to people only.
       schema: { type: integer, format: int64 }
+    ETag:
+      description: The `modifiedIndex` of the key, in quotes. Directories have none.
+      schema: { type: string }
+    Link:
+      description: If there is a next page, its relative URL, with `rel="next"`.
+      schema: { type: string }
+    X-Witan-After:
+      description: If there is a next page, its `after`, percent-encoded where a query needs that.
+      schema: { type: string }
 
   requestBodies:
     Change:
@@ -796,6 +1041,65 @@ components:
               value: { action: get, node: { key: /services, dir: true, nodes: [{ key: /services/web, value: '10.0.0.1:80', modifiedIndex: 5, createdIndex: 5 }], modifiedIndex: 5, createdIndex: 5 } }
             compareAndSwap:
               value: { action: compareAndSwap, node: { key: /message, value: Good evening, modifiedIndex: 7, createdIndex: 4 }, prevNode: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }
+    Read:
+      description: What was read, or what has happened. With `raw` the body is the value, which may be any JSON and is then no `Event`.
+      headers:
+        X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+        X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+        X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+        ETag: { $ref: '#/components/headers/ETag' }
+        Link: { $ref: '#/components/headers/Link' }
+        X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
+        Content-Security-Policy:
+          description: With `raw`, `sandbox`.
+          schema: { type: string }
+        X-Content-Type-Options:
+          description: With `raw`, `nosniff`.
+          schema: { type: string }
+        Retry-After:
+          description: On a stream of server-sent events that cannot be served now, in seconds.
+          schema: { type: integer }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/Event' }
+          examples:
+            get:
+              value: { action: get, node: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }
+            list:
+              value: { action: get, node: { key: /services, dir: true, nodes: [{ key: /services/web, value: '10.0.0.1:80', modifiedIndex: 5, createdIndex: 5 }], modifiedIndex: 5, createdIndex: 5 } }
+            count:
+              value: { action: count, node: { key: /services, dir: true, modifiedIndex: 5, createdIndex: 5 }, count: 1 }
+        text/plain:
+          schema: { type: string }
+          example: Hello world
+        application/octet-stream:
+          schema: { type: string, format: binary }
+        text/event-stream:
+          schema: { type: string }
+          example: |+
+            retry: 1000
+            id: 3
+
+            id: 4
+            event: set
+            data: {"action":"set","node":{"key":"/message","value":"Hello world","modifiedIndex":4,"createdIndex":4}}
+
+    NoEvent:
+      description: Nothing happened within `timeout`. Watch again from `X-Etcd-Index` + 1.
+      headers:
+        X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+        X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+        X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+    NotModified:
+      description: The key has an ETag that `If-None-Match` names.
+      headers:
+        X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+        X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+        X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+        X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+        ETag: { $ref: '#/components/headers/ETag' }
     Error:
       description: Why not. `errorCode` tells more than the status.
       headers:
@@ -862,6 +1166,7 @@ components:
       properties:
         key: { type: string, description: Not there for the root. }
         value: { type: string }
+        encoding: { type: string, description: '`base64` if the value is shown so.' }
         dir: { type: boolean }
         expiration: { type: string, format: date-time, description: 'When it goes, by the clock of the member that set the TTL.' }
         ttl: { type: integer, format: int64, description: The seconds left. }
@@ -876,9 +1181,28 @@ components:
       properties:
         action:
           type: string
-          enum: [get, set, create, update, delete, compareAndSwap, compareAndDelete, expire]
+          enum: [get, set, create, update, delete, compareAndSwap, compareAndDelete, expire, count]
         node: { $ref: '#/components/schemas/Node' }
         prevNode: { $ref: '#/components/schemas/Node' }
+        count: { type: integer, format: int64, description: The answer to `count`. }
+    EventPage:
+      type: object
+      required: [index, events]
+      properties:
+        index: { type: integer, format: int64, description: The page is complete up to this index. }
+        events:
+          type: array
+          items: { $ref: '#/components/schemas/Event' }
+    SearchPage:
+      type: object
+      required: [action, index, nodes]
+      properties:
+        action: { type: string, description: Always `search`. }
+        index: { type: integer, format: int64, description: The index at which the tree was read. }
+        nodes:
+          type: array
+          items: { $ref: '#/components/schemas/Node' }
+        after: { type: string, description: 'If the search is not complete, where it goes on.' }
     Error:
       type: object
       required: [errorCode, message, index]

@@ -15,6 +15,9 @@ type diskCursor struct {
 	at   uint64
 	last []byte // place walked past, whose older versions are skipped
 
+	tombstones bool // stop at deleted keys, too
+
+	gone  bool
 	place string
 	index uint64
 	err   error
@@ -99,15 +102,18 @@ func (c *diskCursor) look(item *badger.Item) (found bool, err error) {
 		c.older, index, gone = &v, v.index, v.gone
 	}
 	c.last = append(c.last[:0], item.Key()...)
-	if gone {
+	if gone && !c.tombstones {
 		return false, nil
 	}
-	c.place, c.index = string(c.last), index
+	c.place, c.index, c.gone = string(c.last), index, gone
 	return true, nil
 }
 
 // value returns what is at the place the cursor is at.
 func (c *diskCursor) value() (string, error) {
+	if c.gone {
+		return "", nil
+	}
 	if c.older != nil {
 		return c.older.value, nil
 	}

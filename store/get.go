@@ -28,9 +28,23 @@ func (s *Store) Read(k Key, recursive bool) (Reading, *Error) {
 	if err != nil {
 		return Reading{}, s.unreadable(err)
 	}
-	at := v.head.frontier
+	return s.read(&v, k, recursive, v.head.frontier)
+}
+
+// ReadAt is Read of the tree as it was right after index, which is not above the
+// frontier. TTLs are those of now. The error has code 401 if that tree is no longer kept.
+func (s *Store) ReadAt(k Key, recursive bool, index uint64) (Reading, *Error) {
+	v, err := s.kv.since(index)
+	if err != nil {
+		return Reading{}, s.unreadable(err)
+	}
+	return s.read(&v, k, recursive, index)
+}
+
+// read releases v, or hands it to the Tree that it returns.
+func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error) {
 	r := Reading{Position: Position{Index: at, RaftIndex: v.head.raftIndex}}
-	n, refused := s.find(&v, k, at)
+	n, refused := s.find(v, k, at)
 	s.counts.read(refused)
 	if refused != nil {
 		v.release()
@@ -38,7 +52,7 @@ func (s *Store) Read(k Key, recursive bool) (Reading, *Error) {
 	}
 	r.Event = &Event{Action: ActionGet, Node: n, Index: at}
 	if n.Dir {
-		r.Tree = newTree([]part{{s, v}}, k, recursive, at)
+		r.Tree = newTree([]part{{s, *v}}, k, recursive, at)
 	} else {
 		v.release()
 	}

@@ -172,6 +172,8 @@ type view struct {
 	low  uint64 // versions from here on are kept for this view
 
 	window span // the last one that was looked for
+
+	tombstones bool // scans report the deleted keys of the disk, too, as gone
 }
 
 // latest returns a view of the tree as it is now.

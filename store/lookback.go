@@ -75,7 +75,7 @@ func (l *lookBack) run() error {
 		if err != nil {
 			return err
 		}
-		if b.concerns(&l.marks) {
+		if l.query.Scope.Hidden || b.concerns(&l.marks) { // hidden nodes leave no marks on directories
 			if err := l.read(min(b.to, l.query.To)); err != nil {
 				return err
 			}

@@ -32,6 +32,7 @@ func (v *view) scanStored(from, to string, at, since uint64, each func(place str
 	for bite := firstBite; ; bite = bestBite {
 		pending, upTo, durable := v.collect(from, to, at, bite)
 		disk := v.db.seek(from, upTo, at, v.end(at, durable), since)
+		disk.tombstones = v.tombstones
 		goOn, err := merge(pending, disk, each)
 		disk.close()
 		if err != nil || !goOn || upTo == to {
@@ -125,7 +126,7 @@ func merge(pending []mutation, disk *diskCursor, each func(string, version) bool
 		if err != nil {
 			return false, err
 		}
-		if !each(disk.place, version{index: disk.index, value: value}) {
+		if !each(disk.place, version{index: disk.index, value: value, gone: disk.gone}) {
 			return false, nil
 		}
 	}

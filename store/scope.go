@@ -7,6 +7,7 @@ import "strings"
 type Scope struct {
 	Key       Key
 	Recursive bool
+	Hidden    bool // with Recursive: hidden nodes, too
 }
 
 // Includes reports whether e is shown to who watches s. With concern it is the one
@@ -40,7 +41,7 @@ func (s Scope) concern(changed Key, a Action, refresh bool) concern {
 	case changed == s.Key:
 		return concerned
 	case s.Key.Contains(changed):
-		if s.Recursive && !hiddenBelow(s.Key, changed) {
+		if s.Recursive && (s.Hidden || !hiddenBelow(s.Key, changed)) {
 			return concerned
 		}
 	case a.Removes() && changed.Contains(s.Key):

@@ -30,6 +30,8 @@ const (
 // cannot be closed. No iterator of a database waits for its reader.
 type Tree struct {
 	recursive bool
+	selection Selection
+	work      int
 	at        uint64
 	parts     []part
 	page      int     // treePage, but in tests
@@ -47,6 +49,10 @@ type Entry struct {
 	// Large is the length of a value that is longer than a page and therefore left out
 	// of Node, so that a slow reader does not hold it, else 0. Tree.Value reads it.
 	Large int
+
+	// Skipped marks an entry that is no node of the listing. It only says that
+	// everything up to Node.Key was read. See Selection.Progress.
+	Skipped bool
 }
 
 // part is what one store has of a tree.
@@ -121,7 +127,7 @@ func (t *Tree) Next() (*Entry, error) {
 		if err := t.take(dir, r); err != nil {
 			return nil, r.part.store.unreadable(err)
 		}
-		if t.recursive && t.entry.Node.Dir {
+		if t.descends() && t.entry.Node.Dir {
 			if t.held > treePages*t.page {
 				t.drop(dir)
 			}
@@ -193,8 +199,9 @@ func (t *Tree) fill(r *row, size int) error {
 	var failed error
 	since := r.part.view.head.removals.since(parentOf(r.next), t.at)
 	err := r.part.view.scanSince(r.next, r.end, t.at, since, func(place string, v version) bool {
-		looked += len(place) + len(v.value)
-		if place[r.prefix] != '_' { // not hidden
+		looked += len(place) + len(v.value) + keyWork
+		listed := !v.gone && (place[r.prefix] != '_' || t.selection.Hidden)
+		if listed {
 			c := child{mutation: mutation{place, v}}
 			if failed = c.cut(t.page); failed != nil {
 				return false
@@ -205,9 +212,15 @@ func (t *Tree) fill(r *row, size int) error {
 		if r.more = held >= size || looked >= lookedBytes; r.more {
 			r.next = place + "\x00"
 		}
+		if r.more && !listed && t.selection.Progress {
+			c := child{mutation: mutation{place, version{gone: true}}}
+			r.page = append(r.page, c)
+			held += c.size()
+		}
 		return !r.more
 	})
 	t.held += held
+	t.work += looked + scanWork
 	if err == nil {
 		err = failed
 	}
@@ -236,6 +249,10 @@ func (t *Tree) take(dir *level, r *row) error {
 	r.page[r.taken] = child{}
 	r.taken++
 	t.held -= c.size()
+	if c.gone {
+		t.entry = Entry{Node: Node{Key: dir.dir.Child(c.place[r.prefix:])}, Level: len(t.open), Skipped: true}
+		return nil
+	}
 	found, err := decodeRecord(c.value, c.index)
 	if err != nil {
 		return fmt.Errorf("store: read node: %w", err)

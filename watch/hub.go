@@ -117,7 +117,7 @@ func (h *Hub) tellLocked(e *store.Event) {
 		if e.Index < w.pos {
 			return
 		}
-		if !known || w.req.Recursive != asked.Recursive || w.req.Key != asked.Key {
+		if !known || w.req.scope() != asked.scope() {
 			asked, answer, known = w.req, w.req.wants(e), true
 		}
 		if !answer {

@@ -75,6 +75,26 @@ func (w wakeup) Wake() {
 // asked for the past has a higher index.
 func (w *Watcher) Index() uint64 { return w.index }
 
+// Position returns an index up to which the reader has had every event it wants.
+// It rises with the hub although nothing is wanted. Once the watcher has ended
+// it may be below the last event returned. Only the reader may call it.
+func (w *Watcher) Position() uint64 {
+	if len(w.page) > 0 {
+		return w.page[0].Index - 1
+	}
+	w.hub.mu.Lock()
+	defer w.hub.mu.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case len(w.queue) > 0:
+		return w.queue[0].Index - 1
+	case w.place != nil:
+		return max(w.pos-1, w.hub.last)
+	}
+	return w.pos - 1
+}
+
 // Next returns the next event the watcher wants, and waits for it if need be.
 // Events come in index order, each once. The error is ErrEnded when nothing
 // more will come: the only event of a watcher that is no stream was returned,

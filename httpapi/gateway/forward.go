@@ -49,7 +49,7 @@ type forwarder struct {
 // another member when its own fails.
 func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, member, err := f.send(req, f.line.candidates())
-	if err == nil && resp.StatusCode == http.StatusOK && isWatch(req) {
+	if err == nil && isOpenWatch(req, resp) {
 		resp.Body = newWatchBody(f, req, resp, member)
 	}
 	return resp, err
@@ -104,7 +104,7 @@ var errDeclined = errors.New("the member cannot serve this now")
 // declined reports whether a member has done nothing and asks to be left alone
 // for a while: it starts, or is short of memory for large answers.
 func declined(resp *http.Response) bool {
-	return resp.StatusCode == http.StatusServiceUnavailable && resp.Header.Get("Retry-After") != ""
+	return (resp.StatusCode == http.StatusServiceUnavailable || isEventStream(resp)) && resp.Header.Get("Retry-After") != ""
 }
 
 // blame sends a member to the end of the line. Whether it is well again, and
@@ -147,7 +147,7 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		f.inflight.remove(e)
 		return nil, head.Load(), err
 	}
-	if !isWatch(req) || resp.StatusCode != http.StatusOK {
+	if !isOpenWatch(req, resp) {
 		f.inflight.fix(e)
 	}
 	resp.Body = &answerBody{resp.Body, func() { f.inflight.remove(e) }}

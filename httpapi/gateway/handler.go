@@ -157,6 +157,8 @@ func (g *Gateway) explain(w http.ResponseWriter, r *http.Request, err error) {
 	var nobody *unansweredError
 	var lost *lostError
 	switch {
+	case httpserver.AcceptsEventStream(r):
+		httpserver.RetryEventStream(w, err.Error())
 	case errors.Is(err, errNobody):
 		refuse(w, http.StatusServiceUnavailable, err.Error())
 	case errors.As(err, &nobody), errors.As(err, &lost):

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net/http"
@@ -15,6 +16,16 @@ import (
 // isWatch reports whether a request waits for events, without limit.
 func isWatch(r *http.Request) bool {
 	return r.Method == http.MethodGet && r.URL.RawQuery != "" && isOn(r, "wait") && !isOn(r, "quorum")
+}
+
+// isOpenWatch reports whether resp is the answer to a watch whose events are still
+// to come. One that has a length, such as a page of /v2/events, is complete.
+func isOpenWatch(req *http.Request, resp *http.Response) bool {
+	return resp.StatusCode == http.StatusOK && resp.ContentLength < 0 && isWatch(req)
+}
+
+func isEventStream(resp *http.Response) bool {
+	return resp.Header.Get("Content-Type") == httpserver.EventStreamType
 }
 
 // isOn reports whether a switch is on. What is wrong with it is for the member
@@ -53,6 +64,12 @@ func newWatchBody(f *forwarder, req *http.Request, resp *http.Response, member u
 		at, _ := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)
 		b.next = at + 1
 	}
+	if isEventStream(resp) {
+		b.stream, b.events.serverSent = true, true
+		if last, err := strconv.ParseUint(req.Header.Get(httpserver.HeaderLastEventID), 10, 64); err == nil {
+			b.next = last + 1
+		}
+	}
 	return b
 }
 
@@ -90,6 +107,7 @@ func (b *watchBody) move(err error) bool {
 
 	again := b.req.Clone(b.req.Context())
 	again.URL.RawQuery = "waitIndex=" + strconv.FormatUint(b.next, 10) + "&" + b.req.URL.RawQuery // the first one counts
+	again.Header.Del(httpserver.HeaderLastEventID)                                                // or it would win
 	others := slices.DeleteFunc(b.forwarder.line.candidates(), func(u url.URL) bool { return u == b.member })
 	resp, member, err := b.forwarder.send(again, others)
 	if err != nil {
@@ -110,6 +128,9 @@ const indexName = `"modifiedIndex":`
 // eventScanner finds the indexes of events in the text of a watch, which may
 // come in pieces. Each event is a line, and the first index in it is its own.
 type eventScanner struct {
+	serverSent bool   // the text is server-sent events instead
+	line       []byte // the start of their current line
+
 	within bool // an event has begun and not ended
 	seen   bool // one has ended
 
@@ -120,8 +141,13 @@ type eventScanner struct {
 
 // scan returns the index of the last event that ends in p, 0 if none does.
 func (s *eventScanner) scan(p []byte) (last uint64) {
+	if s.serverSent {
+		return s.scanServerSent(p)
+	}
 	for _, c := range p {
 		switch {
+		case c == '\n' && !s.within: // a heartbeat
+			continue
 		case c == '\n':
 			last = s.index
 			*s = eventScanner{seen: true}
@@ -139,6 +165,28 @@ func (s *eventScanner) scan(p []byte) (last uint64) {
 			s.matched = 0
 		}
 		s.within = true
+	}
+	return last
+}
+
+// maxIDLine is longer than any line with an id.
+const maxIDLine = 32
+
+// scanServerSent is scan for events that have an "id:" line and end with an empty one.
+func (s *eventScanner) scanServerSent(p []byte) (last uint64) {
+	for _, c := range p {
+		s.within = c != '\n' || len(s.line) > 0
+		switch {
+		case !s.within:
+			last = s.index
+		case c == '\n':
+			if id, ok := bytes.CutPrefix(s.line, []byte("id: ")); ok {
+				s.index, _ = strconv.ParseUint(string(id), 10, 64)
+			}
+			s.line = s.line[:0]
+		case len(s.line) < maxIDLine:
+			s.line = append(s.line, c)
+		}
 	}
 	return last
 }

@@ -32,8 +32,8 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	}
 	h.Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
 	h.Set("Access-Control-Allow-Origin", origin)
-	h.Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
-	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term")
+	h.Set("Access-Control-Allow-Headers", "accept, content-type, authorization, if-match, if-none-match, last-event-id")
+	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term, ETag, Link, X-Witan-After")
 }
 
 // RemoveCORS takes the headers that Allow sets from somebody else's answer.

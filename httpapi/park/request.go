@@ -73,6 +73,11 @@ func (a *answer) Header() http.Header       { return a.header }
 func (a *answer) WriteHeader(int)           {}
 func (a *answer) Write([]byte) (int, error) { return 0, errNotHere }
 
+// IsTrial reports whether w belongs to a request that a Lot only tries to park. A
+// handler that will not call Park should return at once, above all before it
+// waits: it gets the request again from net/http.
+func IsTrial(w http.ResponseWriter) bool { return answerBehind(w) != nil }
+
 // answerBehind returns the answer that w wraps, if there is one.
 func answerBehind(w http.ResponseWriter) *answer {
 	for {

@@ -280,6 +280,12 @@ func answerDeviations() []deviation {
 			return d.class == "body:cause" && errorCode(x.answers[left]) == 202 && strings.Contains(string(x.answers[right].body), "is too large")
 		},
 	}, {
+		name: "etag", where: "design §10",
+		why: "a read of a key has its modifiedIndex as ETag, for conditional requests",
+		explains: func(x *exchange, d difference) bool {
+			return d.class == "header:Etag" && x.answers[left].header.Get("Etag") == "" && x.answers[right].status == 200
+		},
+	}, {
 		name: "unbuffered", where: "design §10",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {

@@ -1,0 +1,84 @@
+package httpapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// eventsPatience is how long /v2/events waits for changes that this member has
+// applied to become visible to watchers of the root (design §3).
+const eventsPatience = 500 * time.Millisecond
+
+// handleEvents answers with one page of the changes below a prefix.
+func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
+	if park.IsTrial(w) {
+		return
+	}
+	w.Header()[headerClusterID] = s.clusterID
+	f := parseForm(r)
+	req := watch.Request{Key: f.key(paramPrefix), Recursive: true, Stream: true}
+	if f.given[paramSince] {
+		req.From = max(f.uint(paramSince), 1)
+	}
+	wait, o := f.bool(paramWait), f.readOptions()
+	if wait && r.Method != http.MethodGet {
+		f.fail(store.CodeInvalidField, `"wait" can only be used with GET requests`)
+	}
+	if f.err != nil {
+		s.writeError(w, r, f.err)
+		return
+	}
+	sub, err := s.subscribe(r, req, &o)
+	if err != nil {
+		s.writeError(w, r, err)
+		return
+	}
+	defer sub.close()
+	// Without a quorum the page ends earlier, and its index says so.
+	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsPatience)
+	if err := s.writeEvents(w, sub, wait, &o); err != nil {
+		s.writeError(w, r, err)
+	}
+}
+
+// writeEvents answers with the events that have happened; with wait, after the first.
+func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool, o *readOptions) error {
+	e, err := sub.poll()
+	if wait && e == nil && err == nil {
+		e, err = sub.next(nil)
+	}
+	buf, share, charged := takeBuffer(), s.memory.Share(), 0
+	defer buf.release()
+	defer share.Close()
+	for count := 1; e != nil; count++ {
+		if count > 1 {
+			buf.b = append(buf.b, ',')
+		}
+		buf.b = appendEventAs(buf.b, e, o.base64)
+		buf.b = buf.b[:len(buf.b)-len(newline)]
+		if err := buf.charge(&share, &charged); err != nil {
+			return err
+		}
+		if count == cmp.Or(o.limit, defaultLimit) || len(buf.b) >= o.pageBytes() {
+			break
+		}
+		e, err = sub.poll()
+	}
+	if err != nil && !errors.Is(err, watch.ErrEnded) {
+		return err
+	}
+	sub.answer.Index = sub.position()
+	sub.watcher.Close() // nothing is queued for a client that reads slowly
+	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.answer.Index)...)
+	buf.b = append(buf.b, "]}\n"...)
+	writeAnswer(w, http.StatusOK, sub.answer, buf.b)
+	return nil
+}

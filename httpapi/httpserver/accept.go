@@ -1,0 +1,62 @@
+package httpserver
+
+import (
+	"io"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// Names of server-sent events. The header is spelled as net/http keeps it.
+const (
+	EventStreamType   = "text/event-stream"
+	HeaderLastEventID = "Last-Event-Id"
+)
+
+// EventStreamRetry is the line that tells a client of server-sent events how many
+// milliseconds to wait before it connects again.
+const EventStreamRetry = "retry: 1000\n"
+
+// Accepts reports whether the Accept header allows a media type. The type is given
+// with the ranges that include it, the most specific first; the first one that the
+// header names decides.
+func Accepts(r *http.Request, ranges ...string) bool {
+	for _, wanted := range ranges {
+		for item := range strings.SplitSeq(strings.Join(r.Header["Accept"], ","), ",") {
+			if name, _, _ := strings.Cut(item, ";"); strings.EqualFold(strings.TrimSpace(name), wanted) {
+				_, params, _ := mime.ParseMediaType(item) // malformed parameters count as none
+				quality, err := strconv.ParseFloat(params["q"], 64)
+				return err != nil || quality > 0
+			}
+		}
+	}
+	return false
+}
+
+// AcceptsEventStream reports whether r is a watch that asks for server-sent events.
+func AcceptsEventStream(r *http.Request) bool {
+	if r.Method != http.MethodGet || !Accepts(r, EventStreamType) {
+		return false
+	}
+	value, _ := Parameter(r.URL.RawQuery, "wait")
+	wait, _ := strconv.ParseBool(value)
+	return wait
+}
+
+// StartEventStream sends the head of a stream of server-sent events.
+func StartEventStream(w http.ResponseWriter) {
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Content-Type", EventStreamType)
+	w.WriteHeader(http.StatusOK)
+}
+
+// RetryEventStream answers a request for server-sent events that cannot be served
+// now. A browser never reconnects after a status other than 200, so the answer is
+// a stream that ends at once. Retry-After tells a gateway to try another member.
+func RetryEventStream(w http.ResponseWriter, reason string) {
+	w.Header().Set("Retry-After", "1")
+	StartEventStream(w)
+	comment := ": " + strings.Join(strings.Fields(reason), " ") + "\n"
+	_, _ = io.WriteString(w, comment+EventStreamRetry) // a client that is gone is of no interest
+}

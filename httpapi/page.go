@@ -1,0 +1,116 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
+)
+
+// A page is built in memory, because its headers say where the next one starts.
+// It ends at the first of these bounds, or at the client's limit or maxBytes.
+const (
+	maxPageBytes = 4 << 20  // of the body; the node that reaches it is the last
+	maxPageWork  = 32 << 20 // of store.Tree.Work: about 100,000 small nodes
+	maxPageTime  = 10 * time.Second
+)
+
+const headerAfter = "X-Witan-After"
+
+// pageBytes returns the size of the body at which a page ends.
+func (o *readOptions) pageBytes() int { return min(cmp.Or(o.maxBytes, maxPageBytes), maxPageBytes) }
+
+// fillPage passes entries to add, which reports whether it wrote the entry, until
+// the page is complete. It returns the key after which the next page starts, the
+// root if there is none. Every page moves on by at least one entry.
+func (l *listing) fillPage(limit int, add func(*store.Entry) (bool, error)) (after store.Key, err error) {
+	start := time.Now()
+	for nodes := 0; ; {
+		e, err := l.next()
+		if err != nil || e == nil {
+			return store.Key{}, err
+		}
+		full := nodes == limit || nodes > 0 && len(l.buf.b) >= l.options.pageBytes()
+		spent := l.answer.Tree.Work() > maxPageWork || time.Since(start) > maxPageTime
+		if full && !e.Skipped || spent && !after.IsRoot() {
+			return after, nil
+		}
+		after = e.Node.Key
+		if e.Skipped {
+			continue
+		}
+		if added, err := add(e); err != nil {
+			return store.Key{}, err
+		} else if added {
+			nodes++
+		}
+	}
+}
+
+// page writes one page of the directory's nodes.
+func (l *listing) page() error {
+	after, err := l.fillPage(cmp.Or(l.options.limit, maxLimit), func(e *store.Entry) (bool, error) {
+		// The first node may be in directories that an earlier page began.
+		for i, dir := range l.entered[:min(len(l.entered), e.Level-1)] {
+			if err := l.add(&store.Entry{Node: *dir, Level: i + 1}); err != nil {
+				return false, err
+			}
+		}
+		l.entered = nil
+		return true, l.add(e)
+	})
+	if !after.IsRoot() {
+		l.linkNext(keysPrefix+l.answer.Event.Node.Key.String(), after)
+	}
+	return err
+}
+
+// linkNext sets the headers that lead to the next page. The link has minIndex
+// beside atIndex, so that it works at a member that is a little behind.
+func (l *listing) linkNext(path string, after store.Key) {
+	var query strings.Builder
+	for rest := l.r.URL.RawQuery; rest != ""; {
+		var name, value string
+		name, value, rest, _ = httpserver.NextParameter(rest) // parseForm has checked it
+		if p, known := paramNamed(name); known && p != paramAfter && p != paramAtIndex && p != paramMinIndex {
+			query.WriteString(name + "=" + escapeParameter(value) + "&")
+		}
+	}
+	cursor, index := escapeParameter(after.String()), strconv.FormatUint(l.answer.Index, 10)
+	next := url.URL{Path: path, RawQuery: query.String() + "after=" + cursor + "&atIndex=" + index + "&minIndex=" + index}
+	l.w.Header().Set("Link", "<"+next.String()+`>; rel="next"`)
+	l.w.Header().Set(headerAfter, cursor)
+}
+
+// escapeParameter percent-encodes what cannot stand in both a query and a
+// header. Unlike url.QueryEscape it leaves usual keys as they are.
+func escapeParameter(s string) string {
+	var b []byte
+	for _, c := range []byte(s) {
+		if c <= ' ' || c > '~' || strings.IndexByte("\"#%&+,;<>[\\]^`{|}", c) >= 0 {
+			b = fmt.Appendf(b, "%%%02X", c)
+		} else {
+			b = append(b, c)
+		}
+	}
+	return string(b)
+}
+
+// charge takes from share what a buffer has grown by since it had *charged
+// bytes. Small buffers are free.
+func (b *buffer) charge(share *budget.Share, charged *int) error {
+	if len(b.b) < writeChunk || cap(b.b) == *charged {
+		return nil
+	}
+	if !share.Take(cap(b.b) - *charged) {
+		return budget.ErrExhausted
+	}
+	*charged = cap(b.b)
+	return nil
+}

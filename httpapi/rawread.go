@@ -1,0 +1,74 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+	"unsafe"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
+)
+
+// readRaw answers with the value of a key and nothing else.
+func (s *Server) readRaw(w http.ResponseWriter, r *http.Request, a cluster.Answer) {
+	node := a.Event.Node
+	if node.Dir {
+		a.Tree.Close()
+		s.writeError(w, r, &store.Error{Code: store.CodeNotFile, Cause: node.Key.String(), Index: a.Index})
+		return
+	}
+	h := w.Header()
+	// A stored page must not run as a script of this server's origin.
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Content-Security-Policy", "sandbox")
+	h.Add("Vary", "Accept")
+	if isNotModified(r, node) {
+		writeEmpty(w, http.StatusNotModified, a)
+		return
+	}
+	share := s.memory.Share()
+	defer share.Close()
+	if len(node.Value) > writeChunk && !share.Take(len(node.Value)) {
+		s.writeError(w, r, budget.ErrExhausted)
+		return
+	}
+	value := unsafe.Slice(unsafe.StringData(node.Value), len(node.Value)) //nolint:gosec // only read; saves a copy of the value
+	startAnswer(h, a, len(value))
+	h.Set(headerContentType, rawContentType(r, value))
+	w.WriteHeader(http.StatusOK)
+	writeBody(w, value)
+}
+
+func rawContentType(r *http.Request, value []byte) string {
+	acceptsJSON := r.Header["Accept"] == nil || httpserver.Accepts(r, "application/json", "application/*", "*/*")
+	switch {
+	case !utf8.Valid(value):
+		return "application/octet-stream"
+	case acceptsJSON && json.Valid(value):
+		return "application/json"
+	}
+	return "text/plain; charset=utf-8"
+}
+
+// isNotModified reports whether If-None-Match names the node's ETag. The
+// comparison is the weak one (RFC 9110 §13.1.2): proxies that compress add "W/".
+func isNotModified(r *http.Request, n *store.Node) bool {
+	for _, list := range r.Header["If-None-Match"] {
+		etag := string(appendETag(nil, n))
+		for tag := range strings.SplitSeq(list, ",") {
+			if tag = strings.TrimSpace(tag); tag == "*" || strings.TrimPrefix(tag, "W/") == etag {
+				return !n.Dir
+			}
+		}
+	}
+	return false
+}
+
+func appendETag(b []byte, n *store.Node) []byte {
+	return append(strconv.AppendUint(append(b, '"'), n.ModifiedIndex, 10), '"')
+}

@@ -1,0 +1,149 @@
+package httpapi
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
+)
+
+const (
+	// maxLimit is the most nodes or events in a page; defaultLimit applies to
+	// routes that are always paged.
+	maxLimit     = 10_000
+	defaultLimit = 1000
+
+	// minHeartbeat keeps a client from making the server write all the time.
+	minHeartbeat = 100 * time.Millisecond
+)
+
+// readOptions are the parameters of a GET or HEAD that etcd does not have
+// (docs/beyond-v2.md). A zero field means that the parameter was not given.
+type readOptions struct {
+	raw, base64      bool
+	keysOnly, hidden bool
+	count            bool
+	depth            int
+
+	paged           bool // one of limit, maxBytes and after was given
+	limit, maxBytes int
+	after           store.Key
+
+	atIndex, minIndex uint64
+
+	timeout, heartbeat time.Duration
+	eventStream        bool // server-sent events
+}
+
+// readOptions parses the options, which mean the same on every route.
+func (f *form) readOptions() readOptions {
+	o := readOptions{
+		raw:       f.bool(paramRaw),
+		base64:    f.base64(),
+		keysOnly:  f.bool(paramKeysOnly),
+		hidden:    f.bool(paramHidden),
+		count:     f.bool(paramCountNodes),
+		depth:     f.number(paramDepth, 1, math.MaxInt32),
+		paged:     f.given[paramLimit] || f.given[paramMaxBytes] || f.given[paramAfter],
+		limit:     f.number(paramLimit, 1, maxLimit),
+		maxBytes:  f.number(paramMaxBytes, 1, math.MaxInt32),
+		atIndex:   f.uint(paramAtIndex),
+		minIndex:  f.uint(paramMinIndex),
+		timeout:   f.duration(paramTimeout),
+		heartbeat: f.duration(paramHeartbeat),
+	}
+	if f.given[paramAfter] {
+		o.after = f.key(paramAfter)
+	}
+	if o.heartbeat > 0 {
+		o.heartbeat = max(o.heartbeat, minHeartbeat)
+	}
+	return o
+}
+
+// parseKeyRead completes p for a GET or HEAD of a key, and refuses options that
+// contradict each other.
+func (f *form) parseKeyRead(r *http.Request, p *params) {
+	o := f.readOptions()
+	o.eventStream = p.wait && httpserver.AcceptsEventStream(r)
+	if id := r.Header[httpserver.HeaderLastEventID]; o.eventStream && len(id) > 0 && id[0] != "" {
+		last, err := strconv.ParseUint(id[0], 10, 63)
+		if err != nil {
+			f.fail(store.CodeIndexNaN, `invalid value for "Last-Event-ID"`)
+		}
+		p.waitIndex = last + 1
+	}
+	switch {
+	case p.wait && (o.raw || o.count || o.atIndex > 0):
+		f.fail(store.CodeInvalidField, `"wait" cannot be used with "raw", "count" or "atIndex"`)
+	case o.raw && (o.base64 || o.count || o.keysOnly):
+		f.fail(store.CodeInvalidField, `"raw" cannot be used with "encoding", "count" or "keysOnly"`)
+	case o.count && o.paged:
+		f.fail(store.CodeInvalidField, `"count" cannot be used with "limit", "after" or "maxBytes"`)
+	case o.depth > 0 && !p.recursive:
+		f.fail(store.CodeInvalidField, `"depth" needs recursive=true`)
+	case o.heartbeat > 0 && !o.eventStream && (!p.wait || !p.stream):
+		f.fail(store.CodeInvalidField, `"heartbeat" needs wait=true and stream=true`)
+	}
+	p.read = o
+}
+
+// selection returns the part of a directory that the options ask for.
+func (o *readOptions) selection() store.Selection {
+	return store.Selection{After: o.after, Depth: o.depth, Hidden: o.hidden, Progress: o.paged || o.count}
+}
+
+// number returns an integer from low to high, 0 if it is not given.
+func (f *form) number(p param, low, high int) int {
+	if !f.given[p] {
+		return 0
+	}
+	n, err := strconv.Atoi(f.values[p])
+	if err != nil || n < low || n > high {
+		f.fail(store.CodeInvalidField, fmt.Sprintf("invalid value for %s: use a number from %d to %d", p.quoted(), low, high))
+	}
+	return n
+}
+
+// duration returns a duration in Go's syntax or in seconds. It is 0 only if the
+// parameter is not given: an explicit zero becomes a nanosecond.
+func (f *form) duration(p param) time.Duration {
+	if !f.given[p] {
+		return 0
+	}
+	text := f.values[p]
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		text += "s"
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		f.fail(store.CodeInvalidField, "invalid value for "+p.quoted()+": use a duration such as 30s or 1m30s, or a number of seconds")
+	}
+	return max(d, time.Nanosecond)
+}
+
+// choice returns one of the allowed words, "" if the parameter is not given.
+func (f *form) choice(p param, allowed ...string) string {
+	if f.given[p] && !slices.Contains(allowed, f.values[p]) {
+		f.fail(store.CodeInvalidField, "invalid value for "+p.quoted()+": use "+strings.Join(allowed, " or "))
+	}
+	return f.values[p]
+}
+
+// base64 reports whether values are in base64.
+func (f *form) base64() bool { return f.choice(paramEncoding, "base64") != "" }
+
+// key returns a key, the root if it is not given.
+func (f *form) key(p param) store.Key {
+	k := store.ParseKey(f.values[p])
+	if refused := k.Check(); refused != nil {
+		f.fail(refused.Code, "invalid value for "+p.quoted()+": "+refused.Cause)
+	}
+	return k
+}

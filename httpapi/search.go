@@ -1,0 +1,132 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/store"
+)
+
+const (
+	searchPath = "/v2/search"
+
+	// maxSearchText bounds q: matching a glob costs its length for each byte of a key.
+	maxSearchText = 1024
+)
+
+// searchQuery decides which nodes a search returns.
+type searchQuery struct {
+	text         string         // in lower case with ignoreCase
+	glob         *regexp.Regexp // for keys; nil without match=glob
+	keys, values bool           // where to look
+	ignoreCase   bool
+}
+
+// handleSearch answers with one page of the nodes below a prefix that match.
+func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
+	if park.IsTrial(w) {
+		return
+	}
+	w.Header()[headerClusterID] = s.clusterID
+	f := parseForm(r)
+	query, prefix := f.searchQuery(), f.key(paramPrefix)
+	p := params{recursive: true, quorum: f.bool(paramQuorum), seen: f.seen(r.Header), read: f.readOptions()}
+	p.read.paged = true
+	if f.err != nil {
+		s.writeError(w, r, f.err)
+		return
+	}
+	answer, err := s.get(r, prefix, &p)
+	if err != nil {
+		s.writeError(w, r, err)
+		return
+	}
+	l := s.newListing(w, r, answer, &p.read)
+	defer l.close()
+	if err := l.writeMatches(&query); err != nil {
+		s.writeError(w, r, err)
+	}
+}
+
+func (f *form) searchQuery() searchQuery {
+	in := f.choice(paramIn, "key", "value", "both")
+	q := searchQuery{
+		text: f.values[paramQuery], keys: in != "value", values: in != "key",
+		ignoreCase: f.choice(paramCase, "exact", "ignore") == "ignore",
+	}
+	if q.text == "" || len(q.text) > maxSearchText {
+		f.fail(store.CodeInvalidField, fmt.Sprintf(`"q" must be the text to search for, of 1 to %d bytes`, maxSearchText))
+		return q
+	}
+	q.text = q.fold(q.text)
+	if f.choice(paramMatch, "substring", "glob") == "glob" {
+		pattern := strings.NewReplacer(`\*`, `.*`, `\?`, `.`).Replace(regexp.QuoteMeta(q.text))
+		var err error
+		if q.glob, err = regexp.Compile(`(?s)^` + pattern + `$`); err != nil || !q.keys {
+			f.fail(store.CodeInvalidField, `match=glob is for keys, and needs a "q" in UTF-8`)
+		}
+	}
+	return q
+}
+
+func (q *searchQuery) fold(s string) string {
+	if q.ignoreCase {
+		return strings.ToLower(s)
+	}
+	return s
+}
+
+func (q *searchQuery) contains(s string) bool { return strings.Contains(q.fold(s), q.text) }
+
+func (q *searchQuery) matchesKey(k store.Key) bool {
+	if q.glob != nil {
+		return q.glob.MatchString(q.fold(k.String()))
+	}
+	return q.keys && q.contains(k.String())
+}
+
+// matches reports whether e, the entry that tree returned last, is a result.
+func (q *searchQuery) matches(tree *store.Tree, e *store.Entry) (bool, error) {
+	if found := q.matchesKey(e.Node.Key); found || !q.values {
+		return found, nil
+	}
+	if e.Large == 0 {
+		return q.contains(e.Node.Value), nil
+	}
+	value, err := tree.Value()
+	return q.contains(value), err
+}
+
+// writeMatches answers with a flat list of the nodes that match.
+func (l *listing) writeMatches(q *searchQuery) error {
+	if err := l.selectDirectory(); err != nil {
+		return err
+	}
+	l.buf.b = strconv.AppendUint(append(l.buf.b, `{"action":"search","index":`...), l.answer.Index, 10)
+	l.buf.b = append(l.buf.b, `,"nodes":[`...)
+	start := len(l.buf.b)
+	after, err := l.fillPage(cmp.Or(l.options.limit, defaultLimit), func(e *store.Entry) (bool, error) {
+		if found, err := q.matches(l.answer.Tree, e); err != nil || !found {
+			return false, err
+		}
+		if len(l.buf.b) > start {
+			l.buf.b = append(l.buf.b, ',')
+		}
+		defer l.end()
+		return true, l.begin(&e.Node, e.Large)
+	})
+	if err != nil {
+		return err
+	}
+	l.buf.b = append(l.buf.b, ']')
+	if !after.IsRoot() {
+		l.buf.b = appendString(append(l.buf.b, `,"after":`...), after.String())
+		l.linkNext(searchPath, after)
+	}
+	return l.finish()
+}
