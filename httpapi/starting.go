@@ -37,6 +37,9 @@ func (s *Server) handle(h http.Handler) { s.handler.Store(&h) }
 
 // serveNow answers a request as the member can at that moment.
 func (s *Server) serveNow(w http.ResponseWriter, r *http.Request) {
+	if s.drainer.Draining() {
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refusal does not reach the routes
+	}
 	if s.drainer.Admit(w, r) {
 		(*s.handler.Load()).ServeHTTP(w, r)
 	}

@@ -44,6 +44,10 @@ func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
 	if !d.refusing.Load() || isCheck(r.URL.Path) {
 		return true
 	}
+	if AcceptsEventStream(r) {
+		RetryEventStream(w, "the server is shutting down")
+		return false
+	}
 	w.Header().Set("Retry-After", "1")
 	WriteError(w, http.StatusServiceUnavailable, &store.Error{
 		Code: store.CodeRaftInternal, Cause: "the server is shutting down and has done nothing; send the request to another one",
