@@ -55,8 +55,10 @@ func (f *form) readOptions() readOptions {
 		maxBytes:  f.number(paramMaxBytes, 1, math.MaxInt32),
 		atIndex:   f.uint(paramAtIndex),
 		minIndex:  f.uint(paramMinIndex),
-		timeout:   f.duration(paramTimeout),
 		heartbeat: f.duration(paramHeartbeat),
+	}
+	if o.minIndex > 0 || f.bool(paramWait) { // elsewhere it means nothing and is ignored, as in v2
+		o.timeout = f.duration(paramTimeout)
 	}
 	if f.given[paramAfter] {
 		o.after = f.key(paramAfter)
