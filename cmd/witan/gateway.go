@@ -75,6 +75,7 @@ func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients 
 	if err := notifySystemd("READY=1"); err != nil {
 		log.Warn().Err(err).Msg("systemd was not told that the gateway is ready")
 	}
+	defer startWatchdog(func() {}, log)()
 	select {
 	case <-ctx.Done():
 		log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")

@@ -33,6 +33,9 @@ func writeHelp(w io.Writer) {
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 API.
 
 usage: witan [--name=value …]
+       witan health [--endpoints URL,URL]            ask whether members are ready
+       witan completion bash|zsh|fish                print a completion script
+       witan man                                     print the manual page
        witan restore --from FILE [--name=value …]    a member's data of a backup
        witan verify PATH                             check a backup or data directory
 

@@ -27,6 +27,12 @@ const (
 func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 {
 		switch args[0] {
+		case "health":
+			return runHealth(ctx, args[1:], env, stdout, stderr)
+		case "completion":
+			return runCompletion(args[1:], stdout, stderr)
+		case "man":
+			return runMan(args[1:], stdout, stderr)
 		case "restore":
 			return runRestore(ctx, args[1:], env, stdout, stderr)
 		case "verify":
@@ -88,7 +94,10 @@ func serve(ctx context.Context, c config, log zerolog.Logger) error {
 		return err
 	}
 	p.announce()
+	// Status takes locks of raft, the stores and the watchers, so a deadlock there blocks it.
+	stopWatchdog := startWatchdog(func() { p.node.Status() }, log)
 	err = p.wait(ctx)
+	stopWatchdog()
 	return errors.Join(err, p.close())
 }
 

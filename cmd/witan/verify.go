@@ -23,7 +23,7 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 	if len(args) != 1 {
 		return complain(stderr, &usageError{errors.New("verify needs the path of a backup or of a data directory")})
 	}
-	if args[0] == "-h" || args[0] == "--help" || args[0] == "-help" {
+	if isHelpFlag(args[0]) {
 		fmt.Fprint(stdout, verifyHelp)
 		return exitOK
 	}

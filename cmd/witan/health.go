@@ -1,0 +1,200 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const healthHelp = `witan health asks members or gateways whether they are ready to serve.
+
+usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
+
+  --endpoints                    URLs to ask (default the local member)
+  --live                         ask /livez instead of /readyz: only whether the process answers
+  --timeout                      limit for one request (default 3s)
+  --wait                         keep asking for this long, such as 1m (default ask once)
+  --ca-file                      CA certificates to verify https endpoints with
+  --cert-file                    client certificate
+  --key-file                     key of the client certificate
+
+It prints one line for each endpoint, and ends with status 1 unless all are healthy.
+The local member is found by the WITAN_* and ETCD_* variables and the configuration
+file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
+`
+
+const (
+	healthRetryPause = 200 * time.Millisecond
+	maxHealthBody    = 64 << 10
+)
+
+// healthOptions are the flags of `witan health`.
+type healthOptions struct {
+	endpoints                 stringList
+	live                      bool
+	timeout, wait             time.Duration
+	caFile, certFile, keyFile string
+}
+
+// runHealth is `witan health`.
+func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
+	o, err := parseHealthOptions(args, env)
+	if errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(stdout, healthHelp)
+		return exitOK
+	}
+	if err != nil {
+		return complain(stderr, err)
+	}
+	client, err := o.client()
+	if err != nil {
+		return complain(stderr, err)
+	}
+	results := make([]error, len(o.endpoints))
+	var checks sync.WaitGroup
+	for i, endpoint := range o.endpoints {
+		checks.Go(func() { results[i] = o.check(ctx, client, endpoint) })
+	}
+	checks.Wait()
+	status := exitOK
+	for i, err := range results {
+		if err != nil {
+			fmt.Fprintf(stdout, "%s is unhealthy: %v\n", o.endpoints[i], err)
+			status = exitFailed
+		} else {
+			fmt.Fprintf(stdout, "%s is healthy\n", o.endpoints[i])
+		}
+	}
+	return status
+}
+
+func parseHealthOptions(args, env []string) (*healthOptions, error) {
+	o := &healthOptions{}
+	s := flag.NewFlagSet("health", flag.ContinueOnError)
+	s.SetOutput(io.Discard) // complain prints the error
+	s.Var(&o.endpoints, "endpoints", "")
+	s.BoolVar(&o.live, "live", false, "")
+	s.DurationVar(&o.timeout, "timeout", 3*time.Second, "")
+	s.DurationVar(&o.wait, "wait", 0, "")
+	s.StringVar(&o.caFile, "ca-file", "", "")
+	s.StringVar(&o.certFile, "cert-file", "", "")
+	s.StringVar(&o.keyFile, "key-file", "", "")
+	switch err := s.Parse(args); {
+	case errors.Is(err, flag.ErrHelp):
+		return nil, err
+	case err != nil:
+		return nil, &usageError{fmt.Errorf("%w; see witan health --help", err)}
+	case s.NArg() > 0:
+		return nil, &usageError{fmt.Errorf("%q is not a flag; write witan health --endpoints URL,URL", s.Arg(0))}
+	case o.timeout <= 0:
+		return nil, &usageError{errors.New("--timeout must be more than 0")}
+	}
+	for _, endpoint := range o.endpoints {
+		if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return nil, &usageError{fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT", endpoint)}
+		}
+	}
+	if len(o.endpoints) > 0 {
+		return o, nil
+	}
+	local, err := localEndpoint(env)
+	o.endpoints = stringList{local}
+	return o, err
+}
+
+// localEndpoint returns where a member started with env answers health checks.
+// A container's health check has the environment of its main process.
+func localEndpoint(env []string) (string, error) {
+	c, _, err := parseConfig(nil, env)
+	if err != nil {
+		return "", err
+	}
+	urls := slices.Concat(c.ListenMetrics, c.ListenClient)
+	if len(urls) == 0 {
+		return "", errors.New("the settings name no URL to listen on; use --endpoints")
+	}
+	u, err := url.Parse(urls[0])
+	if err != nil {
+		return "", err
+	}
+	if host := u.Hostname(); host == "" || net.ParseIP(host).IsUnspecified() {
+		u.Host = net.JoinHostPort("127.0.0.1", u.Port())
+	}
+	return u.String(), nil
+}
+
+// client returns a client that ignores HTTP_PROXY: a proxy's health is not the question.
+func (o *healthOptions) client() (*http.Client, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if o.caFile != "" {
+		pem, err := os.ReadFile(o.caFile)
+		if err != nil {
+			return nil, fmt.Errorf("--ca-file: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("--ca-file: %s has no certificate in PEM form", o.caFile)
+		}
+	}
+	if o.certFile != "" || o.keyFile != "" {
+		cert, err := tls.LoadX509KeyPair(o.certFile, o.keyFile)
+		if err != nil {
+			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
+		}
+		config.Certificates = []tls.Certificate{cert}
+	}
+	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}, nil
+}
+
+// check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
+func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint string) error {
+	path := "/readyz"
+	if o.live {
+		path = "/livez"
+	}
+	for deadline := time.Now().Add(o.wait); ; {
+		err := askHealth(ctx, client, strings.TrimSuffix(endpoint, "/")+path)
+		if err == nil || !time.Now().Before(deadline) {
+			return err
+		}
+		select {
+		case <-time.After(healthRetryPause):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// askHealth returns nil for status 200, and otherwise the server's reasons on one line.
+func askHealth(ctx context.Context, client *http.Client, target string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return err
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return errors.Unwrap(err) // always a *url.Error, which would repeat the endpoint
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusOK {
+		return nil
+	}
+	var answer struct{ Reasons []string }
+	if json.NewDecoder(io.LimitReader(resp.Body, maxHealthBody)).Decode(&answer) != nil || len(answer.Reasons) == 0 {
+		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
+	}
+	return errors.New(strings.Join(answer.Reasons, "; "))
+}

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestHealthCommand(t *testing.T) {
+	t.Parallel()
+	ready := startProcess(t, t.TempDir()).url
+	// This member waits for a second one that never starts.
+	waiting := freeURL(t)
+	launch(t, t.TempDir(), "--listen-client-urls", waiting, "--initial-cluster", "default=http://localhost:2380,other=http://127.0.0.1:1")
+
+	for _, tt := range []struct {
+		args, env string
+		status    int
+		want      string
+	}{
+		{"--wait 1m --endpoints " + ready, "", exitOK, ready + " is healthy"},
+		{"--wait 1m", "ETCD_LISTEN_CLIENT_URLS=" + strings.Replace(ready, "127.0.0.1", "0.0.0.0", 1), exitOK, ready + " is healthy"},
+		{"--wait 1m", "ETCD_LISTEN_CLIENT_URLS=" + waiting + " WITAN_LISTEN_METRICS_URLS=" + ready, exitOK, ready + " is healthy"},
+		{"--wait 1m --live --endpoints " + waiting, "", exitOK, waiting + " is healthy"},
+		{"--timeout 1m --endpoints " + waiting, "", exitFailed, waiting + " is unhealthy: …start…"},
+		{"--timeout 1m --live --endpoints http://127.0.0.1:1," + ready, "", exitFailed, "http://127.0.0.1:1 is unhealthy: …refused\n" + ready + " is healthy"},
+		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, "… is unhealthy: /x/readyz answers 404 Not Found"},
+		{"--endpoints localhost:2379", "", exitUsage, "witan: --endpoints: … is not a URL; …\n…"},
+		{ready, "", exitUsage, "witan: … is not a flag; …\n…"},
+		{"--ca-file health.go", "", exitFailed, "witan: --ca-file: health.go has no certificate in PEM form"},
+	} {
+		var out strings.Builder
+		status := run(t.Context(), strings.Fields("health "+tt.args), strings.Fields(tt.env), &out, &out)
+		if status != tt.status || !matchesLines(tt.want, strings.TrimSpace(out.String())) {
+			t.Errorf("%s witan health %s: status %d\n%swant status %d\n%s", tt.env, tt.args, status, &out, tt.status, tt.want)
+		}
+	}
+}

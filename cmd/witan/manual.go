@@ -1,0 +1,104 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+const manHelp = `witan man prints the manual page witan(1).
+
+usage: witan man | man -l -
+`
+
+// subcommand is what the manual page and the completions know of `witan NAME`.
+type subcommand struct {
+	name     string
+	help     string // what --help prints; each flag begins an indented line
+	settings bool   // it also takes the flags of a member
+}
+
+func subcommands() []subcommand {
+	return []subcommand{
+		{name: "health", help: healthHelp},
+		{name: "restore", help: restoreHelp, settings: true},
+		{name: "verify", help: verifyHelp},
+		{name: "completion", help: completionHelp},
+		{name: "man", help: manHelp},
+	}
+}
+
+const manualHead = `.TH WITAN 1 "" "witan %s" "Witan Manual"
+.nh
+.ad l
+.SH NAME
+witan \- replicated key-value store that serves etcd's v2 API
+.SH SYNOPSIS
+.B witan
+[\fB\-\-\fIname\fR=\fIvalue\fR ...]
+.br
+.B witan
+\fIcommand\fR [\fIargument\fR ...]
+.SH DESCRIPTION
+Without a command, witan runs a member of a cluster until it gets SIGTERM or SIGINT.
+Each setting comes from the first of these that has it: a flag, a WITAN_ variable,
+an ETCD_ variable, the YAML file that \fB\-\-config\-file\fR names.
+.SH OPTIONS
+`
+
+const manualTail = `.SH EXIT STATUS
+0 for success, 2 for a command line that cannot be read, 1 for any other failure.
+.SH FILES
+.TP
+.I /etc/witan/witan.conf
+The environment of witan.service.
+.TP
+.I /var/lib/witan
+The data of witan.service.
+.SH SEE ALSO
+.BR witanctl (1),
+.I /usr/share/doc/witan/operations.md
+`
+
+// runMan is `witan man`.
+func runMan(args []string, stdout, stderr io.Writer) int {
+	switch {
+	case len(args) == 0:
+		writeManual(stdout)
+	case isHelpFlag(args[0]):
+		fmt.Fprint(stdout, manHelp)
+	default:
+		return complain(stderr, &usageError{errors.New("man takes no arguments")})
+	}
+	return exitOK
+}
+
+func isHelpFlag(arg string) bool { return arg == "-h" || arg == "-help" || arg == "--help" }
+
+// writeManual prints witan(1) in roff, from the same sources as --help.
+func writeManual(w io.Writer) {
+	// \& keeps a dot or an apostrophe at the start of a line from being read as a request.
+	escape := strings.NewReplacer(`\`, `\e`, "-", `\-`, "…", "...", "\n", "\n\\&").Replace
+	c := defaultConfig()
+	t := newFlagTable(&c)
+	fmt.Fprintf(w, manualHead, version)
+	section := ""
+	for _, k := range t.known {
+		if k.section == "" {
+			continue
+		}
+		if k.section != section {
+			section = k.section
+			fmt.Fprintf(w, ".SS %s\n", escape(section))
+		}
+		f := t.set.Lookup(k.name)
+		names := append([]string{"--" + k.name}, k.variables()...)
+		fmt.Fprintf(w, ".TP\n.B %s\n\\&%s\n", escape(strings.Join(names, ", ")), escape(f.Usage+defaultText(f)))
+	}
+	fmt.Fprintln(w, ".SH COMMANDS")
+	for _, s := range subcommands() {
+		fmt.Fprintf(w, ".SS %s\n.nf\n%s\n.fi\n", s.name, escape(strings.TrimSpace(s.help)))
+	}
+	fmt.Fprint(w, manualTail)
+}
