@@ -19,11 +19,12 @@ type Read struct {
 
 // Answer is what a read or a write gave, with the position it stands at.
 type Answer struct {
-	Event     *store.Event // nil when only positions are known
-	Tree      *store.Tree  // what is in the directory that was read, else nil; whoever gets it closes it
-	Index     uint64       // X-Etcd-Index
-	RaftIndex uint64       // X-Raft-Index: the log position applied on this member
-	Term      uint64       // X-Raft-Term
+	Event     *store.Event   // nil when only positions are known
+	Batch     []*store.Event // what a store.OpBatch did, in place of Event
+	Tree      *store.Tree    // what is in the directory that was read, else nil; whoever gets it closes it
+	Index     uint64         // X-Etcd-Index
+	RaftIndex uint64         // X-Raft-Index: the log position applied on this member
+	Term      uint64         // X-Raft-Term
 }
 
 // Member is one server of the cluster, as /v2/members shows it.

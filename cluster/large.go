@@ -14,6 +14,7 @@ const (
 	largeCommand  = 16 << 10 // bytes from which on a command is large
 	largeInFlight = 1 << 20
 	largeToken    = 64 << 10 // bytes that one token stands for
+	batchOpBytes  = 512      // what the work of one operation of a store.OpBatch counts as
 )
 
 // large lets large commands through.
@@ -26,8 +27,18 @@ func newLarge() large {
 	return large{tokens: make(chan struct{}, largeInFlight/largeToken), turn: make(chan struct{}, 1)}
 }
 
-// commandBytes is about how long a command is in the log.
-func commandBytes(cmd *store.Command) int { return len(cmd.Value) + len(cmd.PrevValue) }
+// commandBytes is about how long a command is in the log. A store.OpBatch always counts
+// as large, because a short one can be much work for the store.
+func commandBytes(cmd *store.Command) int {
+	if cmd.Op != store.OpBatch {
+		return len(cmd.Value) + len(cmd.PrevValue)
+	}
+	size := largeCommand
+	for i := range cmd.Batch {
+		size += batchOpBytes + len(cmd.Batch[i].Key.String()) + commandBytes(&cmd.Batch[i])
+	}
+	return size
+}
 
 // takeTurn waits until a command may go, and returns what to call when it has its answer. Only
 // a large one has to wait, at most g.timeout.

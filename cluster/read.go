@@ -23,7 +23,10 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if n.readOnly.Load() {
 		return Answer{}, ErrReadOnly
 	}
-	g := n.routeCommand(&cmd)
+	g, refused := n.routeCommand(&cmd)
+	if refused != nil {
+		return n.refuse(refused)
+	}
 	if n.order != nil {
 		cmd.Floor = max(n.frontier(), seen)
 	}
@@ -32,11 +35,11 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 		return Answer{}, err
 	}
 	_, term, _ := g.lead.now()
-	a := Answer{Event: p.result.Event, Index: p.result.Index, RaftIndex: p.raftIndex, Term: term}
+	a := Answer{Event: p.result.Event, Batch: p.result.Batch, Index: p.result.Index, RaftIndex: p.raftIndex, Term: term}
 	if p.result.Err != nil {
 		return a, p.result.Err
 	}
-	if a.Event == nil {
+	if a.Event == nil && a.Batch == nil {
 		return a, ErrTimeout // done at an earlier try, and what it did is no longer known
 	}
 	return a, nil

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"strconv"
 
 	"github.com/cespare/xxhash/v2"
@@ -34,9 +35,28 @@ func (n *Node) route(k store.Key) *group {
 
 // routeCommand routes a command. In-order keys of the root may be made by any
 // group, and they are by each in turn.
-func (n *Node) routeCommand(cmd *store.Command) *group {
-	if cmd.Op == store.OpCreateInOrder && cmd.Key.IsRoot() {
-		return n.groups[n.turn.Add(1)%uint64(len(n.groups))]
+func (n *Node) routeCommand(cmd *store.Command) (*group, *store.Error) {
+	switch {
+	case cmd.Op == store.OpBatch:
+		return n.routeBatch(cmd.Batch)
+	case cmd.Op == store.OpCreateInOrder && cmd.Key.IsRoot():
+		return n.groups[n.turn.Add(1)%uint64(len(n.groups))], nil
 	}
-	return n.route(cmd.Key)
+	return n.route(cmd.Key), nil
+}
+
+// routeBatch returns the one group that has all keys of a batch. The root is in every group.
+func (n *Node) routeBatch(ops []store.Command) (*group, *store.Error) {
+	var first store.Key
+	for i := range ops {
+		switch k := ops[i].Key; {
+		case first.IsRoot():
+			first = k
+		case !k.IsRoot() && n.route(k) != n.route(first):
+			cause := fmt.Sprintf("/%s and /%s are in different key groups, and a batch must stay in one; "+
+				"keys below one top-level directory always do", first.First(), k.First())
+			return nil, (&store.Error{Code: store.CodeInvalidField, Cause: cause}).AtOp(i)
+		}
+	}
+	return n.route(first), nil
 }

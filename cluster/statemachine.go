@@ -64,6 +64,9 @@ func (m *keyMachine) update(entries []sm.Entry) error {
 			if res.Event != nil && !res.Repeat {
 				events = append(events, res.Event)
 			}
+			if !res.Repeat {
+				events = append(events, res.Batch...)
+			}
 			events = append(events, res.Expired...)
 		}
 		e.Result = sm.Result{Value: 1}

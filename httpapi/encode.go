@@ -136,6 +136,10 @@ func appendError(b []byte, e *store.Error) []byte {
 	}
 	b = append(b, `,"index":`...)
 	b = strconv.AppendUint(b, e.Index, 10)
+	if e.InBatch {
+		b = append(b, `,"op":`...)
+		b = strconv.AppendInt(b, int64(e.Op), 10)
+	}
 	return append(b, "}\n"...)
 }
 

@@ -59,7 +59,10 @@ func writeNode(w http.ResponseWriter, answer cluster.Answer) {
 }
 
 func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
-	answer, err := s.backend.Do(r.Context(), p.command(r.Method, key, s.config.Now()), p.seen)
+	now := s.config.Now()
+	cmd := p.command(r.Method, key, now)
+	cmd.Time = now.UnixMilli()
+	answer, err := s.backend.Do(r.Context(), cmd, p.seen)
 	if err != nil {
 		s.writeError(w, r, err)
 		return

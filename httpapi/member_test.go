@@ -133,7 +133,7 @@ func (m *member) apply(c store.Command) (store.Result, uint64) {
 	defer m.mu.Unlock()
 	m.raftIndex++
 	r := m.st.Apply(m.raftIndex, &c)
-	events := r.Expired
+	events := append(r.Expired, r.Batch...)
 	if r.Event != nil {
 		events = append(events, r.Event)
 	}
@@ -158,7 +158,7 @@ func (m *member) Do(_ context.Context, c store.Command, _ uint64) (cluster.Answe
 	if r.Err != nil {
 		return cluster.Answer{}, r.Err
 	}
-	return cluster.Answer{Event: r.Event, Index: r.Index, RaftIndex: raftIndex, Term: 2}, nil
+	return cluster.Answer{Event: r.Event, Batch: r.Batch, Index: r.Index, RaftIndex: raftIndex, Term: 2}, nil
 }
 
 func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) {

@@ -7,11 +7,12 @@ import (
 // Result is what applying a command gave.
 type Result struct {
 	Event   *Event   // what a client's command did, nil if it was refused
+	Batch   []*Event // what OpBatch did: empty if it only checked, nil if it was refused
 	Expired []*Event // what OpAdvance let expire, in index order
 	Err     *Error   // the client's mistake, if it made one
 	Index   uint64   // the group's frontier afterwards
 	// Repeat says that the command had been done before and was not done
-	// again. Event is what it did then, nil if it was refused or that is no
+	// again. Event or Batch is what it did then, nil if it was refused or that is no
 	// longer known. It is told to no watcher.
 	Repeat bool
 
@@ -41,6 +42,7 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 		st := s.begin(commands[i].Floor)
 		before := st.head.removals
 		st.head.raftIndex, st.old = raftIndex, commands[i].Old
+		st.time, st.user = commands[i].Time, commands[i].User
 		r := s.run(&st, &commands[i])
 		if st.err != nil {
 			return results, s.broken(s.suspect(st.err))
@@ -73,19 +75,31 @@ func (s *Store) broken(err error) error {
 
 // run finds out whether the command was done before and does it if not.
 func (s *Store) run(st *step, c *Command) Result {
-	if c.Origin == 0 {
-		return s.dispatch(st, c)
-	}
-	if index, done := s.repeats.find(c); done {
-		return Result{Repeat: true, Event: st.eventAt(index)}
+	if c.Origin != 0 {
+		switch index, done := s.repeats.find(c); {
+		case done && c.Op == OpBatch:
+			return Result{Repeat: true, Batch: st.batchAt(index, c.Batch)}
+		case done:
+			return Result{Repeat: true, Event: st.eventAt(index)}
+		}
 	}
 	r := s.dispatch(st, c)
-	var index uint64
-	if r.Event != nil {
-		index = r.Event.Index
+	s.counts.applied(c.Op, &r)
+	if c.Origin != 0 {
+		s.repeats.record(c, r.firstIndex())
 	}
-	s.repeats.record(c, index)
 	return r
+}
+
+// firstIndex returns the index of the first event of a client's command, 0 if there is none.
+func (r *Result) firstIndex() uint64 {
+	switch {
+	case r.Event != nil:
+		return r.Event.Index
+	case len(r.Batch) > 0:
+		return r.Batch[0].Index
+	}
+	return 0
 }
 
 // dispatch is the one switch over the operations.
@@ -105,13 +119,16 @@ func (s *Store) dispatch(st *step, c *Command) (r Result) {
 		r.Event, r.Err = st.delete(c)
 	case OpCompareAndDelete:
 		r.Event, r.Err = st.compareAndDelete(c)
+	case OpBatch:
+		r.Batch, r.Err = s.applyBatch(st, c.Batch)
+	case OpCheck:
+		r.Err = st.check(c)
 	case OpAdvance:
 		r.Expired = st.advance(c)
 	case OpTick:
 	default:
 		st.err = fmt.Errorf("store: operation %d is unknown", c.Op)
 	}
-	s.counts.applied(c.Op, &r)
 	return r
 }
 
@@ -252,8 +269,13 @@ func (st *step) compare(c *Command) (record, *Error) {
 	if old.dir {
 		return old, st.refuse(CodeNotFile, c.Key.String())
 	}
+	return old, st.mismatch(c, &old)
+}
+
+// mismatch returns the answer if the node's value or index is not what the command expects.
+func (st *step) mismatch(c *Command, old *record) *Error {
 	var cause string
-	if c.PrevValue != "" && c.PrevValue != old.value {
+	if c.comparesValue() && c.PrevValue != old.value {
 		cause = fmt.Sprintf("[%s != %s]", c.PrevValue, old.value)
 	}
 	if c.PrevIndex != 0 && c.PrevIndex != old.modified {
@@ -263,7 +285,7 @@ func (st *step) compare(c *Command) (record, *Error) {
 		cause += fmt.Sprintf("[%d != %d]", c.PrevIndex, old.modified)
 	}
 	if cause != "" {
-		return old, st.refuse(CodeCompareFailed, cause)
+		return st.refuse(CodeCompareFailed, cause)
 	}
-	return old, nil
+	return nil
 }

@@ -55,7 +55,7 @@ const (
 // BackupInfo says what a backup is of.
 type BackupInfo struct {
 	ClusterID uint64
-	Index     uint64    // every change up to here is in it, and none after
+	Index     uint64    // no later change is in it; see NewBackup
 	Groups    int       // key groups of the cluster it was taken from
 	Time      time.Time // when it was taken, by the clock of the member
 	Version   string    // of the program

@@ -3,12 +3,15 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 )
 
 // commandFormat is the first byte of an encoded Command. It says not only how to
 // read a command but also what it does: whenever Apply learns to do something
 // differently, the format is a new one, and commands of the old one (Command.Old)
 // are applied as before. So replicas agree, whichever version has applied what.
+// A new operation or flag needs no new format, because no old command has it; like
+// a new format it needs a new protocol between members and a new layout.
 const (
 	commandFormatOld = 1 // no limit on the depth of a key
 	commandFormat    = 2
@@ -29,6 +32,10 @@ const (
 	flagPrevIndex
 	flagFloor
 	flagOrigin
+	flagTime
+	flagUser
+	flagPrevEmpty
+	flagAbsent
 	flagsEnd
 )
 
@@ -73,6 +80,26 @@ func (c *Command) AppendTo(b []byte) []byte {
 		b = binary.AppendVarint(b, c.Clock)
 		b = binary.AppendVarint(b, c.Step)
 	}
+	if flags&flagTime != 0 {
+		b = binary.AppendVarint(b, c.Time)
+	}
+	if flags&flagUser != 0 {
+		b = appendText(b, c.User)
+	}
+	if c.Op == OpBatch {
+		b = c.appendBatch(b)
+	}
+	return b
+}
+
+// appendBatch appends the number of operations, and each as a command with its length in front.
+func (c *Command) appendBatch(b []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(c.Batch)))
+	var op []byte
+	for i := range c.Batch {
+		op = c.Batch[i].AppendTo(op[:0])
+		b = append(binary.AppendUvarint(b, uint64(len(op))), op...)
+	}
 	return b
 }
 
@@ -92,6 +119,10 @@ func (c *Command) flags() uint64 {
 	set(flagPrevIndex, c.PrevIndex != 0)
 	set(flagFloor, c.Floor != 0)
 	set(flagOrigin, c.Origin != 0)
+	set(flagTime, c.Time != 0)
+	set(flagUser, c.User != "")
+	set(flagPrevEmpty, c.PrevEmpty)
+	set(flagAbsent, c.Absent)
 	return flags
 }
 
@@ -105,13 +136,70 @@ func (c *Command) flags() uint64 {
 // bytes may differ: others than AppendTo might write a number in more bytes than
 // it needs, or a flag for what is empty.
 func Decode(b []byte) (Command, error) {
-	in := cursor{rest: string(b)}
+	c, err := decodeCommand(string(b), false)
+	if err != nil {
+		return Command{}, fmt.Errorf("store: decode command: %w", err)
+	}
+	return c, nil
+}
+
+// decodeCommand reads a command of the log, or an operation of a batch.
+func decodeCommand(s string, inBatch bool) (Command, error) {
+	in := cursor{rest: s}
 	format := in.byte()
 	if in.err == nil && format != commandFormat && format != commandFormatOld {
-		return Command{}, fmt.Errorf("store: decode command: format %d is unknown", format)
+		return Command{}, fmt.Errorf("format %d is unknown", format)
 	}
 	c := Command{Old: format == commandFormatOld, Op: Op(in.byte())}
+	if in.err == nil && !c.allowed(inBatch) {
+		return Command{}, fmt.Errorf("operation %d is unknown", c.Op)
+	}
 	flags := in.uvarint()
+	c.readFields(&in, flags)
+	if c.Op == OpBatch {
+		if err := c.readBatch(&in); err != nil {
+			return Command{}, err
+		}
+	}
+	if err := in.end(); err != nil {
+		return Command{}, err
+	}
+	return c, c.check(flags)
+}
+
+// allowed reports whether the operation exists in the command's format and position.
+func (c *Command) allowed(inBatch bool) bool {
+	switch c.Op {
+	case OpAdvance, OpTick:
+		return !inBatch
+	case OpBatch:
+		return !inBatch && !c.Old
+	case OpCheck:
+		return inBatch
+	default:
+		return c.Op >= OpSet && c.Op <= OpCompareAndDelete
+	}
+}
+
+// readBatch reads the operations of a batch. Each gets its own copy of its bytes,
+// so that an event that is kept does not keep the whole batch in memory.
+func (c *Command) readBatch(in *cursor) error {
+	n := in.uvarint()
+	if n == 0 || n > MaxBatchOps {
+		return fmt.Errorf("a batch of %d operations", n)
+	}
+	c.Batch = make([]Command, n)
+	for i := range c.Batch {
+		var err error
+		if c.Batch[i], err = decodeCommand(strings.Clone(in.text()), true); err != nil {
+			return fmt.Errorf("operation %d of a batch: %w", i, err)
+		}
+	}
+	return nil
+}
+
+// readFields reads the key and the fields that the flags announce.
+func (c *Command) readFields(in *cursor, flags uint64) {
 	c.Key.path = in.text()
 	if flags&flagValue != 0 {
 		c.Value = in.text()
@@ -138,23 +226,21 @@ func Decode(b []byte) (Command, error) {
 	if c.Op == OpAdvance {
 		c.Clock, c.Step = in.varint(), in.varint()
 	}
+	if flags&flagTime != 0 {
+		c.Time = in.varint()
+	}
+	if flags&flagUser != 0 {
+		c.User = in.text()
+	}
 	c.Dir, c.Recursive = flags&flagDir != 0, flags&flagRecursive != 0
 	c.Refresh, c.HasTTL = flags&flagRefresh != 0, flags&flagTTL != 0
-	if err := in.end(); err != nil {
-		return Command{}, fmt.Errorf("store: decode command: %w", err)
-	}
-	if err := c.check(flags); err != nil {
-		return Command{}, fmt.Errorf("store: decode command: %w", err)
-	}
-	return c, nil
+	c.PrevEmpty, c.Absent = flags&flagPrevEmpty != 0, flags&flagAbsent != 0
 }
 
 // check returns what is wrong with a command that was read without trouble.
 func (c *Command) check(flags uint64) error {
 	switch {
-	case c.Op < OpSet || c.Op > OpTick:
-		return fmt.Errorf("operation %d is unknown", c.Op)
-	case flags >= flagsEnd:
+	case flags >= flagsEnd || c.Old && flags >= flagTime:
 		return fmt.Errorf("flags %#x are unknown", flags)
 	case !canonical(c.Key.path):
 		return fmt.Errorf("key %q is not canonical", c.Key.path)

@@ -1,5 +1,7 @@
 package store
 
+import "fmt"
+
 // Op is what a Command asks for. It is decided once, where a request is
 // parsed, and switched on once, in Apply.
 type Op uint8
@@ -13,8 +15,10 @@ const (
 	OpCompareAndSwap   Op = 5 // only if PrevValue and PrevIndex match
 	OpDelete           Op = 6
 	OpCompareAndDelete Op = 7
-	OpAdvance          Op = 8 // the group clock goes on by Step and what is due expires (design §5)
-	OpTick             Op = 9 // nothing but a floor (design §3)
+	OpAdvance          Op = 8  // the group clock goes on by Step and what is due expires (design §5)
+	OpTick             Op = 9  // nothing but a floor (design §3)
+	OpBatch            Op = 10 // all commands of Batch, or none
+	OpCheck            Op = 11 // in a batch only: the node exists and PrevValue and PrevIndex match, or it is Absent
 )
 
 // Command is one log entry of a key group: everything Apply needs to know, so
@@ -33,6 +37,16 @@ type Command struct {
 
 	PrevValue string // "" = not compared
 	PrevIndex uint64 // 0 = not compared
+	PrevEmpty bool   // check: PrevValue is compared though it is ""
+	Absent    bool   // check: there is no node at Key
+
+	// Batch holds the operations of OpBatch, 1…MaxBatchOps: changes of keys and checks.
+	// Time, User, Floor and what identifies the proposal are those of the batch.
+	Batch []Command
+
+	// Time and User are recorded with the events in the history and decide nothing.
+	Time int64  // the accepting member's wall clock, Unix milliseconds; 0 if it is not known
+	User string // who asked, at most MaxUserBytes long; "" if nobody has logged in
 
 	HasTTL     bool
 	TTL        int64 // seconds, 0…MaxTTL; with HasTTL
@@ -62,11 +76,24 @@ type Command struct {
 // Check returns the answer to a command for a key that no node may have, or nil.
 // Apply refuses it too; whoever proposes spares the log what comes to nothing.
 func (c *Command) Check() *Error {
+	if len(c.User) > MaxUserBytes {
+		return &Error{Code: CodeInvalidField, Cause: fmt.Sprintf("the user's name is longer than %d bytes", MaxUserBytes)}
+	}
+	for i := range c.Batch {
+		if e := c.Batch[i].Check(); e != nil {
+			return e.AtOp(i)
+		}
+	}
 	if c.Op == OpCreateInOrder {
 		return c.Key.Child("00000000000000000000").Check()
 	}
 	return c.Key.Check()
 }
+
+func (c *Command) comparesValue() bool { return c.PrevValue != "" || c.PrevEmpty }
+
+// MaxUserBytes is the longest Command.User.
+const MaxUserBytes = 255
 
 // MaxTTL is the longest TTL in seconds, some 220 years: until 2040 its end is a
 // time that nanoseconds in 64 bits can express.

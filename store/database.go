@@ -30,10 +30,10 @@ const firstVersion = 1 << 48
 
 // layout says how everything in a database is laid out. It stands in front of
 // the ledger. (In layouts before this one the ledger began with its own format, 1 or 2.)
-const layout = 6
+const layout = 7
 
-// oldestLayout is the one before, which this version reads, too: it knows of no removals
-// that hide nodes.
+// oldestLayout is the oldest that this version reads. Layout 6 added removals that
+// hide nodes, and 7 the times, users and batches of the history.
 const oldestLayout = 5
 
 // errLayout says that a database is no damaged one, but one of another version.
@@ -46,6 +46,8 @@ type database struct {
 	heard  badgerLogger
 	room   func() // Options.Room
 	forget func() // undoes allocateFiles
+
+	outdated bool // it had an older layout when it was opened
 
 	testifying sync.Mutex // guards said and writes of witness
 	witness    *os.File
@@ -341,6 +343,7 @@ func (d *database) readLedger() (string, error) {
 	if record[0] < oldestLayout || record[0] > layout {
 		return "", fmt.Errorf("%w: its layout is %d, this version reads %d", errLayout, record[0], layout)
 	}
+	d.outdated = record[0] < layout
 	return record[1:], nil
 }
 

@@ -55,6 +55,16 @@ type Error struct {
 	Code  Code
 	Cause string
 	Index uint64 // the group's frontier when the command was refused; 0 if it never reached the store
+
+	// InBatch says that operation number Op of a batch was refused, counted from 0.
+	InBatch bool
+	Op      int
+}
+
+// AtOp marks e as the answer to operation i of a batch and returns it.
+func (e *Error) AtOp(i int) *Error {
+	e.InBatch, e.Op = true, i
+	return e
 }
 
 // Message returns the text etcd sends for the code, byte for byte.

@@ -27,6 +27,9 @@ func FuzzDecode(f *testing.F) {
 		f.Add(c.Encode())
 	}
 	f.Add([]byte{1, 1, 0x80, 0x02, 2, '/', 'a', 0, 1, 2, 3}) // says that it has an origin, which is 0
+	batch := batchOf(opOn(store.OpCheck, "/a", ""), opOn(store.OpSet, "/a", "v"))
+	batch.Time, batch.User = 1<<40, "ann"
+	f.Add(batch.Encode())
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c, err := store.Decode(b)
@@ -56,6 +59,10 @@ func TestDecodeRefuses(t *testing.T) {
 		"no operation":    {1, 0, 0, 0},
 		"operation 10":    {1, 10, 0, 0},
 		"unknown flag":    {1, 1, 0x80, 0x04, 0},
+		"check alone":     (&store.Command{Op: store.OpCheck}).Encode(),
+		"empty batch":     (&store.Command{Op: store.OpBatch}).Encode(),
+		"nested batch":    (&store.Command{Op: store.OpBatch, Batch: []store.Command{batchOf(good)}}).Encode(),
+		"tick in a batch": (&store.Command{Op: store.OpBatch, Batch: []store.Command{{Op: store.OpTick}}}).Encode(),
 		"cut":             good.Encode()[:5],
 		"too much":        append(good.Encode(), 0),
 		"relative key":    {1, 1, 0, 1, 'a'},

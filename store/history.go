@@ -13,21 +13,54 @@ type trace struct {
 	refresh bool
 	clock   int64 // the group clock at the event: TTLs are shown as they were then
 	key     Key
+
+	continues bool   // the event before it is of the same batch
+	time      int64  // Command.Time
+	user      string // Command.User
 }
 
+// The flags of an encoded trace. They are part of the layout of the database.
+const (
+	traceRefresh = 1 << iota
+	traceContinues
+	traceTime // the time follows the clock
+	traceUser // the user follows
+	traceEnd
+)
+
 func (t *trace) encode() string {
-	b := make([]byte, 0, 12+len(t.key.path))
-	b = append(b, byte(t.action), 0)
+	var room [usualPlace]byte
+	b := binary.AppendVarint(append(room[:0], byte(t.action), 0), t.clock)
 	if t.refresh {
-		b[1] = 1
+		b[1] |= traceRefresh
 	}
-	b = binary.AppendVarint(b, t.clock)
+	if t.continues {
+		b[1] |= traceContinues
+	}
+	if t.time != 0 {
+		b[1] |= traceTime
+		b = binary.AppendVarint(b, t.time)
+	}
+	if t.user != "" {
+		b[1] |= traceUser
+		b = appendText(b, t.user)
+	}
 	return string(append(b, t.key.path...))
 }
 
 func decodeTrace(s string) (trace, error) {
 	in := cursor{rest: s}
-	t := trace{action: Action(in.byte()), refresh: in.byte() == 1, clock: in.varint()}
+	action, flags := Action(in.byte()), in.byte()
+	t := trace{action: action, refresh: flags&traceRefresh != 0, continues: flags&traceContinues != 0, clock: in.varint()}
+	if flags&traceTime != 0 {
+		t.time = in.varint()
+	}
+	if flags&traceUser != 0 {
+		t.user = in.text()
+	}
+	if flags >= traceEnd {
+		in.fail()
+	}
 	t.key.path = in.rest
 	if in.err != nil || t.action < ActionCreate || t.action > ActionExpire || t.key.IsRoot() || !canonical(t.key.path) {
 		return trace{}, fmt.Errorf("store: read history: %w", errMalformed)

@@ -193,6 +193,13 @@ func (s *kv) since(low uint64) (view, error) {
 	return s.holdLocked(min(low, s.head.frontier))
 }
 
+// wholeHistory returns a view that may read all events that are kept.
+func (s *kv) wholeHistory() (view, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.holdLocked(historyBase(&s.head))
+}
+
 // hold returns a view whose versions from low on are kept, without asking
 // whether they still are: the caller knows.
 func (s *kv) hold(low uint64) (view, error) {

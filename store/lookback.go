@@ -53,6 +53,9 @@ type lookBack struct {
 	events []*Event
 	bytes  int
 	traces int // looked at so far
+
+	// onMatch, if set, gets the events that are wanted; none is read or collected then.
+	onMatch func(match)
 }
 
 func (s *Store) newLookBack(v *view, q HistoryQuery) *lookBack {
@@ -160,6 +163,10 @@ func (l *lookBack) look(index uint64, value string) (fits bool, err error) {
 	}
 	if wanted, err := l.wants(&t, index); err != nil || !wanted {
 		return true, err
+	}
+	if l.onMatch != nil {
+		l.onMatch(match{index, t})
+		return true, nil
 	}
 	e, err := l.store.readEvent(l.view, index, &t)
 	if err != nil {

@@ -38,19 +38,21 @@ func TestRandomCommands(t *testing.T) {
 		p.m.expired = expired
 		defer func() { p.r.remove() }()
 		rt.Repeat(map[string]func(*rapid.T){
-			"":         p.check,
-			"command":  p.command,
-			"command2": p.command,
-			"command3": p.command,
-			"remove":   p.removal,
-			"repeat":   p.repeat,
-			"advance":  p.advance,
-			"get":      p.get,
-			"events":   p.events,
-			"past":     p.past,
-			"lookBack": p.lookBack,
-			"flush":    func(*rapid.T) { p.r.must(p.r.Flush()) },
-			"accident": p.accident,
+			"":          p.check,
+			"command":   p.command,
+			"command2":  p.command,
+			"command3":  p.command,
+			"remove":    p.removal,
+			"repeat":    p.repeat,
+			"batch":     p.batch,
+			"revisions": p.revisions,
+			"advance":   p.advance,
+			"get":       p.get,
+			"events":    p.events,
+			"past":      p.past,
+			"lookBack":  p.lookBack,
+			"flush":     func(*rapid.T) { p.r.must(p.r.Flush()) },
+			"accident":  p.accident,
 		})
 	})
 }

@@ -159,14 +159,12 @@ func (st *step) removeBelow(dir Key, index uint64) func(Key) bool {
 
 // listBelow lists what is below dir, in order of places. all is false if that is more than is removed at once.
 func (st *step) listBelow(dir Key) (nodes []taken, all bool) {
-	at := st.view.head.frontier
-	since := st.view.head.removals.since(dir.path, at)
 	most := st.store.opt.limits
 	size := 0
 	for lengths := []int{len(dir.path)}; len(lengths) > 0; lengths = lengths[1:] {
 		from, to := below(dir, lengths[0])
 		all = true
-		err := st.view.scanSince(from, to, at, since, func(place string, v version) bool {
+		st.scanBelow(dir, from, to, func(place string, v version) bool {
 			k, ok := parseNodePlace(place)
 			r, err := decodeRecord(v.value, v.index)
 			if !ok || err != nil {
@@ -187,7 +185,6 @@ func (st *step) listBelow(dir Key) (nodes []taken, all bool) {
 			}
 			return true
 		})
-		st.fail(err)
 		if !all || st.err != nil {
 			return nil, false
 		}

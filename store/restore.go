@@ -174,7 +174,7 @@ func (r *snapshotReader) header() (ledger, error) {
 	if err != nil {
 		return ledger{}, bad("header", err)
 	}
-	if magic[:len(snapshotMagic)] != snapshotMagic || magic[len(snapshotMagic)] != snapshotFormat {
+	if !BeginsSnapshot([]byte(magic)) {
 		return ledger{}, fmt.Errorf("it begins with %q: %w", magic, ErrBadSnapshot)
 	}
 	raw, err := r.text()

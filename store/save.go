@@ -24,6 +24,9 @@ type Backup struct {
 // NewBackup takes hold of the tree that the stores make up at info.Index,
 // which none of them is behind. The caller closes it. The error has code 401
 // if that tree is no longer kept.
+//
+// With several groups that index may lie inside of a batch. A backup never holds
+// part of one: it takes in the rest of the batch, and its index is raised to cover that.
 func NewBackup(stores []*Store, info BackupInfo) (*Backup, error) {
 	b := &Backup{info: info}
 	for _, s := range stores {
@@ -32,7 +35,13 @@ func NewBackup(stores []*Store, info BackupInfo) (*Backup, error) {
 			b.Close()
 			return nil, s.unreadable(err)
 		}
-		b.pages = append(b.pages, &pager{store: s, view: v, at: info.Index, from: string(rune(spaceNode)), more: true})
+		at, err := v.batchEnd(info.Index)
+		b.pages = append(b.pages, &pager{store: s, view: v, at: at, from: string(rune(spaceNode)), more: true})
+		if err != nil {
+			b.Close()
+			return nil, s.unreadable(err)
+		}
+		b.info.Index = max(b.info.Index, at)
 	}
 	return b, nil
 }

@@ -16,7 +16,7 @@ import (
 
 // A snapshot on the wire:
 //
-//	"WITN" format(1) length ledger
+//	"WITN" format length ledger
 //	records, in order of places and newest version first:
 //	    1 length place index length value
 //	    2 length place index                 the place was emptied
@@ -27,8 +27,9 @@ import (
 // the events of the history are made of: the versions from the one before the
 // oldest event on, and the removals among them.
 const (
-	snapshotMagic  = "WITN"
-	snapshotFormat = 1
+	snapshotMagic     = "WITN"
+	snapshotFormat    = 2
+	snapshotFormatOld = 1 // read too: its history has no times, users or batches
 
 	snapshotEnd     = 0
 	snapshotValue   = 1
@@ -38,7 +39,8 @@ const (
 // BeginsSnapshot reports whether the beginning of a file holds that of a
 // snapshot, behind what others have written in front of it.
 func BeginsSnapshot(b []byte) bool {
-	return bytes.Contains(b, append([]byte(snapshotMagic), snapshotFormat))
+	return bytes.Contains(b, append([]byte(snapshotMagic), snapshotFormat)) ||
+		bytes.Contains(b, append([]byte(snapshotMagic), snapshotFormatOld))
 }
 
 // ErrStopped says that writing or reading a snapshot was stopped by its caller.

@@ -35,7 +35,7 @@ func (t *tally) count(ok bool) {
 
 type counts struct {
 	gets    tally
-	ops     [OpTick + 1]tally
+	ops     [OpCheck + 1]tally
 	expired atomic.Uint64
 }
 

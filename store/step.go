@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -14,7 +15,11 @@ type step struct {
 	staged []mutation
 	old    bool // the command is one of before, and done as it was then
 
-	// Places emptied by this step. Only the expiry of several nodes reads what
+	time  int64       // Command.Time
+	user  string      // Command.User
+	batch *batchState // nil unless the command is a batch
+
+	// Places emptied by this step, for the expiry of several nodes. It reads what
 	// it has written, and all it writes is removals.
 	dead map[string]struct{}
 	gone []Key // directories that it has removed with a removal noted
@@ -77,6 +82,9 @@ func (st *step) refuseKey(k Key) *Error {
 
 // get returns the node at k, which is not the root.
 func (st *step) get(k Key) (r record, found bool) {
+	if st.batch != nil {
+		return st.getInBatch(k)
+	}
 	if st.dead != nil && st.isDead(nodePlace(k), k) {
 		return record{}, false
 	}
@@ -238,10 +246,32 @@ func (st *step) hasChildren(dir Key) (any bool) {
 
 // children calls each for the nodes in dir, in order, until it returns false.
 func (st *step) children(dir Key, each func(Key, *record) bool) {
-	err := st.view.children(dir, st.view.head.frontier, func(place string, k Key, r *record) bool {
-		return st.isDead(place, k) || each(k, r)
+	prefix := childrenPrefix(dir)
+	st.scanBelow(dir, prefix, after(prefix), func(place string, v version) bool {
+		r, err := decodeRecord(v.value, v.index)
+		if err != nil {
+			st.fail(fmt.Errorf("store: read node: %w", err))
+			return false
+		}
+		k := dir.Child(place[len(prefix):])
+		return st.isDead(place, k) || each(k, &r)
 	})
-	st.fail(err)
+}
+
+// scanBelow calls each for the nodes in [from, to), which are all below dir, in
+// order, until it returns false.
+func (st *step) scanBelow(dir Key, from, to string, each func(string, version) bool) {
+	if st.batch != nil {
+		st.scanInBatch(dir, from, to, each)
+	} else {
+		st.scanBefore(dir, from, to, each)
+	}
+}
+
+// scanBefore is scanBelow in the tree as it was before the step.
+func (st *step) scanBefore(dir Key, from, to string, each func(string, version) bool) {
+	h := &st.view.head
+	st.fail(st.view.scanSince(from, to, h.frontier, h.removals.since(dir.path, h.frontier), each))
 }
 
 func (st *step) stage(place string, v version) {
@@ -257,7 +287,8 @@ func (st *step) empty(place string, index uint64) {
 
 // happened enters the event in the history and moves the frontier to it.
 func (st *step) happened(e *Event) {
-	t := trace{action: e.Action, refresh: e.Refresh, clock: st.head.clock, key: e.Node.Key}
+	t := trace{action: e.Action, refresh: e.Refresh, clock: st.head.clock, key: e.Node.Key, time: st.time, user: st.user}
+	t.continues = st.batch != nil && st.head.newest != st.view.head.newest
 	st.stage(historyKey(e.Index), version{index: e.Index, value: t.encode()})
 	h := &st.head
 	h.frontier, h.newest = e.Index, e.Index

@@ -190,7 +190,13 @@ func (s *Store) openCurrent() error {
 	if err != nil {
 		return err
 	}
-	if err := removeOthers(s.opt.Dir, seq); err != nil {
+	err = removeOthers(s.opt.Dir, seq)
+	if err == nil && db.outdated {
+		// An older version would skip the log entries that it cannot read. It must
+		// find the new layout, and refuse to start, before the log has any of them.
+		err = db.writeLedger(l.encode())
+	}
+	if err != nil {
 		db.retire(false)
 		return err
 	}

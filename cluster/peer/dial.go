@@ -16,7 +16,7 @@ import (
 const (
 	raftPath = "/raft"
 	// raftProtocol changes with the handshake, and with what members write into their common logs.
-	raftProtocol = "witan-raft/2"
+	raftProtocol = "witan-raft/3"
 	headerURLs   = "X-Witan-Urls" // of the sender, with commas
 )
 

@@ -1,0 +1,118 @@
+package store
+
+import (
+	"slices"
+	"strings"
+)
+
+// Revision is an event of the history with what was recorded about its command.
+type Revision struct {
+	Event *Event
+	Time  int64  // Command.Time, Unix milliseconds; 0 if it is not known
+	User  string // Command.User
+}
+
+// RevisionQuery asks for the past of one key.
+type RevisionQuery struct {
+	Key    Key
+	Before uint64 // only events with a lower index; 0 means all
+	Limit  int    // the most revisions to return, at least 1
+}
+
+// RevisionPage is a part of the past of one key.
+type RevisionPage struct {
+	Position
+	Revisions []Revision // newest first
+	Next      uint64     // Before of the next page; 0 if the history has no more
+}
+
+// The history can only be read forwards. Revisions reads it in ranges, the newest first.
+const (
+	revisionRangeEvents = 1024    // events in a range, on average
+	revisionRanges      = 128     // ranges that one call reads at most
+	revisionPageBytes   = 1 << 20 // of keys and values; the event that exceeds it is the last of a page
+)
+
+// match is an event of the history whose nodes are not read yet.
+type match struct {
+	index uint64
+	trace trace
+}
+
+// Revisions returns the kept events that a watcher of the key was shown, newest
+// first. The work of a call is bounded, so a page may be short or empty though
+// Next is not 0. The error says that the history cannot be read.
+func (s *Store) Revisions(q RevisionQuery) (RevisionPage, error) {
+	v, err := s.kv.wholeHistory()
+	if err != nil {
+		return RevisionPage{}, err
+	}
+	defer v.release()
+	matches, next, err := s.newestMatches(&v, q)
+	if err != nil {
+		return RevisionPage{}, s.suspect(err)
+	}
+	page := RevisionPage{Position: Position{Index: v.head.frontier, RaftIndex: v.head.raftIndex}, Next: next}
+	size := 0
+	for i, m := range matches {
+		if i == q.Limit || size > revisionPageBytes {
+			page.Next = matches[i-1].index
+			break
+		}
+		e, err := s.readEvent(&v, m.index, &m.trace)
+		if err != nil {
+			return RevisionPage{}, s.suspect(err)
+		}
+		size += e.size()
+		page.Revisions = append(page.Revisions, Revision{Event: e, Time: m.trace.time, User: m.trace.user})
+	}
+	return page, nil
+}
+
+// newestMatches returns the events that the query asks for, newest first, and one
+// more than its limit if there is one. If it gives up before that, next is the
+// lowest index that it has looked at.
+func (s *Store) newestMatches(v *view, q RevisionQuery) (matches []match, next uint64, err error) {
+	h := &v.head
+	if h.count == 0 {
+		return nil, 0, nil
+	}
+	end := h.newest + 1
+	if q.Before != 0 {
+		end = min(end, q.Before)
+	}
+	width := ((h.newest-h.oldest)/uint64(h.count) + 1) * revisionRangeEvents
+	for ranges := 0; end > h.oldest && len(matches) <= q.Limit; ranges++ {
+		if ranges == revisionRanges {
+			return matches, end, nil
+		}
+		from := end - min(width, end-h.oldest)
+		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: q.Key}, Events: q.Limit + 1 - len(matches)})
+		if err != nil {
+			return nil, 0, err
+		}
+		slices.Reverse(found)
+		matches, end = append(matches, found...), from
+	}
+	return matches, 0, nil
+}
+
+// lastMatches returns the last q.Events events that the query includes, ascending.
+func (s *Store) lastMatches(v *view, q HistoryQuery) (found []match, err error) {
+	l := s.newLookBack(v, q)
+	l.onMatch = func(m match) {
+		if m.trace.key == q.Scope.Key { // so that a long key is in memory once
+			m.trace.key, m.trace.user = q.Scope.Key, strings.Clone(m.trace.user)
+		}
+		if found = append(found, m); len(found) > q.Events {
+			found = found[1:]
+		}
+	}
+	for l.next <= q.To && err == nil {
+		l.traces = 0
+		s.filter.turns <- struct{}{}
+		err = l.run()
+		<-s.filter.turns
+	}
+	return found, err
+}
