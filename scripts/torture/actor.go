@@ -55,13 +55,7 @@ func (a *actor) value() string {
 
 // do performs the operation and records it. Op says what to ask for: Kind, Key and, for compares, PrevValue and perhaps ByIndex.
 func (a *actor) do(ctx context.Context, op *history.Op) *history.Op {
-	if a.client == nil {
-		if !a.pinned && a.roster.url(a.at) == "" {
-			a.at = a.roster.after(a.at)
-		}
-		a.client = api.NewClient(a.roster.url(a.at), a.timeout)
-		a.client.Lie = a.lie
-	}
+	a.connect()
 	op.Client, op.Member = a.id, a.at
 	if op.Kind.Writes() && !op.Kind.Removes() && op.Value == "" {
 		op.Value = a.value()
@@ -89,6 +83,17 @@ func (a *actor) do(ctx context.Context, op *history.Op) *history.Op {
 		a.fallBack()
 	}
 	return op
+}
+
+// connect gives the actor a client, unless it has one.
+func (a *actor) connect() {
+	if a.client == nil {
+		if !a.pinned && a.roster.url(a.at) == "" {
+			a.at = a.roster.after(a.at)
+		}
+		a.client = api.NewClient(a.roster.url(a.at), a.timeout)
+		a.client.Lie = a.lie
+	}
 }
 
 // connection is the number of the connection the last request went over. It counts over all members.

@@ -34,6 +34,9 @@ func runKill(ctx context.Context, t *trial) error {
 		return err
 	}
 	l := t.startLoad(ctx, 2000)
+	if t.opt.kind == procs.Witan {
+		l.startBatches()
+	}
 	err = t.torment(ctx, t.rec.Clock.Now()+t.opt.duration)
 	l.end()
 	if err != nil {

@@ -26,6 +26,7 @@ type trial struct {
 	roamers *roamers       // nil unless started
 	askers  int            // clients so far that asked what a full disk does
 	lockers *lockers       // nil unless started
+	batches *batchLoad     // nil unless started
 	stuck   *procs.Member  // not healed, in a run that must fail
 	shelf   *shelf         // nil unless the members have disks of ours
 

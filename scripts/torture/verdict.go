@@ -180,6 +180,9 @@ func (t *trial) judge(listings []history.Listing, sequences []check.Sequence, up
 	t.rep.violate(check.RealTime(ops, order)...)
 	t.rep.violate(log.Writes(ops)...)
 	t.rep.violate(log.Chains(ops)...)
+	if t.batches != nil {
+		t.batches.judge(log)
+	}
 	if t.lockers != nil {
 		t.lockers.judge(ops, log)
 	}

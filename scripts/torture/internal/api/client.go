@@ -39,6 +39,8 @@ type Answer struct {
 	Message  string `json:"message"`
 	Cause    string `json:"cause"`
 	Declined bool   `json:"-"` // the member has begun nothing and says when to come again: it starts, or is short of memory
+
+	Events []Answer `json:"events"` // of a batch
 }
 
 // Client talks to one member over at most one connection. It is for one goroutine.
@@ -85,6 +87,7 @@ type Request struct {
 	Key    string
 	Form   url.Values // body of PUT and POST, query of the others
 	Seen   uint64     // sent as X-Etcd-Index when not 0: what the client knows of
+	Batch  string     // JSON for /v2/batch, in place of Key and Form
 }
 
 // Do sends a request and reads the answer. An error means that no whole answer came.
@@ -143,9 +146,13 @@ func (c *Client) exchange(ctx context.Context, r Request) (Answer, error) {
 func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	target := c.Base + "/v2/keys" + (&url.URL{Path: r.Key}).EscapedPath()
 	var body io.Reader
-	if r.Method == http.MethodPut || r.Method == http.MethodPost {
+	contentType := "application/x-www-form-urlencoded"
+	switch {
+	case r.Batch != "":
+		target, body, contentType = c.Base+"/v2/batch", strings.NewReader(r.Batch), "application/json"
+	case r.Method == http.MethodPut || r.Method == http.MethodPost:
 		body = strings.NewReader(r.Form.Encode())
-	} else if len(r.Form) > 0 {
+	case len(r.Form) > 0:
 		target += "?" + r.Form.Encode()
 	}
 	req, err := http.NewRequestWithContext(ctx, r.Method, target, body)
@@ -153,7 +160,7 @@ func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 		return nil, fmt.Errorf("api: %w", err)
 	}
 	if body != nil {
-		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		req.Header.Set("Content-Type", contentType)
 	}
 	if r.Seen > 0 {
 		req.Header.Set("X-Etcd-Index", strconv.FormatUint(r.Seen, 10))

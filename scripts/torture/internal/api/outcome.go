@@ -30,7 +30,7 @@ func Outcome(a Answer, err error) history.Outcome {
 		return history.Fail
 	case err != nil:
 		return history.Unknown
-	case a.Code == 0 && (a.Status == 200 || a.Status == 201) && a.Node != nil:
+	case a.Code == 0 && (a.Status == 200 || a.Status == 201) && (a.Node != nil || a.Action == "batch"):
 		return history.OK
 	case full(a), a.Declined:
 		return history.Fail
