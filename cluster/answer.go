@@ -15,6 +15,9 @@ type Read struct {
 	Quorum    bool   // linearizable, by ReadIndex; otherwise what this member has
 	Seen      uint64 // the client's X-Etcd-Index: the answer is not older (design §3)
 	At        uint64 // read the tree as it was right after this index; 0 means now
+
+	// History, if set, asks for the past changes of the key and not for its node.
+	History *store.RevisionQuery
 }
 
 // Answer is what a read or a write gave, with the position it stands at.
@@ -25,6 +28,8 @@ type Answer struct {
 	Index     uint64         // X-Etcd-Index
 	RaftIndex uint64         // X-Raft-Index: the log position applied on this member
 	Term      uint64         // X-Raft-Term
+
+	History *store.RevisionPage // what Read.History asked for, in place of Event
 }
 
 // Member is one server of the cluster, as /v2/members shows it.

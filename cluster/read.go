@@ -81,7 +81,7 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	if r.At != 0 {
 		return n.getAt(ctx, r)
 	}
-	if r.Key.IsRoot() && n.order != nil {
+	if r.Key.IsRoot() && n.order != nil && r.History == nil {
 		return n.getRoot(ctx, r)
 	}
 	g := n.route(r.Key)
@@ -92,6 +92,9 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 			return Answer{}, err
 		}
 	}
+	if r.History != nil {
+		return g.revisions(r.Key, *r.History)
+	}
 	found, serr := g.st.Read(r.Key, r.Recursive)
 	_, term, _ := g.lead.now()
 	a := Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: term}
@@ -99,6 +102,16 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 		return a, serr
 	}
 	return a, nil
+}
+
+// revisions reads a page of the past changes of a key.
+func (g *group) revisions(k store.Key, q store.RevisionQuery) (Answer, error) {
+	page, err := g.st.Revisions(k, q)
+	if err != nil {
+		return Answer{}, fmt.Errorf("cluster: read history: %w", err)
+	}
+	_, term, _ := g.lead.now()
+	return Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: term}, nil
 }
 
 // localPatience is how long a plain read of the root waits for the closed

@@ -15,11 +15,16 @@ import (
 
 // encodeEvent returns an event and its line end in memory of their own.
 func encodeEvent(e *store.Event) []byte {
+	return appendEvent(make([]byte, 0, eventSizeHint(e)), e)
+}
+
+// eventSizeHint is about as many bytes as an event takes.
+func eventSizeHint(e *store.Event) int {
 	size := 64 + sizeHint(e.Node)
 	if e.Prev != nil {
 		size += sizeHint(e.Prev)
 	}
-	return appendEvent(make([]byte, 0, size), e)
+	return size
 }
 
 // sizeHint is about as many bytes as a node takes.

@@ -65,9 +65,12 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
 	var refused *store.Error
 	var large *tooLargeError
+	var largeBatch *batchTooLargeError
 	switch {
 	case errors.As(err, &refused):
 		return statusOf(refused.Code), refused
+	case errors.As(err, &largeBatch):
+		return http.StatusRequestEntityTooLarge, largeBatch.answer
 	case errors.As(err, &large):
 		return http.StatusRequestEntityTooLarge, &store.Error{Code: store.CodeInvalidForm, Cause: large.Error()}
 	case errors.Is(err, cluster.ErrIndexTooHigh):

@@ -122,6 +122,9 @@ func parseForm(r *http.Request) form {
 	isForm, err := isFormType(r.Header)
 	switch {
 	case r.Method != http.MethodPut && r.Method != http.MethodPost:
+	case hasRawBody(r):
+		f.takeRawBody(r.URL.RawQuery, body)
+		return f
 	case err != nil:
 		f.fail(store.CodeInvalidForm, err.Error())
 	case isForm:

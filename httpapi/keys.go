@@ -68,9 +68,14 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 		return
 	}
 	event := answer.Event
-	body := event.Encoded(encodeEvent)
-	if p.noValueOnSuccess && !event.Action.Removes() {
+	var body []byte
+	switch {
+	case p.noValueOnSuccess && !event.Action.Removes():
 		body = []byte(`{"action":"` + event.Action.String() + "\"}\n")
+	case p.base64:
+		body = appendEventAs(nil, event, true)
+	default:
+		body = event.Encoded(encodeEvent)
 	}
 	if len(body) > writeChunk { // it is too late to refuse, but others find less
 		share := s.memory.Share()

@@ -165,6 +165,10 @@ func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) 
 	if err := m.refuse(r.Key.Check()); err != nil {
 		return cluster.Answer{}, err
 	}
+	if r.History != nil {
+		page, err := m.st.Revisions(r.Key, *r.History)
+		return cluster.Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: 2}, err
+	}
 	found, refused := m.st.ReadAt(r.Key, r.Recursive, cmp.Or(r.At, m.st.Frontier()))
 	if refused != nil {
 		return cluster.Answer{}, refused

@@ -47,6 +47,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 	server := httpapi.NewServer(m, httpapi.Config{})
 	handler := server.Handler()
 	patterns := map[string][]string{ // of the document for each of chi's
+		"/v2/history/*": {"/v2/history/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 	}

@@ -28,6 +28,7 @@ type params struct {
 	prevExist        bool // if hasPrevExist
 	hasPrevExist     bool
 	seen             uint64 // the request's X-Etcd-Index (design §3)
+	base64           bool   // of a write: its answer shows values in base64
 	read             readOptions
 }
 
@@ -66,6 +67,8 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 	p.seen = f.seen(r.Header)
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		f.parseKeyRead(r, &p)
+	} else {
+		f.parseKeyWrite(r, &p)
 	}
 	if f.err != nil {
 		return params{}, f.err

@@ -25,6 +25,9 @@ func (s *Server) routes() http.Handler {
 	// The key space: /v2/keys and everything below, see routePath.
 	r.With(httpserver.Allow("HEAD", "GET", "PUT", "POST", "DELETE")).HandleFunc(keysPrefix, s.handleKeys)
 
+	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)         // ours
+	r.With(httpserver.Allow("GET")).HandleFunc(historyPrefix+"/*", s.handleHistory) // ours
+
 	members := r.With(httpserver.Allow("GET", "POST", "DELETE", "PUT"))
 	members.HandleFunc(membersPrefix, s.handleMembers)
 	members.HandleFunc(membersPrefix+"/*", s.handleMembers)

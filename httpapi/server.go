@@ -39,6 +39,9 @@ type Config struct {
 	// with 413. 0 means 1 MiB.
 	MaxValueBytes int
 
+	// MaxBatchBytes is the longest body of POST /v2/batch. 0 means 1 MiB.
+	MaxBatchBytes int
+
 	// MemoryLimit is how many bytes of memory the whole process may use, for
 	// the store, raft and clients together. 0 means 1 GiB.
 	MemoryLimit int64
@@ -109,6 +112,9 @@ func NewServer(b Backend, c Config) *Server {
 func newServer(c Config) *Server {
 	if c.MaxValueBytes == 0 {
 		c.MaxValueBytes = defaultMaxValueBytes
+	}
+	if c.MaxBatchBytes == 0 {
+		c.MaxBatchBytes = defaultMaxBatchBytes
 	}
 	if c.Version == "" {
 		c.Version = defaultVersion

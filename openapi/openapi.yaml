@@ -132,6 +132,8 @@ paths:
         - $ref: '#/components/parameters/dir'
         - $ref: '#/components/parameters/noValueOnSuccess'
         - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/rawBody'
+        - $ref: '#/components/parameters/writeEncoding'
       requestBody: { $ref: '#/components/requestBodies/Creation' }
       responses: &writeResponses
         '200': { $ref: '#/components/responses/Event' }
@@ -212,6 +214,10 @@ paths:
         - $ref: '#/components/parameters/prevValue'
         - $ref: '#/components/parameters/noValueOnSuccess'
         - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/rawBody'
+        - $ref: '#/components/parameters/writeEncoding'
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifAbsent'
       requestBody: { $ref: '#/components/requestBodies/Change' }
       responses: *writeResponses
     post:
@@ -233,6 +239,8 @@ paths:
         - $ref: '#/components/parameters/prevIndex'
         - $ref: '#/components/parameters/prevValue'
         - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/writeEncoding'
+        - $ref: '#/components/parameters/ifMatch'
       responses: *writeResponses
 
   /v2/events:
@@ -347,6 +355,98 @@ paths:
       operationId: headSearch
       summary: The headers of a search
       parameters: *searchParameters
+      responses: *headResponses
+
+  /v2/batch:
+    post:
+      tags: [keys]
+      operationId: batch
+      summary: Do several operations at once, all or none
+      description: |
+        The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
+        decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
+        With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+      parameters:
+        - $ref: '#/components/parameters/writeEncoding'
+        - $ref: '#/components/parameters/seen'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/BatchRequest' }
+            example: { ops: [{ op: check, key: /cfg/owner, prevExist: false }, { op: set, key: /cfg/owner, value: me }, { op: set, key: /cfg/a, value: '1' }] }
+      responses:
+        '200':
+          description: All operations were done.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/BatchResult' }
+              example:
+                action: batch
+                index: 5
+                events:
+                  - { action: set, node: { key: /cfg/owner, value: me, modifiedIndex: 4, createdIndex: 4 } }
+                  - { action: set, node: { key: /cfg/a, value: '1', modifiedIndex: 5, createdIndex: 5 } }
+        '400': { $ref: '#/components/responses/Error' }
+        '403': { $ref: '#/components/responses/Error' }
+        '404': { $ref: '#/components/responses/Error' }
+        '408': { $ref: '#/components/responses/Error' }
+        '412': { $ref: '#/components/responses/Error' }
+        '413': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+
+  /v2/history/{key}:
+    parameters:
+      - $ref: '#/components/parameters/key'
+    get:
+      tags: [keys]
+      operationId: getHistory
+      summary: Read the past changes of one key, newest first
+      description: |
+        The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
+        refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+      parameters: &historyParameters
+        - name: after
+          in: query
+          description: Go on after the event with this index, that is, with older ones.
+          schema: { type: integer, format: int64, minimum: 0 }
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/valueEncoding'
+        - $ref: '#/components/parameters/quorum'
+        - $ref: '#/components/parameters/minIndex'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/seen'
+      responses:
+        '200':
+          description: The changes; none for a key that the history does not know.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+            X-Raft-Index: { $ref: '#/components/headers/X-Raft-Index' }
+            X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
+            Link: { $ref: '#/components/headers/Link' }
+            X-Witan-After: { $ref: '#/components/headers/X-Witan-After' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/HistoryPage' }
+              example: { index: 5, events: [{ action: set, node: { key: /cfg/a, value: '1', modifiedIndex: 5, createdIndex: 5 }, time: '2016-01-01T00:00:00.5Z' }] }
+        '400': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        '504': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [keys]
+      operationId: headHistory
+      summary: The headers that a GET would have
+      parameters: *historyParameters
       responses: *headResponses
 
   /v2/members:
@@ -948,6 +1048,26 @@ components:
       in: query
       description: Answer with the action alone if it went well.
       schema: { type: boolean }
+    rawBody:
+      name: raw
+      in: query
+      description: The body, of any type, is the value. All other parameters are in the query. Not in etcd.
+      schema: { type: boolean }
+    writeEncoding:
+      name: encoding
+      in: query
+      description: '`value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.'
+      schema: { type: string, enum: [base64] }
+    ifMatch:
+      name: If-Match
+      in: header
+      description: The key's `ETag`, which means the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+      schema: { type: string }
+    ifAbsent:
+      name: If-None-Match
+      in: header
+      description: Only `*`, which means the same as `prevExist=false`. Not in etcd.
+      schema: { type: string }
     seen:
       name: X-Etcd-Index
       in: header
@@ -994,7 +1114,10 @@ components:
               prevIndex: { type: integer, format: int64 }
               prevValue: { type: string }
               noValueOnSuccess: { type: boolean }
+              encoding: { type: string, enum: [base64] }
           example: { value: Hello world }
+        '*/*':
+          schema: { type: string, format: binary, description: 'With `raw=true`, the value.' }
     Creation:
       description: The parameters of the query, in a form. Those here win.
       content:
@@ -1006,7 +1129,10 @@ components:
               ttl: { type: integer, format: int64 }
               dir: { type: boolean }
               noValueOnSuccess: { type: boolean }
+              encoding: { type: string, enum: [base64] }
           example: { value: job1 }
+        '*/*':
+          schema: { type: string, format: binary, description: 'With `raw=true`, the value.' }
     PeerURLs:
       required: true
       description: Where the member serves the others, `http://HOST:PORT`, at most 16 of them.
@@ -1211,6 +1337,53 @@ components:
         message: { type: string }
         cause: { type: string }
         index: { type: integer, format: int64, description: What the member had seen. }
+        op: { type: integer, description: 'Which operation of a batch was refused, counted from 0.' }
+    BatchRequest:
+      type: object
+      required: [ops]
+      additionalProperties: false
+      properties:
+        ops: { type: array, minItems: 1, maxItems: 1000, items: { $ref: '#/components/schemas/BatchOp' } }
+    BatchOp:
+      type: object
+      description: The fields mean what the parameters of a single write do. One that the operation does not take is refused.
+      required: [op, key]
+      additionalProperties: false
+      properties:
+        op: { type: string, enum: [set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete, check] }
+        key: { type: string }
+        value: { type: string }
+        encoding: { type: string, enum: [base64], description: Of `value` and `prevValue`. }
+        ttl: { type: integer, format: int64, minimum: 0 }
+        dir: { type: boolean }
+        recursive: { type: boolean, description: For `delete`. }
+        refresh: { type: boolean, description: 'For `set`, `update` and `compareAndSwap`.' }
+        prevValue: { type: string, description: 'For `compareAndSwap`, `compareAndDelete` and `check`; in a `check` it may be empty.' }
+        prevIndex: { type: integer, format: int64, minimum: 0, description: 'For `compareAndSwap`, `compareAndDelete` and `check`.' }
+        prevExist: { type: boolean, description: For `check`. }
+    BatchResult:
+      type: object
+      required: [action, index, events]
+      properties:
+        action: { type: string, enum: [batch] }
+        index: { type: integer, format: int64, description: The index after the batch. }
+        events: { type: array, description: One for each operation that is no `check`., items: { $ref: '#/components/schemas/Event' } }
+    HistoryPage:
+      type: object
+      required: [index, events]
+      properties:
+        index: { type: integer, format: int64, description: What the member had seen. }
+        events: { type: array, items: { $ref: '#/components/schemas/Revision' } }
+    Revision:
+      type: object
+      description: An event with what was recorded about its request.
+      required: [action, node]
+      properties:
+        action: { type: string, enum: [set, create, update, delete, compareAndSwap, compareAndDelete, expire] }
+        node: { $ref: '#/components/schemas/Node' }
+        prevNode: { $ref: '#/components/schemas/Node' }
+        time: { type: string, format: date-time, description: By the clock of the member that took the request. An expiry has none. }
+        user: { type: string, description: 'Who sent the request, if a user had logged in.' }
     Member:
       type: object
       required: [id, name, peerURLs, clientURLs]

@@ -87,8 +87,8 @@ func (p *pair) revisions(t *rapid.T) {
 
 // revisions reads all pages of a key's past.
 func (r *replica) revisions(k store.Key, limit int) (all []store.Revision) {
-	for q := (store.RevisionQuery{Key: k, Limit: limit}); ; {
-		page, err := r.Revisions(q)
+	for q := (store.RevisionQuery{Limit: limit}); ; {
+		page, err := r.Revisions(k, q)
 		r.must(err)
 		all = append(all, page.Revisions...)
 		if q.Before = page.Next; page.Next == 0 {

@@ -1,6 +1,9 @@
 package store
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Spread is how far apart the deadlines of keys may be that were written at one
 // reading of the group clock.
@@ -103,4 +106,23 @@ func (s *Store) Events(from, to uint64, max int) ([]*Event, error) {
 		return nil, nil
 	}
 	return s.readEvents(&v, from, to, max)
+}
+
+// children calls each for the nodes in dir at index at, in order of their
+// names, until it returns false.
+func (v *view) children(dir Key, at uint64, each func(place string, k Key, r *record) bool) error {
+	prefix := childrenPrefix(dir)
+	var failed error
+	err := v.scanSince(prefix, after(prefix), at, v.head.removals.since(dir.path, at), func(place string, p version) bool {
+		r, err := decodeRecord(p.value, p.index)
+		if err != nil {
+			failed = fmt.Errorf("store: read node: %w", err)
+			return false
+		}
+		return each(place, dir.Child(place[len(prefix):]), &r)
+	})
+	if err == nil {
+		err = failed
+	}
+	return err
 }

@@ -143,22 +143,3 @@ func (v *view) missing(k Key, at uint64) *Error {
 	}
 	return &Error{Code: CodeKeyNotFound, Cause: missing.String(), Index: at}
 }
-
-// children calls each for the nodes in dir at index at, in order of their
-// names, until it returns false.
-func (v *view) children(dir Key, at uint64, each func(place string, k Key, r *record) bool) error {
-	prefix := childrenPrefix(dir)
-	var failed error
-	err := v.scanSince(prefix, after(prefix), at, v.head.removals.since(dir.path, at), func(place string, p version) bool {
-		r, err := decodeRecord(p.value, p.index)
-		if err != nil {
-			failed = fmt.Errorf("store: read node: %w", err)
-			return false
-		}
-		return each(place, dir.Child(place[len(prefix):]), &r)
-	})
-	if err == nil {
-		err = failed
-	}
-	return err
-}

@@ -12,9 +12,8 @@ type Revision struct {
 	User  string // Command.User
 }
 
-// RevisionQuery asks for the past of one key.
+// RevisionQuery says which part of the past of a key is wanted.
 type RevisionQuery struct {
-	Key    Key
 	Before uint64 // only events with a lower index; 0 means all
 	Limit  int    // the most revisions to return, at least 1
 }
@@ -42,13 +41,13 @@ type match struct {
 // Revisions returns the kept events that a watcher of the key was shown, newest
 // first. The work of a call is bounded, so a page may be short or empty though
 // Next is not 0. The error says that the history cannot be read.
-func (s *Store) Revisions(q RevisionQuery) (RevisionPage, error) {
+func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 	v, err := s.kv.wholeHistory()
 	if err != nil {
 		return RevisionPage{}, err
 	}
 	defer v.release()
-	matches, next, err := s.newestMatches(&v, q)
+	matches, next, err := s.newestMatches(&v, k, q)
 	if err != nil {
 		return RevisionPage{}, s.suspect(err)
 	}
@@ -72,7 +71,7 @@ func (s *Store) Revisions(q RevisionQuery) (RevisionPage, error) {
 // newestMatches returns the events that the query asks for, newest first, and one
 // more than its limit if there is one. If it gives up before that, next is the
 // lowest index that it has looked at.
-func (s *Store) newestMatches(v *view, q RevisionQuery) (matches []match, next uint64, err error) {
+func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match, next uint64, err error) {
 	h := &v.head
 	if h.count == 0 {
 		return nil, 0, nil
@@ -87,7 +86,7 @@ func (s *Store) newestMatches(v *view, q RevisionQuery) (matches []match, next u
 			return matches, end, nil
 		}
 		from := end - min(width, end-h.oldest)
-		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: q.Key}, Events: q.Limit + 1 - len(matches)})
+		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: k}, Events: q.Limit + 1 - len(matches)})
 		if err != nil {
 			return nil, 0, err
 		}

@@ -176,3 +176,24 @@ func FuzzStretch(f *testing.F) {
 		}
 	})
 }
+
+// TestOlderLayoutIsUpgraded wants the present layout on the disk before any command is applied.
+func TestOlderLayoutIsUpgraded(t *testing.T) {
+	o := filled(t)
+	s := openFor(t, o)
+	_, _, hash := s.Digest()
+	batch := s.kv.db.badger.NewManagedWriteBatch()
+	e := entry{place: ledgerKey, version: s.kv.db.ledger + 1, value: append([]byte{layout - 1}, s.commit.last().ledger...)}
+	if err := errors.Join(e.addTo(batch), batch.Flush(), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for _, outdated := range []bool{true, false} {
+		s = openFor(t, o)
+		if _, _, got := s.Digest(); got != hash || s.kv.db.outdated != outdated {
+			t.Errorf("hash %x, want %x; outdated %v, want %v", got, hash, s.kv.db.outdated, outdated)
+		}
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

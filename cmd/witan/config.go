@@ -54,6 +54,7 @@ type config struct {
 	Groups        int `flag:"groups" validate:"min=1,max=64"`
 	EventHistory  int `flag:"event-history" validate:"min=1"`
 	MaxValueBytes int `flag:"max-value-bytes" validate:"min=1,max=10485760"`
+	MaxBatchBytes int `flag:"max-batch-bytes" validate:"min=1,max=4194304"`
 
 	MemoryLimit string `flag:"memory-limit"` // such as 512MiB; "" = as findMemory finds it
 
@@ -95,6 +96,7 @@ func defaultConfig() config {
 		Token:           "etcd-cluster",
 		Groups:          1,
 		EventHistory:    100_000,
+		MaxBatchBytes:   1 << 20,
 		MaxValueBytes:   1 << 20,
 		LogLevel:        "info",
 		StrictReconfig:  true,

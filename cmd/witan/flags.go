@@ -104,6 +104,7 @@ func (t *flagTable) defineOwn(c *config) {
 		s.IntVar(&c.Groups, "groups", c.Groups, "raft groups the keys are spread over, 1 to 64; fixed for good")
 		s.IntVar(&c.EventHistory, "event-history", c.EventHistory, "past events of each group kept for watches")
 		s.IntVar(&c.MaxValueBytes, "max-value-bytes", c.MaxValueBytes, "longest value accepted, in bytes")
+		s.IntVar(&c.MaxBatchBytes, "max-batch-bytes", c.MaxBatchBytes, "longest batch accepted, in bytes of JSON")
 		s.StringVar(&c.MemoryLimit, "memory-limit", c.MemoryLimit, "memory the process may use, such as 512MiB (default what the cgroup or the machine allows)")
 		s.BoolVar(&c.ReplaceLostSelf, "replace-lost-self", c.ReplaceLostSelf, "with auto: a member that lost its data takes its own place again")
 		s.StringVar(&c.BackupDir, "backup-dir", c.BackupDir, "where to put scheduled backups (default none are made)")

@@ -196,6 +196,7 @@ func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 	return httpapi.Config{
 		Logger:        log,
 		MaxValueBytes: c.MaxValueBytes,
+		MaxBatchBytes: c.MaxBatchBytes,
 		MemoryLimit:   m.limit,
 		Version:       claimedVersion,
 		CORS:          c.CORS,

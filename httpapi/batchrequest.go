@@ -1,0 +1,187 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// batchOp is one operation of a batch as clients write it.
+type batchOp struct {
+	Op        string  `json:"op"`
+	Key       string  `json:"key"`
+	Value     string  `json:"value"`
+	Encoding  string  `json:"encoding"`
+	TTL       *uint64 `json:"ttl"`
+	Dir       bool    `json:"dir"`
+	Recursive bool    `json:"recursive"`
+	Refresh   bool    `json:"refresh"`
+	PrevValue *string `json:"prevValue"`
+	PrevIndex uint64  `json:"prevIndex"`
+	PrevExist *bool   `json:"prevExist"`
+}
+
+// batchOps lists the operations with the fields that each takes. Other fields
+// are refused: a condition that is ignored would turn into an unconditional write.
+var batchOps = map[string]struct {
+	op     store.Op
+	fields []string
+}{
+	"set":              {store.OpSet, []string{"value", "ttl", "dir", "refresh"}},
+	"create":           {store.OpCreate, []string{"value", "ttl", "dir"}},
+	"createInOrder":    {store.OpCreateInOrder, []string{"value", "ttl", "dir"}},
+	"update":           {store.OpUpdate, []string{"value", "ttl", "dir", "refresh"}},
+	"compareAndSwap":   {store.OpCompareAndSwap, []string{"value", "ttl", "refresh", "prevValue", "prevIndex"}},
+	"delete":           {store.OpDelete, []string{"dir", "recursive"}},
+	"compareAndDelete": {store.OpCompareAndDelete, []string{"prevValue", "prevIndex"}},
+	"check":            {store.OpCheck, []string{"prevValue", "prevIndex", "prevExist"}},
+}
+
+func refusal(code store.Code, format string, args ...any) *store.Error {
+	return &store.Error{Code: code, Cause: fmt.Sprintf(format, args...)}
+}
+
+// parseBatch returns the command that the body of POST /v2/batch asks for. With
+// base64 all values in it are encoded. Operations are decoded one by one, so that
+// a body with too many of them takes no more memory than one with the most.
+func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *store.Error) {
+	const shape = `the body must be JSON of the form {"ops":[{"op":"set","key":"/a","value":"1"}]}`
+	c := store.Command{Op: store.OpBatch, Time: now.UnixMilli()}
+	if !utf8.Valid(body) { // the decoder would replace such bytes
+		return c, refusal(store.CodeInvalidField, `the body is not UTF-8; send binary values with "encoding":"base64"`)
+	}
+	in := json.NewDecoder(bytes.NewReader(body))
+	in.DisallowUnknownFields()
+	if !readTokens(in, json.Delim('{'), "ops", json.Delim('[')) || !in.More() {
+		return c, refusal(store.CodeInvalidField, shape)
+	}
+	for i := 0; in.More(); i++ {
+		if i == store.MaxBatchOps {
+			return c, refusal(store.CodeInvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
+		}
+		var op batchOp
+		if err := in.Decode(&op); err != nil {
+			return c, explainBatchJSON(err).AtOp(i)
+		}
+		cmd, refused := op.command(base64, now)
+		if refused != nil {
+			return c, refused.AtOp(i)
+		}
+		c.Batch = append(c.Batch, cmd)
+	}
+	closed := readTokens(in, json.Delim(']'), json.Delim('}'))
+	if _, err := in.Token(); !closed || !errors.Is(err, io.EOF) {
+		return c, refusal(store.CodeInvalidField, shape)
+	}
+	return c, nil
+}
+
+// readTokens reports whether the given tokens come next.
+func readTokens(in *json.Decoder, tokens ...json.Token) bool {
+	for _, want := range tokens {
+		if got, err := in.Token(); err != nil || got != want {
+			return false
+		}
+	}
+	return true
+}
+
+// explainBatchJSON says why an operation cannot be decoded, with v2's code for the field.
+func explainBatchJSON(err error) *store.Error {
+	var wrong *json.UnmarshalTypeError
+	switch {
+	case !errors.As(err, &wrong):
+		return refusal(store.CodeInvalidField, "the operation cannot be read: %.200s", strings.TrimPrefix(err.Error(), "json: "))
+	case wrong.Field == "":
+		return refusal(store.CodeInvalidField, "an operation must be a JSON object")
+	case wrong.Field == "ttl":
+		return refusal(store.CodeTTLNaN, `"ttl" must be a whole number of seconds`)
+	case wrong.Field == "prevIndex":
+		return refusal(store.CodeIndexNaN, `"prevIndex" must be a whole number`)
+	}
+	return refusal(store.CodeInvalidField, "%q must be a %s", wrong.Field, wrong.Type)
+}
+
+// command checks the operation and returns it as the store takes it.
+func (o *batchOp) command(base64 bool, now time.Time) (store.Command, *store.Error) {
+	c := store.Command{
+		Op: batchOps[o.Op].op, Key: store.ParseKey(o.Key), Value: o.Value,
+		Dir: o.Dir || o.Recursive, Recursive: o.Recursive, Refresh: o.Refresh,
+		PrevIndex: o.PrevIndex, Absent: o.PrevExist != nil && !*o.PrevExist,
+	}
+	if e := o.checkFields(); e != nil {
+		return c, e
+	}
+	if o.PrevValue != nil {
+		c.PrevValue = *o.PrevValue
+	}
+	if base64 || o.Encoding != "" {
+		if e := decodeValues(&c.Value, &c.PrevValue); e != nil {
+			return c, e
+		}
+	}
+	c.PrevEmpty = o.PrevValue != nil && c.PrevValue == ""
+	if o.TTL != nil {
+		ttl := *o.TTL
+		if ttl > store.MaxTTL {
+			return c, refusal(store.CodeTTLNaN, `"ttl" is too large: it may be at most %d seconds`, store.MaxTTL)
+		}
+		c.HasTTL, c.TTL, c.Expiration = true, int64(ttl), expiration(now, int64(ttl))
+	}
+	return c, o.checkCombination(&c)
+}
+
+// checkFields refuses an unknown operation, and fields that it does not take.
+func (o *batchOp) checkFields() *store.Error {
+	kind, known := batchOps[o.Op]
+	switch {
+	case !known:
+		return refusal(store.CodeInvalidField, `"op" must be set, create, createInOrder, update, compareAndSwap, delete, compareAndDelete or check`)
+	case o.Key == "":
+		return refusal(store.CodeInvalidField, `"key" is missing`)
+	case o.Encoding != "" && o.Encoding != "base64":
+		return refusal(store.CodeInvalidField, `"encoding" can only be base64`)
+	}
+	for _, f := range []struct {
+		name  string
+		given bool
+	}{
+		{"value", o.Value != ""}, {"ttl", o.TTL != nil}, {"dir", o.Dir}, {"recursive", o.Recursive}, {"refresh", o.Refresh},
+		{"prevValue", o.PrevValue != nil}, {"prevIndex", o.PrevIndex != 0}, {"prevExist", o.PrevExist != nil},
+	} {
+		if f.given && !slices.Contains(kind.fields, f.name) {
+			return refusal(store.CodeInvalidField, "%s does not take %q, only %s", o.Op, f.name, strings.Join(kind.fields, ", "))
+		}
+	}
+	return nil
+}
+
+// checkCombination refuses fields that do not go together. c is the operation's command.
+func (o *batchOp) checkCombination(c *store.Command) *store.Error {
+	compares := o.PrevValue != nil || o.PrevIndex != 0
+	switch {
+	case c.PrevEmpty && c.Op != store.OpCheck:
+		return refusal(store.CodePrevValueRequired, `"prevValue" cannot be empty; a check can compare with an empty value`)
+	case !compares && (c.Op == store.OpCompareAndSwap || c.Op == store.OpCompareAndDelete):
+		return refusal(store.CodeInvalidField, `%s needs "prevValue" or "prevIndex"`, o.Op)
+	case !compares && c.Op == store.OpCheck && o.PrevExist == nil:
+		return refusal(store.CodeInvalidField, `check needs "prevValue", "prevIndex" or "prevExist"`)
+	case compares && c.Absent:
+		return refusal(store.CodeInvalidField, `"prevExist":false cannot hold together with "prevValue" or "prevIndex"`)
+	case c.Dir && c.Value != "":
+		return refusal(store.CodeInvalidField, `a directory has no "value"`)
+	case c.Refresh && c.Value != "":
+		return refusal(store.CodeRefreshValue, "A value was provided on a refresh")
+	case c.Refresh && !c.HasTTL:
+		return refusal(store.CodeRefreshTTLNeeded, "No TTL value set")
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"encoding/base64"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
+)
+
+// What a write can say beyond v2: a raw body, base64, and HTTP's conditional
+// headers (docs/beyond-v2.md).
+
+// hasRawBody reports whether the body of a PUT or POST is the value and not a form.
+func hasRawBody(r *http.Request) bool {
+	if !strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) {
+		return false
+	}
+	value, _ := httpserver.Parameter(r.URL.RawQuery, paramNames[paramRaw])
+	raw, _ := strconv.ParseBool(value) // parseKeyWrite refuses what is neither
+	return raw
+}
+
+// takeRawBody reads the parameters of a request whose body is the value.
+func (f *form) takeRawBody(query string, body []byte) {
+	f.scan(query)
+	if f.given[paramValue] || f.bool(paramDir) {
+		f.fail(store.CodeInvalidField, `"raw" cannot be used with "value" or "dir": the body is the value`)
+	}
+	f.given[paramValue], f.values[paramValue] = true, string(body)
+}
+
+// parseKeyWrite completes p for a PUT, POST or DELETE of a key.
+func (f *form) parseKeyWrite(r *http.Request, p *params) {
+	f.bool(paramRaw)
+	if p.base64 = f.base64(); p.base64 {
+		if e := decodeValues(&p.value, &p.prevValue); e != nil {
+			f.fail(e.Code, e.Cause)
+		}
+		if f.given[paramPrevValue] && p.prevValue == "" { // base64 of line ends only
+			f.fail(store.CodePrevValueRequired, `"prevValue" cannot be empty`)
+		}
+	}
+	if tags := r.Header["If-Match"]; tags != nil {
+		f.ifMatch(r.Method, strings.Join(tags, ","), p)
+	}
+	if tags := r.Header["If-None-Match"]; tags != nil {
+		f.ifNoneMatch(r.Method, strings.Join(tags, ","), p)
+	}
+}
+
+// decodeValues decodes a value and a prevValue from base64, in place.
+func decodeValues(value, prevValue *string) *store.Error {
+	names := [...]param{paramValue, paramPrevValue}
+	for i, text := range [...]*string{value, prevValue} {
+		decoded, err := base64.StdEncoding.DecodeString(*text)
+		if err != nil {
+			return refusal(store.CodeInvalidField, "invalid value for %s: %v; use the standard alphabet with padding, "+
+				"and %%2B for + in a form or query", names[i].quoted(), err)
+		}
+		*text = string(decoded)
+	}
+	return nil
+}
+
+// ifMatch turns the header into prevIndex, or for "*" into prevExist=true.
+func (f *form) ifMatch(method, tag string, p *params) {
+	index, err := strconv.ParseUint(strings.Trim(tag, `"`), 10, 64)
+	switch {
+	case method == http.MethodPost:
+		f.fail(store.CodeInvalidField, `"If-Match" can only be used with PUT and DELETE`)
+	case p.hasPrevExist && !p.prevExist:
+		f.fail(store.CodeInvalidField, `"If-Match" contradicts prevExist=false; send one of them`)
+	case tag == "*":
+		p.hasPrevExist, p.prevExist = true, true
+	case err != nil || index == 0: // as prevIndex, 0 would be no condition
+		f.fail(store.CodeIndexNaN, `invalid value for "If-Match": send one strong ETag of the key, or *`)
+	case p.prevIndex != 0 && p.prevIndex != index:
+		f.fail(store.CodeInvalidField, `"If-Match" and "prevIndex" differ; send one of them`)
+	default:
+		p.prevIndex = index
+	}
+}
+
+// ifNoneMatch turns the header into prevExist=false.
+func (f *form) ifNoneMatch(method, tag string, p *params) {
+	switch {
+	case method != http.MethodPut || tag != "*":
+		f.fail(store.CodeInvalidField, `a write takes "If-None-Match" only with PUT, and only as *`)
+	case p.prevExist || p.conditional() || p.refresh:
+		f.fail(store.CodeInvalidField, `"If-None-Match" contradicts a condition that needs the key to exist; send one of them`)
+	default:
+		p.hasPrevExist = true
+	}
+}
