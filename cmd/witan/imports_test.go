@@ -41,6 +41,10 @@ func rooms() map[string]room {
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
+		"cmd/witanctl": {
+			ours:   []string{"openapi/client", "openapi/client/api", "openapi/client/recipe"},
+			reason: "it uses the public API only",
+		},
 		"httpapi": {
 			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
@@ -140,10 +144,10 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// sameScript reports whether two packages belong to one program under scripts.
+// sameScript reports whether two packages belong to one program under scripts or cmd.
 func sameScript(a, b string) bool {
 	as, bs := strings.Split(a, "/"), strings.Split(b, "/")
-	return as[0] == "scripts" && len(as) > 1 && len(bs) > 1 && slices.Equal(as[:2], bs[:2])
+	return (as[0] == "scripts" || as[0] == "cmd") && len(as) > 1 && len(bs) > 1 && slices.Equal(as[:2], bs[:2])
 }
 
 // roomOf returns the longest path with rules that path is or lies below.

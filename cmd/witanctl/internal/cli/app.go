@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// App is one run of witanctl: its standard streams and its global flags. The
+// flags have their values when a command's RunE is called.
+type App struct {
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+
+	Connection   Connection
+	Output       Format
+	TotalTimeout time.Duration // 0 for none
+}
+
+// Run executes a command line, reports its error and returns the exit code.
+func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
+	root.SetIn(a.Stdin)
+	root.SetOut(a.Stdout)
+	root.SetErr(a.Stderr)
+	root.SilenceErrors, root.SilenceUsage = true, true
+	rejectUnknownCommands(root)
+
+	parsed := false // errors before this point are mistakes in the command line
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		if err := cmd.ValidateRequiredFlags(); err != nil {
+			return err
+		}
+		if err := cmd.ValidateFlagGroups(); err != nil {
+			return err
+		}
+		parsed = true
+		return applyEnvironment(root.PersistentFlags())
+	}
+	root.SetArgs(normalizeArgs(root, args))
+	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return ExitOK
+	}
+	if !parsed {
+		err = Usagef("%w; usage: %s (see --help)", err, cmd.UseLine())
+	}
+	return a.report(ctx, cmd, err)
+}
+
+// Bounded limits ctx to --total-timeout.
+func (a *App) Bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+	if a.TotalTimeout <= 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, a.TotalTimeout)
+}
+
+// Sleep waits for d and reports whether ctx is still alive.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// rejectUnknownCommands makes a mistyped subcommand an error at every level.
+// By default cobra prints the help of the parent and reports success.
+func rejectUnknownCommands(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		rejectUnknownCommands(sub)
+	}
+	if cmd.Runnable() {
+		return
+	}
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.SuggestionsMinimumDistance = 2
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return cmd.Help()
+		}
+		try := "--help"
+		if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
+			try = similar[0]
+		}
+		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), try)
+	}
+}

@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// maxProbeBytes is far more than the metrics of a member.
+const maxProbeBytes = 16 << 20
+
+// Cluster is a client that can also ask one particular member.
+type Cluster struct {
+	*client.Client
+	app    *App
+	config client.Config
+}
+
+// Cluster returns a client of the given endpoints. It sends no request, so it
+// works when the cluster does not.
+func (a *App) Cluster(ctx context.Context) (*Cluster, error) {
+	connection := a.Connection
+	connection.NoSync = true
+	config, err := connection.Config(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(config)
+	config.Username = "" // probes need none, and an advertised URL may be without TLS
+	return &Cluster{Client: c, app: a, config: config}, err
+}
+
+// Answer is the result of a probe.
+type Answer struct {
+	Status int
+	Header http.Header
+	Body   []byte
+}
+
+// Probe gets a path that needs no user from one endpoint, within
+// --total-timeout. An answer of any status is no error.
+func (c *Cluster) Probe(ctx context.Context, endpoint, path string) (Answer, error) {
+	ctx, cancel := c.app.Bounded(ctx)
+	defer cancel()
+	config := c.config
+	config.Endpoints = []string{endpoint}
+	one, err := client.New(config)
+	if err != nil {
+		return Answer{}, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, path, nil)
+	if err != nil {
+		return Answer{}, err
+	}
+	resp, err := one.Do(req)
+	if unavailable, ok := errors.AsType[*client.UnavailableError](err); ok {
+		err = unavailable.Errors[0]
+	}
+	if err != nil {
+		return Answer{}, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxProbeBytes))
+	return Answer{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
+}

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+)
+
+var (
+	passwordField = regexp.MustCompile(`"password":"(\\.|[^"\\])*"`)
+	shellSafe     = regexp.MustCompile(`^[\w%+,./:=@-]+$`)
+)
+
+// curlTransport prints each request as a command that can be pasted into a
+// shell. It never prints a password.
+type curlTransport struct {
+	next http.RoundTripper
+	out  io.Writer
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	line := "cURL Command: curl -X " + r.Method + " " + shellQuote(r.URL.Redacted())
+	if user, _, ok := r.BasicAuth(); ok {
+		line += " -u " + shellQuote(user)
+	}
+	switch body, kind := requestBody(r), r.Header.Get("Content-Type"); {
+	case body == "":
+	case kind == "application/x-www-form-urlencoded":
+		line += ` -d "` + body + `"`
+	default:
+		body = passwordField.ReplaceAllString(body, `"password":"***"`)
+		line += " -H " + shellQuote("Content-Type: "+kind) + " --data-raw " + shellQuote(body)
+	}
+	fmt.Fprintln(t.out, line)
+	return t.next.RoundTrip(r)
+}
+
+func requestBody(r *http.Request) string {
+	if r.GetBody == nil {
+		return ""
+	}
+	body, err := r.GetBody()
+	if err != nil {
+		return ""
+	}
+	defer body.Close()
+	data, _ := io.ReadAll(body) // it is in memory
+	return string(data)
+}
+
+func shellQuote(s string) string {
+	if shellSafe.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

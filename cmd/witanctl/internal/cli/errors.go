@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// The exit codes. All but the last are those of etcdctl.
+const (
+	ExitOK             = 0
+	ExitFailure        = 1 // bad arguments, or a failure that has no code of its own
+	ExitConnection     = 2 // no endpoint answered at the start
+	ExitUnknownCommand = 3
+	ExitServer         = 4 // a request failed
+	ExitUnhealthy      = 5
+	ExitInterrupted    = 130
+)
+
+// exitError is an error with an exit code.
+type exitError struct {
+	code  int
+	err   error // nil to print nothing
+	plain bool  // print it without "Error:"
+}
+
+func (e *exitError) Error() string {
+	if e.err == nil {
+		return fmt.Sprintf("exit code %d", e.code)
+	}
+	return e.err.Error()
+}
+
+func (e *exitError) Unwrap() error { return e.err }
+
+// Exit returns an error that ends witanctl with code and prints nothing.
+func Exit(code int) error { return &exitError{code: code} }
+
+// Failf returns an error that ends witanctl with code. Other errors give
+// ExitServer if they come from a request, and otherwise ExitFailure.
+func Failf(code int, format string, args ...any) error {
+	return &exitError{code: code, err: fmt.Errorf(format, args...)}
+}
+
+// Usagef returns an error about the arguments.
+func Usagef(format string, args ...any) error { return Failf(ExitFailure, format, args...) }
+
+// Plain makes err print without "Error:" and exit with ExitFailure, as errors
+// of etcdctl's member, user, role and auth commands do. It does not change nil,
+// or an error that already has an exit code.
+func Plain(err error) error {
+	if _, coded := errors.AsType[*exitError](err); coded || err == nil {
+		return err
+	}
+	return &exitError{code: ExitFailure, err: err, plain: true}
+}
+
+// Plainf is Plain for a new error.
+func Plainf(format string, args ...any) error { return Plain(fmt.Errorf(format, args...)) }
+
+// report prints err and returns the exit code.
+func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
+	_, answered := errors.AsType[*client.Error](err)
+	exit, coded := errors.AsType[*exitError](err)
+	switch {
+	case coded && exit.err == nil:
+		return exit.code
+	case ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))):
+		a.Warnf("Interrupted: %v", err)
+		return ExitInterrupted
+	case coded:
+	case answered || client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded):
+		exit = &exitError{code: ExitServer}
+	default:
+		exit = &exitError{code: ExitFailure}
+	}
+	line := err.Error()
+	if !exit.plain {
+		line = "Error:  " + line
+	}
+	// Scripts get the server's errors exactly as etcdctl prints them.
+	if hint := hintFor(cmd, err); hint != "" && (!answered || IsTerminal(a.Stderr)) {
+		line += "; " + hint
+	}
+	a.Warnf("%s", line)
+	return exit.code
+}
+
+// hintFor says what to try after an error, or returns "".
+func hintFor(cmd *cobra.Command, err error) string {
+	answer, answered := errors.AsType[*client.Error](err)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	switch {
+	case untrusted:
+		return "check --ca-file and the host name in --endpoints"
+	case notTLS:
+		return "try http:// in --endpoints"
+	case errors.Is(err, client.ErrOutcomeUnknown):
+		return "check the result before you try again"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "try 'witanctl doctor', or a longer --total-timeout"
+	case client.IsTemporary(err) && !answered:
+		return "check that the cluster runs, and --endpoints and the TLS flags"
+	case !answered:
+		return ""
+	case answer.Status == http.StatusUnauthorized:
+		return "check --username and the user's roles"
+	case answer.Status >= http.StatusInternalServerError:
+		return "try 'witanctl doctor'"
+	case answer.Code == client.ErrNotFile && cmd.Name() == "rm":
+		return "add --recursive to remove a directory"
+	}
+	return map[client.Code]string{
+		client.ErrKeyNotFound:    "'witanctl ls' and 'witanctl find' show what exists",
+		client.ErrCompareFailed:  "'witanctl get -o extended' shows the current value and index",
+		client.ErrNotFile:        "it is a directory, see 'witanctl ls'",
+		client.ErrNotDir:         "a key with a value cannot have children",
+		client.ErrKeyExists:      "'witanctl get' or 'witanctl ls' shows it",
+		client.ErrDirNotEmpty:    "'witanctl rm --recursive' removes it with its content",
+		client.ErrHistoryCleared: "use a newer index; members keep --event-history changes",
+	}[answer.Code]
+}

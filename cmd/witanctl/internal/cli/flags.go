@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+const defaultEndpoints = "http://127.0.0.1:2379,http://127.0.0.1:4001"
+
+// flagAliases returns the other names of a global flag in etcdctl v2 and v3.
+func flagAliases(name string) []string {
+	return map[string][]string{
+		"endpoints":     {"endpoint", "peers"},
+		"ca-file":       {"cacert"},
+		"cert-file":     {"cert"},
+		"key-file":      {"key"},
+		"username":      {"user"},
+		"timeout":       {"dial-timeout"},
+		"total-timeout": {"command-timeout"},
+	}[name]
+}
+
+// BindFlags defines the global flags.
+func (a *App) BindFlags(flags *pflag.FlagSet) {
+	c := &a.Connection
+	a.Output = FormatSimple
+	flags.VarP(&a.Output, "output", "o", "simple, extended, json or table")
+	flags.StringSliceVarP(&c.Endpoints, "endpoints", "C", nil, "client `URLs` of members, separated by commas (default "+defaultEndpoints+")")
+	flags.StringVarP(&c.DiscoverySRV, "discovery-srv", "D", "", "find the endpoints in the SRV records of this `domain`")
+	flags.BoolVar(&c.InsecureDiscovery, "insecure-discovery", false, "also accept SRV records of endpoints without TLS")
+	flags.BoolVar(&c.NoSync, "no-sync", false, "use only the given endpoints, not those that the members advertise")
+	flags.StringVar(&c.CAFile, "ca-file", "", "trust the certificate authorities in this `file`")
+	flags.StringVar(&c.CertFile, "cert-file", "", "present the client certificate in this `file`")
+	flags.StringVar(&c.KeyFile, "key-file", "", "`file` with the private key of the client certificate")
+	flags.StringVarP(&c.Username, "username", "u", "", "`user[:password]`; a missing password is asked for")
+	flags.StringVar(&c.PasswordFile, "password-file", "", "read the user's password from this `file`")
+	flags.DurationVar(&c.Timeout, "timeout", 2*time.Second, "time for one endpoint to respond before the next is tried")
+	flags.DurationVar(&a.TotalTimeout, "total-timeout", 5*time.Second, "time for a command over all endpoints, unless it waits or works on a tree")
+	flags.BoolVar(&c.Debug, "debug", false, "print each request as a curl command on standard error")
+
+	var aliases []*pflag.Flag
+	flags.VisitAll(func(f *pflag.Flag) {
+		for _, name := range flagAliases(f.Name) {
+			aliases = append(aliases, &pflag.Flag{Name: name, Value: f.Value, Hidden: true})
+		}
+	})
+	for _, alias := range aliases {
+		flags.AddFlag(alias)
+	}
+}
+
+// applyEnvironment sets the global flags that are not on the command line from
+// their variables.
+func applyEnvironment(flags *pflag.FlagSet) (err error) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		names := append([]string{f.Name}, flagAliases(f.Name)...)
+		if f.Hidden || slices.ContainsFunc(names, flags.Changed) {
+			return
+		}
+		if variable, value := lookupEnv(names...); value != "" {
+			if invalid := f.Value.Set(value); invalid != nil {
+				err = Usagef("%s: %w", variable, invalid)
+			}
+		}
+	})
+	return err
+}
+
+// lookupEnv returns the first variable that is set for one of the flag names.
+func lookupEnv(names ...string) (variable, value string) {
+	for _, prefix := range []string{"WITANCTL_", "ETCDCTL_"} {
+		for _, name := range names {
+			variable = prefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+			if value = os.Getenv(variable); value != "" {
+				return variable, value
+			}
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+)
+
+// ReadInput reads a whole file, or standard input if name is "-".
+func (a *App) ReadInput(ctx context.Context, name string) ([]byte, error) {
+	if name == "-" && IsTerminal(a.Stdin) {
+		a.Warnf("Reading from the terminal; end with Ctrl-D.")
+	}
+	return interruptible(ctx, func() ([]byte, error) {
+		if name == "-" {
+			return io.ReadAll(a.Stdin)
+		}
+		return os.ReadFile(name) //nolint:gosec // the user names the file
+	})
+}
+
+// AskPassword reads a password from the terminal without echo. If standard
+// input is not a terminal it reads one line from there, without a prompt.
+func (a *App) AskPassword(ctx context.Context, prompt string) (string, error) {
+	if !IsTerminal(a.Stdin) {
+		return a.readLine(ctx)
+	}
+	fd := int(a.Stdin.(*os.File).Fd())
+	state, err := term.GetState(fd)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = term.Restore(fd, state) }() // echo must come back after Ctrl-C too
+	fmt.Fprint(a.Stderr, prompt)
+	defer fmt.Fprintln(a.Stderr)
+	password, err := interruptible(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	return string(password), err
+}
+
+// readLine reads byte by byte, because a value may follow the line.
+func (a *App) readLine(ctx context.Context) (string, error) {
+	line, err := interruptible(ctx, func() (line []byte, err error) {
+		for b := make([]byte, 1); ; line = append(line, b[0]) {
+			if _, err := io.ReadFull(a.Stdin, b); err != nil || b[0] == '\n' {
+				return line, err
+			}
+		}
+	})
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return strings.TrimSuffix(string(line), "\r"), err
+}
+
+// interruptible returns when read does or when ctx ends. In the second case
+// the read is abandoned; the process is about to exit.
+func interruptible(ctx context.Context, read func() ([]byte, error)) ([]byte, error) {
+	var data []byte
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		data, err = read()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return data, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}

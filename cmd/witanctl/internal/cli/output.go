@@ -1,0 +1,134 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+)
+
+// Format is the value of --output.
+type Format string
+
+// The output formats. A command treats one that it does not have as FormatSimple.
+const (
+	FormatSimple   Format = "simple"
+	FormatExtended Format = "extended"
+	FormatJSON     Format = "json"
+	FormatTable    Format = "table" // the terminal's layout, also in a pipe
+)
+
+// String implements pflag.Value.
+func (f *Format) String() string { return string(*f) }
+
+// Type implements pflag.Value.
+func (*Format) Type() string { return "format" }
+
+// Set implements pflag.Value.
+func (f *Format) Set(name string) error {
+	switch Format(name) {
+	case FormatSimple, FormatExtended, FormatJSON, FormatTable:
+		*f = Format(name)
+		return nil
+	}
+	return errors.New("the formats are simple, extended, json and table")
+}
+
+// JSON reports whether the user asked for JSON.
+func (a *App) JSON() bool { return a.Output == FormatJSON }
+
+// Pretty reports whether standard output is laid out for a person.
+func (a *App) Pretty() bool {
+	return a.Output == FormatTable || !a.JSON() && IsTerminal(a.Stdout)
+}
+
+// PrintJSON writes v to standard output as one line of JSON.
+func (a *App) PrintJSON(v any) error { return json.NewEncoder(a.Stdout).Encode(v) }
+
+// Result writes v if the user asked for JSON, and otherwise one line of text.
+func (a *App) Result(v any, format string, args ...any) error {
+	if a.JSON() {
+		return a.PrintJSON(v)
+	}
+	_, err := fmt.Fprintln(a.Stdout, fmt.Sprintf(format, args...))
+	return err
+}
+
+// Warnf writes one line to standard error.
+func (a *App) Warnf(format string, args ...any) {
+	fmt.Fprintln(a.Stderr, oneLine(fmt.Sprintf(format, args...)))
+}
+
+func oneLine(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "; ") }
+
+// IsTerminal reports whether a stream is a terminal.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// hasEscapes reports whether a stream understands ANSI escape sequences.
+func hasEscapes(stream any) bool { return IsTerminal(stream) && os.Getenv("TERM") != "dumb" }
+
+// Color is an ANSI text attribute.
+type Color string
+
+// The attributes in use.
+const (
+	Bold   Color = "1"
+	Faint  Color = "2"
+	Red    Color = "31"
+	Green  Color = "32"
+	Yellow Color = "33"
+	Blue   Color = "34"
+)
+
+// Paint colors text if standard output is a terminal and NO_COLOR is not set.
+func (a *App) Paint(color Color, text string) string {
+	if os.Getenv("NO_COLOR") != "" || !hasEscapes(a.Stdout) {
+		return text
+	}
+	return "\x1b[" + string(color) + "m" + text + "\x1b[0m"
+}
+
+// ClearScreen empties the terminal, if standard output is one.
+func (a *App) ClearScreen() {
+	if !a.JSON() && hasEscapes(a.Stdout) {
+		fmt.Fprint(a.Stdout, "\x1b[H\x1b[2J")
+	}
+}
+
+// Printable returns s, or s as a quoted Go string if it has line breaks, other
+// control characters or invalid UTF-8. Stored data then cannot break a line of
+// output or send commands to the terminal.
+func Printable(s string) string {
+	if utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+// Preview returns a value as one line. It is shortened for a person and
+// complete in a pipe.
+func (a *App) Preview(value string) string {
+	const width = 60
+	text := Printable(value)
+	if !a.Pretty() || utf8.RuneCountInString(text) <= width {
+		return text
+	}
+	return fmt.Sprintf("%.*s… (%d bytes)", width, text, len(value))
+}
+
+// Count returns "1 key" or "2 keys".
+func Count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}

@@ -1,0 +1,86 @@
+package keys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// killDelay is how long a command may take to end after SIGTERM.
+const killDelay = 5 * time.Second
+
+func execWatchCommand(app *cli.App) *cobra.Command {
+	w := watcher{app: app}
+	var parallel uint16
+	cmd := &cobra.Command{
+		Use:   "exec-watch KEY -- COMMAND [ARG...]",
+		Short: "Run a command for each change",
+		Long: `Run a command for each change, with the variables ETCD_WATCH_ACTION,
+ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX. Changes of
+directories are skipped. A command that fails does not end the watch. Commands
+that still run when witanctl is interrupted get SIGTERM.`,
+		Example: `  witanctl exec-watch /app/config -- systemctl reload app
+  witanctl exec-watch -r --parallel 1 /app -- sh -c 'echo "$ETCD_WATCH_KEY=$ETCD_WATCH_VALUE"'`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) < 2 {
+				return cli.Usagef("key and command to exec required")
+			}
+			key, argv := args[0], args[1:]
+			if _, err := exec.LookPath(args[0]); cmd.ArgsLenAtDash() < 0 && err == nil {
+				key, argv = args[len(args)-1], args[:len(args)-1] // etcdctl's order without "--"
+			}
+			if _, err := exec.LookPath(argv[0]); err != nil {
+				return err
+			}
+			return w.execEach(cmd.Context(), key, argv, max(int(parallel), 1))
+		},
+	}
+	w.bind(cmd)
+	cmd.Flags().Uint16Var(&parallel, "parallel", 64, "run at most this `number` of commands at once; 1 keeps their order")
+	return cmd
+}
+
+func (w *watcher) execEach(ctx context.Context, key string, argv []string, parallel int) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	slots := make(chan struct{}, parallel)
+	for r, err := range w.changes(ctx, key) {
+		if err != nil {
+			return err
+		}
+		if r.Node.Dir {
+			w.app.Warnf("Ignored dir %s change", r.Node.Key)
+			continue
+		}
+		slots <- struct{}{}
+		running.Go(func() {
+			w.exec(ctx, argv, r)
+			<-slots
+		})
+	}
+	return nil
+}
+
+func (w *watcher) exec(ctx context.Context, argv []string, r *client.Response) {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // the user's own command
+	cmd.Stdout, cmd.Stderr = w.app.Stdout, w.app.Stderr
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, killDelay
+	cmd.Env = append(os.Environ(),
+		"ETCD_WATCH_ACTION="+r.Action, "ETCD_WATCH_KEY="+r.Node.Key, "ETCD_WATCH_VALUE="+r.Node.Value,
+		fmt.Sprint("ETCD_WATCH_MODIFIED_INDEX=", r.Node.ModifiedIndex))
+	err := cmd.Run()
+	if _, ran := errors.AsType[*exec.ExitError](err); err != nil && !ran && ctx.Err() == nil {
+		// Usually the value does not fit into a variable: it is too long or has a zero byte.
+		w.app.Warnf("Skipped the change of %s at index %d: %v", r.Node.Key, r.Node.ModifiedIndex, err)
+	}
+}

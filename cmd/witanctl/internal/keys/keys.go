@@ -1,0 +1,33 @@
+// Package keys has etcdctl's commands for single keys and directories. Their
+// output and exit codes follow docs/v2-contract.md §6.2 and §6.3 to the byte.
+// Like etcdctl, they ignore surplus arguments.
+package keys
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+)
+
+// Commands returns the commands of this package.
+func Commands(app *cli.App) []*cobra.Command {
+	commands := []*cobra.Command{
+		getCommand(app), lsCommand(app),
+		setCommand(app), mkCommand(app), updateCommand(app),
+		mkdirCommand(app), setdirCommand(app), updatedirCommand(app),
+		rmCommand(app), rmdirCommand(app),
+		watchCommand(app), execWatchCommand(app),
+	}
+	for _, cmd := range commands {
+		cmd.ValidArgsFunction = app.CompleteKeys(1)
+	}
+	return commands
+}
+
+// requireKey is a PreRunE. Errors from Args would get a usage text that etcdctl does not print.
+func requireKey(_ *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return cli.Usagef("key required")
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package keys
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+func bindReadFlags(cmd *cobra.Command, opts *client.GetOptions) {
+	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort by key (witan always does)")
+	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "see every write that was acknowledged before")
+	cmd.Flags().Uint64Var(&opts.AtIndex, "at-index", 0, "read the state right after this `index`")
+	cmd.Flags().Uint64Var(&opts.MinIndex, "min-index", 0, "wait until the member has seen this `index`")
+}
+
+func getCommand(app *cli.App) *cobra.Command {
+	var opts client.GetOptions
+	cmd := &cobra.Command{
+		Use:   "get KEY",
+		Short: "Print the value of a key",
+		Example: `  witanctl get /app/db/host
+  witanctl get -o extended /app/db/host    # with indexes and TTL
+  witanctl get --raw /app/logo > logo.png`,
+		PreRunE: requireKey,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				r, err := c.Get(ctx, args[0], &opts)
+				switch {
+				case err != nil:
+					return err
+				case r.Node.Dir:
+					return cli.Plainf("%s: is a directory", r.Node.Key)
+				case opts.Base64:
+					_, err = io.WriteString(app.Stdout, r.Node.Value)
+					return err
+				}
+				return printResponse(app, r)
+			})
+		},
+	}
+	bindReadFlags(cmd, &opts)
+	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "print the exact bytes, also of a binary value, and add no newline")
+	return cmd
+}
+
+type listing struct {
+	client.GetOptions
+	app                *cli.App
+	slash, long, count bool
+}
+
+func lsCommand(app *cli.App) *cobra.Command {
+	l := listing{app: app}
+	cmd := &cobra.Command{
+		Use:   "ls [DIR]",
+		Short: "List a directory",
+		Example: `  witanctl ls
+  witanctl ls --recursive -p /app
+  witanctl ls -la /app    # with values and hidden keys`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := app.Client(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return l.run(cmd.Context(), c, cli.Arg(args, 0, "/"))
+		},
+	}
+	bindReadFlags(cmd, &l.GetOptions)
+	cmd.Flags().BoolVarP(&l.Recursive, "recursive", "r", false, "also list what is in subdirectories")
+	cmd.Flags().BoolVarP(&l.slash, "slash", "p", false, "print a slash after directories")
+	cmd.Flags().BoolVarP(&l.Hidden, "hidden", "a", false, "also list keys that begin with an underscore")
+	cmd.Flags().BoolVarP(&l.long, "long", "l", false, "print key, modified index, TTL and value")
+	cmd.Flags().BoolVar(&l.count, "count", false, "print only the number of entries")
+	return cmd
+}
+
+func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
+	switch {
+	case l.count:
+		n, err := c.Count(ctx, dir, &l.GetOptions)
+		if err != nil {
+			return err
+		}
+		return l.app.Result(map[string]int64{"count": n}, "%d", n)
+	case l.app.JSON() || l.app.Output == cli.FormatExtended:
+		r, err := c.Get(ctx, dir, &l.GetOptions)
+		if err != nil {
+			return err
+		}
+		return printResponse(l.app, r)
+	case l.long || l.app.Output == cli.FormatTable:
+		l.Base64 = true
+		return l.app.PrintNodes(c.List(ctx, dir, &l.GetOptions))
+	}
+	l.KeysOnly = true
+	out := bufio.NewWriter(l.app.Stdout)
+	for n, err := range c.List(ctx, dir, &l.GetOptions) {
+		if err != nil {
+			return err
+		}
+		if n.Dir && l.slash {
+			n.Key += "/"
+		}
+		fmt.Fprintln(out, n.Key)
+	}
+	return out.Flush()
+}

@@ -1,0 +1,125 @@
+package keys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// watcher is what watch and exec-watch have in common.
+type watcher struct {
+	app               *cli.App
+	after             uint64
+	recursive, resync bool
+}
+
+func (w *watcher) bind(cmd *cobra.Command) {
+	cmd.Flags().Uint64Var(&w.after, "after-index", 0, "begin with the first change after this `index` (default: now)")
+	cmd.Flags().BoolVarP(&w.recursive, "recursive", "r", false, "also watch everything below KEY")
+	cmd.Flags().BoolVar(&w.resync, "resync", false, `report the current values as action "get", at the start and after missed changes`)
+}
+
+func watchCommand(app *cli.App) *cobra.Command {
+	w := watcher{app: app}
+	var forever, dirs bool
+	cmd := &cobra.Command{
+		Use:   "watch KEY",
+		Short: "Wait for a change and print it",
+		Long: `Wait for a change and print it. When a member fails, the watch reconnects and
+resumes at the next index, so no change is lost or printed twice. If the history
+no longer has that index, it ends with error 401. With --resync it warns instead,
+prints the current values and goes on.`,
+		Example: `  witanctl watch /app/db/host
+  witanctl watch --recursive --forever /app
+  witanctl watch -f -o json --after-index 41 /app/db/host`,
+		PreRunE: requireKey,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			for r, err := range w.changes(cmd.Context(), args[0]) {
+				if err != nil {
+					return err
+				}
+				if r.Node.Dir && !dirs {
+					continue
+				}
+				if w.recursive || r.Node.Dir {
+					fmt.Fprintf(app.Stdout, "[%s] %s\n", r.Action, r.Node.Key)
+				}
+				if err := printResponse(app, r); err != nil || !forever {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	w.bind(cmd)
+	cmd.Flags().BoolVarP(&forever, "forever", "f", false, "go on after the first change, until interrupted")
+	cmd.Flags().BoolVar(&dirs, "dirs", false, "also report changes of directories, such as a recursive removal")
+	return cmd
+}
+
+// changes yields the changes of key. It ends without an error when ctx does.
+func (w *watcher) changes(ctx context.Context, key string) iter.Seq2[*client.Response, error] {
+	return func(yield func(*client.Response, error) bool) {
+		if err := w.run(ctx, key, yield); err != nil && ctx.Err() == nil {
+			yield(nil, err)
+		}
+	}
+}
+
+func (w *watcher) run(ctx context.Context, key string, yield func(*client.Response, error) bool) error {
+	c, err := w.app.Client(ctx)
+	if err != nil {
+		return err
+	}
+	warned := false // since the last change
+	opts := client.WatchOptions{Recursive: w.recursive, Snapshot: w.resync, Retry: func(err error) bool {
+		_, unreachable := errors.AsType[*client.UnavailableError](err)
+		if unreachable && c.Index() == 0 {
+			return false // it has never worked, so the endpoints are probably wrong
+		}
+		if !warned {
+			w.app.Warnf("Reconnecting: %v", err)
+		}
+		warned = true
+		return true
+	}}
+	if w.after > 0 {
+		opts.Since = w.after + 1
+	}
+	for r, err := range c.Watch(ctx, key, &opts) {
+		if err != nil {
+			return err
+		}
+		warned = false
+		for _, change := range w.expand(r) {
+			if !yield(change, nil) {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// expand turns a snapshot into one response per key, and records the position.
+func (w *watcher) expand(r *client.Response) (changes []*client.Response) {
+	if r.Action != client.ActionGet {
+		w.after = r.Node.ModifiedIndex
+		return []*client.Response{r}
+	}
+	if w.after > 0 {
+		w.app.Warnf("The history was cleared: changes from index %d to %d are missed. The current values follow.", w.after+1, r.Index)
+	}
+	w.after = r.Index
+	for n := range r.Node.All() {
+		if !n.Dir && (w.recursive || n == r.Node) {
+			changes = append(changes, &client.Response{Event: client.Event{Action: r.Action, Node: n}, Index: r.Index})
+		}
+	}
+	return changes
+}

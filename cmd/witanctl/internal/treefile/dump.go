@@ -1,0 +1,134 @@
+package treefile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v4"
+)
+
+const (
+	dumpFormatPrefix = "witan-dump/"
+	dumpFormat       = dumpFormatPrefix + "1"
+)
+
+// dump is the content of a dump file.
+type dump struct {
+	Format string     `json:"format" yaml:"format"`
+	Root   string     `json:"root" yaml:"root"`
+	Nodes  []dumpNode `json:"nodes" yaml:"nodes"`
+	// Index is written last. YAML that was cut short is often still valid, and
+	// is recognized by the missing index.
+	Index *uint64 `json:"index" yaml:"index"`
+}
+
+type dumpNode struct {
+	Key      string `json:"key" yaml:"key"`
+	Dir      bool   `json:"dir,omitempty" yaml:"dir,omitempty"`
+	Value    string `json:"value,omitempty" yaml:"value,omitempty"`
+	Encoding string `json:"encoding,omitempty" yaml:"encoding,omitempty"`
+	TTL      int64  `json:"ttl,omitempty" yaml:"ttl,omitempty"`
+}
+
+func (n Node) dumpNode() dumpNode {
+	d := dumpNode{Key: n.Key, Dir: n.Dir, Value: n.Value, TTL: n.TTL}
+	if !utf8.ValidString(n.Value) {
+		d.Value, d.Encoding = base64.StdEncoding.EncodeToString([]byte(n.Value)), "base64"
+	}
+	return d
+}
+
+// MarshalJSON encodes the node as in a dump: a value that is not UTF-8 is in base64.
+func (n Node) MarshalJSON() ([]byte, error) { return compactJSON(n.dumpNode()), nil }
+
+func (d *dump) tree() (*Tree, error) {
+	if d.Format != dumpFormat {
+		return nil, fmt.Errorf("the format %q needs a newer witanctl", d.Format)
+	}
+	if d.Index == nil {
+		return nil, errors.New(`the dump is cut short: its last field, "index", is missing`)
+	}
+	t := New(d.Root)
+	t.Index = *d.Index
+	for _, n := range d.Nodes {
+		if n.Encoding != "" {
+			value, err := base64.StdEncoding.DecodeString(n.Value)
+			if err != nil || n.Encoding != "base64" {
+				return nil, fmt.Errorf("%q has an encoding, but is not valid base64", n.Key)
+			}
+			n.Value = string(value)
+		}
+		if err := t.add(Node{Key: Clean(n.Key), Value: n.Value, Dir: n.Dir, TTL: n.TTL}); err != nil {
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+// DumpWriter writes a dump node by node.
+type DumpWriter struct {
+	out       *bufio.Writer
+	yaml      bool
+	separator string // before the next node in JSON
+}
+
+// NewDumpWriter starts a dump of the tree at root, in JSON or YAML.
+func NewDumpWriter(out io.Writer, root string, asYAML bool) *DumpWriter {
+	w := &DumpWriter{out: bufio.NewWriter(out), yaml: asYAML}
+	if asYAML {
+		fmt.Fprintf(w.out, "format: %s\nroot: %q\nnodes:\n", dumpFormat, root)
+	} else {
+		fmt.Fprintf(w.out, `{"format":%q,"root":%s,"nodes":[`, dumpFormat, compactJSON(root))
+	}
+	return w
+}
+
+// Add writes one node.
+func (w *DumpWriter) Add(n Node) error {
+	if w.yaml {
+		_, err := w.out.Write(yamlItem(n.dumpNode()))
+		return err
+	}
+	_, err := fmt.Fprintf(w.out, "%s\n  %s", w.separator, compactJSON(n))
+	w.separator = ","
+	return err
+}
+
+// Finish ends the dump with the index at which the tree was read.
+func (w *DumpWriter) Finish(index uint64) error {
+	if w.yaml {
+		fmt.Fprintf(w.out, "index: %d\n", index)
+	} else {
+		fmt.Fprintf(w.out, "\n],\"index\":%d}\n", index)
+	}
+	return w.out.Flush()
+}
+
+// yamlItem encodes a node as a list item. The library's block style is easier
+// to read, but does not keep all white space, so it is used only if it reads
+// back the same.
+func yamlItem(n dumpNode) []byte {
+	var back []dumpNode
+	item, err := yaml.Marshal([]dumpNode{n})
+	if err == nil && yaml.Unmarshal(item, &back) == nil && len(back) == 1 && back[0] == n &&
+		!strings.ContainsAny(n.Key+n.Value, "\u0085\u2028\u2029") && !bytes.HasSuffix(item, []byte("\n...\n")) {
+		return item
+	}
+	return fmt.Appendf(nil, "- {key: %q, dir: %t, value: %q, encoding: %q, ttl: %d}\n", n.Key, n.Dir, n.Value, n.Encoding, n.TTL)
+}
+
+// compactJSON leaves <, > and & readable.
+func compactJSON(v any) []byte {
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	_ = enc.Encode(v) // strings and numbers cannot fail
+	return bytes.TrimSpace(b.Bytes())
+}

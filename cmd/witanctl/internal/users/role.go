@@ -1,0 +1,129 @@
+package users
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+type roleCommands struct{ *cli.App }
+
+func roleCommand(app *cli.App) *cobra.Command {
+	r, one := roleCommands{app}, cli.PlainArgs(1, needRole)
+	cmd := &cobra.Command{Use: "role", Short: "Manage roles and their permissions"}
+	cmd.AddCommand(&cobra.Command{
+		Use: "add ROLE", Short: "Create a role without permissions", Example: "  witanctl -u root role add app",
+		PreRunE: one, RunE: app.PlainRun(r.add),
+	}, &cobra.Command{
+		Use: "list", Short: "List the roles", Example: "  witanctl -u root role list",
+		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(r.list),
+	}, &cobra.Command{
+		Use: "get ROLE", Short: "Show the permissions of a role", Example: "  witanctl -u root role get guest",
+		PreRunE: one, RunE: app.PlainRun(r.get),
+	}, &cobra.Command{
+		Use: "remove ROLE", Short: "Remove a role", Example: "  witanctl -u root role remove app",
+		PreRunE: one, RunE: app.PlainRun(r.remove),
+	},
+		r.changeCommand("grant", "Give a permission to a role", (*client.Client).GrantAccess),
+		r.changeCommand("revoke", "Take a permission from a role", (*client.Client).RevokeAccess))
+	return cmd
+}
+
+func (r roleCommands) add(ctx context.Context, c *client.Client, args []string) error {
+	if _, err := c.Role(ctx, args[0]); err == nil {
+		return cli.Plainf("Role %s already exists", args[0])
+	}
+	if err := c.AddRole(ctx, args[0]); err != nil {
+		return err
+	}
+	return r.Result(map[string]string{"role": args[0]}, "Role %s created", args[0])
+}
+
+func (r roleCommands) list(ctx context.Context, c *client.Client, _ []string) error {
+	roles, err := c.Roles(ctx)
+	if err == nil && r.JSON() {
+		return r.PrintJSON(roles)
+	}
+	for _, role := range roles {
+		fmt.Fprintln(r.Stdout, role.Name)
+	}
+	return err
+}
+
+func (r roleCommands) get(ctx context.Context, c *client.Client, args []string) error {
+	role, err := c.Role(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	return r.Result(role, "Role: %s\n%s", role.Name, formatPermissions(role.Permissions))
+}
+
+func formatPermissions(p client.Permissions) string {
+	list := func(title string, patterns []string) string {
+		return strings.Join(append([]string{title}, patterns...), "\n\t")
+	}
+	return list("KV Read:", p.KV.Read) + "\n" + list("KV Write:", p.KV.Write)
+}
+
+func (r roleCommands) remove(ctx context.Context, c *client.Client, args []string) error {
+	if err := c.RemoveRole(ctx, args[0]); err != nil {
+		return err
+	}
+	return r.Result(map[string]string{"role": args[0]}, "Role %s removed", args[0])
+}
+
+func (r roleCommands) changeCommand(verb, short string, change func(*client.Client, context.Context, string, client.Access) error) *cobra.Command {
+	var f accessFlags
+	cmd := &cobra.Command{
+		Use:     verb + " ROLE --path PATTERN --read|--write|--readwrite",
+		Short:   short,
+		Example: "  witanctl -u root role " + verb + " app --path '/app/*' --readwrite",
+		PreRunE: cli.PlainArgs(1, needRole),
+		RunE: r.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+			access, err := f.access()
+			if err != nil {
+				return err
+			}
+			if err := change(c, ctx, args[0], access); err != nil {
+				return err
+			}
+			return r.Result(map[string]string{"role": args[0]}, "Role %s updated", args[0])
+		}),
+	}
+	cmd.Flags().StringVar(&f.path, "path", "", "`pattern`: a key, or a prefix followed by *")
+	cmd.Flags().BoolVar(&f.read, "read", false, "the permission to read and watch")
+	cmd.Flags().BoolVar(&f.write, "write", false, "the permission to write and remove")
+	cmd.Flags().BoolVar(&f.both, "readwrite", false, "both permissions")
+	cmd.Flags().BoolVar(&f.both, "rw", false, "short for --readwrite")
+	return cmd
+}
+
+type accessFlags struct {
+	path              string
+	read, write, both bool
+}
+
+func (f accessFlags) access() (client.Access, error) {
+	canonical, patterns := client.CleanKey(f.path), []string{f.path}
+	if strings.HasSuffix(f.path, "/") && canonical != "/" {
+		canonical += "/"
+	}
+	switch {
+	case f.path == "":
+		return client.Access{}, cli.Plainf("No path specified; please use `--path`")
+	case f.path != canonical:
+		return client.Access{}, cli.Plainf("Not canonical path; please use `--path=%s`", canonical)
+	case f.read && !f.write && !f.both:
+		return client.Access{Read: patterns}, nil
+	case f.write && !f.read && !f.both:
+		return client.Access{Write: patterns}, nil
+	case f.both && !f.read && !f.write:
+		return client.Access{Read: patterns, Write: patterns}, nil
+	}
+	return client.Access{}, cli.Plainf("Please specify exactly one of --read, --write or --readwrite")
+}

@@ -1,0 +1,33 @@
+// Command witanctl is the command line client of witan. It has the commands of
+// etcdctl in its v2 form, with the same output and exit codes, and more of its
+// own. It uses only the public HTTP API, through openapi/client.
+//
+// Each subject is a package under internal with a function Commands, which
+// root.go lists. Package cli has what they share. docs/cli.md and the man pages
+// are generated from the commands' help texts.
+package main
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+)
+
+//go:generate go run . markdown ../../docs/cli.md
+
+// Set by the linker.
+var (
+	version = "unreleased"
+	commit  = "unknown"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	app := &cli.App{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
+	code := app.Run(ctx, newRoot(app), os.Args[1:])
+	stop()
+	os.Exit(code)
+}

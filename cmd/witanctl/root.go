@@ -1,0 +1,51 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keys"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/members"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/users"
+)
+
+// newRoot returns the tree of all commands.
+func newRoot(app *cli.App) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "witanctl",
+		Short: "The command line client of witan",
+		Long: `The command line client of witan, and a replacement for etcdctl in its v2 form.
+
+Each global flag has two environment variables: --ca-file can also be given as
+WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
+		Example: `  export WITANCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379
+  witanctl set /app/db/host db1
+  witanctl watch --recursive --forever /app
+  witanctl help set`,
+		Version:           version,
+		DisableAutoGenTag: true,
+	}
+	root.SetOut(app.Stdout)
+	root.SetVersionTemplate(versionText())
+	app.BindFlags(root.PersistentFlags())
+
+	addGroup(root, "Keys", keys.Commands(app))
+
+	addGroup(root, "Cluster", members.Commands(app))
+	addGroup(root, "Users and roles", users.Commands(app))
+	addGroup(root, "Other", []*cobra.Command{versionCommand(app), completionCommand(app)}, manual.Commands())
+	root.SetHelpCommandGroupID("Other")
+	return root
+}
+
+// addGroup adds commands under one heading of the help and of docs/cli.md.
+func addGroup(root *cobra.Command, title string, commands ...[]*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range slices.Concat(commands...) {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
+}
