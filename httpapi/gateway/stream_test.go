@@ -1,0 +1,45 @@
+package gateway
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+)
+
+// TestStreamMoves cuts a stream off. It must go on after the last index, at a
+// member that can serve it.
+func TestStreamMoves(t *testing.T) {
+	starting := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { httpserver.RetryEventStream(w, "starting") })
+	healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, "from ", r.URL.Query().Get("waitIndex"), r.Header.Get("Last-Event-ID"))
+	})
+	for contentType, sent := range map[string]string{
+		"application/json":  "\n{\"modifiedIndex\":9}\n\n",
+		"text/event-stream": "id: 7\nevent: set\ndata: {\"modifiedIndex\":7}\n\n: heartbeat\nid: 9\n\n",
+	} {
+		failing := startBackend(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", contentType)
+			fmt.Fprint(w, sent)
+			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		})
+		_, base := startGateway(t, Config{}, failing.URL, starting.URL, healthy.URL)
+		req := newRequest(t, "GET", base+"/v2/keys/a?wait=true&stream=true", "")
+		req.Header.Set("Last-Event-ID", "5")
+		if _, got := send(t, req); got != sent+"from 10" {
+			t.Errorf("%s: got %q", contentType, got)
+		}
+	}
+}
+
+func TestEventStreamWithoutMembers(t *testing.T) {
+	_, base := startGateway(t, Config{}, gone(t))
+	req := newRequest(t, "GET", base+"/v2/keys/a?wait=true", "")
+	req.Header.Set("Accept", "text/event-stream")
+	if status, text := send(t, req); status != http.StatusOK || !strings.Contains(text, "\nretry: ") {
+		t.Errorf("got %d %q, want a stream that asks to reconnect", status, text)
+	}
+}
