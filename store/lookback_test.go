@@ -29,11 +29,11 @@ func TestQuietKeysSkipTheHistory(t *testing.T) {
 		scope Scope
 		want  int
 	}{
-		{Scope{ParseKey("/never"), true}, 0},
-		{Scope{ParseKey("/busy/1/below"), true}, 0},
-		{Scope{ParseKey("/quiet"), false}, 0},
-		{Scope{ParseKey("/quiet"), true}, 1},
-		{Scope{ParseKey("/quiet/a/b"), false}, 1},
+		{Scope{Key: ParseKey("/never"), Recursive: true}, 0},
+		{Scope{Key: ParseKey("/busy/1/below"), Recursive: true}, 0},
+		{Scope{Key: ParseKey("/quiet"), Recursive: false}, 0},
+		{Scope{Key: ParseKey("/quiet"), Recursive: true}, 1},
+		{Scope{Key: ParseKey("/quiet/a/b"), Recursive: false}, 1},
 	} {
 		if _, _, err := lookBackOver(s, c.scope, last); err != nil { // which learns
 			t.Fatal(err)
