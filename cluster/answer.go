@@ -51,6 +51,8 @@ type GroupStatus struct {
 	Skipped   uint64   // log entries that could not be read, since the member was started
 	Voters    []uint64 // the members that make the group's quorums, ascending, as far as applied here
 	Keys      store.Stats
+
+	StoreBytes int64 // disk space of the store, up to a second old
 }
 
 // MetaStatus is one replica's view of the meta group, which knows who the members are.

@@ -28,7 +28,8 @@ func openAside(c *Config, id *identity) (*aside, error) {
 	copied := *id // Started is not to be changed by this
 	_, stop := context.WithCancel(context.Background())
 	a := &aside{Node: &Node{
-		cfg: *c, started: time.Now(), log: c.Logger.With().Str("component", "cluster").Logger(),
+		latency: newLatencies(),
+		cfg:     *c, started: time.Now(), log: c.Logger.With().Str("component", "cluster").Logger(),
 		id: &copied, meta: newMeta(&copied),
 		failed: make(chan error, 1), expelled: make(chan struct{}), stopping: make(chan struct{}), stop: stop,
 	}}

@@ -59,7 +59,9 @@ type group struct {
 	hub    *watch.Hub
 	order  *order // hears after the hub; nil with one group
 
-	logged logSize
+	logged  logSize
+	latency latencies
+	usage   diskUsage // of the store
 
 	// slots bounds the proposals outstanding: Dragonboat refuses more than
 	// 2,048 between two steps (engine §2.3).
@@ -71,6 +73,7 @@ type group struct {
 	next    uint64               // number of the next proposal
 	oldest  uint64               // Invariant: no proposal below it is pending
 	pending map[uint64]*proposal // by number
+	failed  uint64               // proposals that ended without a result
 
 	inFlight int           // batches on their way
 	round    time.Duration // that the last one took

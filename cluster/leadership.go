@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
@@ -9,6 +10,8 @@ import (
 
 // leadership is what this member knows of one group's leader.
 type leadership struct {
+	elected atomic.Uint64 // how often a leader became known
+
 	mu      sync.Mutex
 	leader  uint64 // member id, 0 if unknown
 	term    uint64
@@ -41,6 +44,9 @@ func (l *leadership) set(leader, term uint64) {
 		return
 	}
 	l.leader, l.term, l.from = leader, term, time.Now()
+	if leader != 0 {
+		l.elected.Add(1)
+	}
 	close(l.changed)
 	l.changed = make(chan struct{})
 }

@@ -60,7 +60,7 @@ func (n *Node) Status() Status {
 		raftIndex, index, hash := g.st.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
 			Group: g.id, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.shard], Keys: g.st.Stats(), Skipped: g.unread.count.Load(),
+			Voters: voters[g.shard], Keys: g.st.Stats(), Skipped: g.unread.count.Load(), StoreBytes: n.storeBytes(g),
 		})
 		s.Watchers += g.hub.Watchers()
 		s.ClosedIndex = index

@@ -44,6 +44,9 @@ type Node struct {
 	raft      atomic.Pointer[dragonboat.NodeHost] // nh, for those who do not wait until it is set
 	boot      uint64                              // a random number of this process
 
+	latency   latencies
+	raftUsage diskUsage
+
 	failed    chan error
 	published atomic.Bool   // the cluster has taken the member in with its data
 	expelled  chan struct{} // closed when the member learns that it was removed
@@ -94,7 +97,7 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 		stopping: make(chan struct{}),
 		caughtUp: make(chan struct{}),
 		dials:    make(chan dial, 16), strangers: make(chan refusal, 1),
-		stop: func() {},
+		stop: func() {}, latency: newLatencies(),
 	}
 	defer func() {
 		if err != nil {
@@ -246,6 +249,7 @@ func (n *Node) openStores(ctx context.Context) error {
 			large:  newLarge(),
 			next:   1, oldest: 1,
 			pending: make(map[uint64]*proposal),
+			latency: n.latency,
 			logged:  newLogSize(logBytes(n.id.Groups, size)),
 		}
 		n.groups = append(n.groups, g)

@@ -97,12 +97,14 @@ func (g *group) answerLocked(p *proposal) {
 // that have no answer get err for one.
 func (g *group) end(b *batch, err error) {
 	defer b.release()
+	g.latency.proposal.Observe(time.Since(b.began).Seconds())
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closeLocked(b)
 	for _, p := range b.proposals {
 		if g.pending[p.seq] == p {
 			p.err = err
+			g.failed++
 			g.answerLocked(p)
 		}
 	}

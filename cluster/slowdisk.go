@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 )
 
@@ -18,7 +19,8 @@ const (
 // slowDisk tells in the log when writes to the raft log take long: at once for the
 // first, and then a line a minute for all that came since.
 type slowDisk struct {
-	log zerolog.Logger
+	log     zerolog.Logger
+	latency prometheus.Observer // of every write; may be nil
 
 	mu      sync.Mutex
 	told    time.Time
@@ -28,6 +30,9 @@ type slowDisk struct {
 
 // wrote notes a write that ended now.
 func (s *slowDisk) wrote(now time.Time, took time.Duration) {
+	if s.latency != nil {
+		s.latency.Observe(took.Seconds())
+	}
 	if took < slowWrite {
 		return
 	}

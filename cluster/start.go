@@ -22,7 +22,7 @@ func (n *Node) openLog() (timing, error) {
 	}
 	t := newTiming(&n.cfg)
 	var err error
-	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log}}
+	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log, latency: n.latency.fsync}}
 	useRaftFiles()
 	raftRooms.Store(raftRoomOf(n.cfg.DataDir), n.space.makeRoom)
 	witnessed := &witnessedLogFactory{LogDBFactory: log, dir: filepath.Join(n.cfg.DataDir, raftDir)}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
@@ -34,7 +35,9 @@ func (m *keyMachine) Open(<-chan struct{}) (uint64, error) {
 // Update implements sm.IOnDiskStateMachine. Watchers hear of a change before
 // its author does: who was answered may count on them.
 func (m *keyMachine) Update(entries []sm.Entry) ([]sm.Entry, error) {
+	start := time.Now()
 	err := m.update(entries)
+	m.g.latency.apply.Observe(time.Since(start).Seconds())
 	if err != nil {
 		err = diskError(fmt.Sprintf("group %d", m.g.id), err)
 		m.g.halt(err)
@@ -87,7 +90,9 @@ func (m *keyMachine) Lookup(any) (any, error) { return nil, nil }
 // Sync implements sm.IOnDiskStateMachine: Dragonboat may throw away the log up
 // to what is applied once it returns.
 func (m *keyMachine) Sync() error {
+	start := time.Now()
 	err := m.g.st.Flush()
+	m.g.latency.snapshot.Observe(time.Since(start).Seconds())
 	if err != nil && !errors.Is(err, store.ErrClosed) {
 		m.g.halt(diskError(fmt.Sprintf("group %d", m.g.id), err))
 	}

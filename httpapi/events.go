@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -35,6 +36,9 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	if f.err != nil {
 		s.writeError(w, r, f.err)
 		return
+	}
+	if wait {
+		observe.SetMethod(w, observe.Watch)
 	}
 	sub, err := s.subscribe(r, req, &o)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // Handler is what the server's connections call, for tests without one.
-func (s *Server) Handler() http.Handler { return *s.handler.Load() }
+func (s *Server) Handler() http.Handler { return s.http.Handler }
 
 // Routes is the table of paths.
 func (s *Server) Routes() chi.Routes { return s.routes().(chi.Routes) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 )
@@ -19,6 +20,7 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	key := parseKey(r.URL.Path)
+	p.classify(w, r)
 	switch {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		s.write(w, r, key, &p)
@@ -83,6 +85,17 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 		defer share.Close()
 	}
 	writeAnswer(w, successStatus(event), answer, body)
+}
+
+// classify makes quorum reads and watches count apart from other GETs in the metrics.
+func (p *params) classify(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case r.Method != http.MethodGet:
+	case p.quorum:
+		observe.SetMethod(w, observe.QuorumGet)
+	case p.wait:
+		observe.SetMethod(w, observe.Watch)
+	}
 }
 
 // successStatus returns 201 for what made a node where none was, else 200.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"runtime/debug"
-	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
@@ -51,38 +50,3 @@ func (s *Server) allowOrigins(next http.Handler) http.Handler {
 		next.ServeHTTP(w, r)
 	})
 }
-
-// logAccess writes a line for every request at debug level. Queries are left
-// out, they may hold values.
-func (s *Server) logAccess(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		start := time.Now()
-		rec := &recorder{ResponseWriter: w, status: http.StatusOK}
-		defer func() {
-			s.log.Debug().Str("method", r.Method).Str("path", r.URL.Path).Str("client", r.RemoteAddr).
-				Int("status", rec.status).Int64("bytes", rec.bytes).Dur("took", time.Since(start)).Msg("request")
-		}()
-		next.ServeHTTP(rec, r)
-	})
-}
-
-// recorder remembers what was answered.
-type recorder struct {
-	http.ResponseWriter
-	status int
-	bytes  int64
-}
-
-func (r *recorder) WriteHeader(status int) {
-	r.status = status
-	r.ResponseWriter.WriteHeader(status)
-}
-
-func (r *recorder) Write(p []byte) (int, error) {
-	n, err := r.ResponseWriter.Write(p)
-	r.bytes += int64(n)
-	return n, err
-}
-
-// Unwrap lets http.ResponseController flush and set deadlines.
-func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }

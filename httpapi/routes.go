@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"github.com/go-chi/chi/v5"
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/apidocs"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -16,9 +15,6 @@ import (
 func (s *Server) routes() http.Handler {
 	r := chi.NewRouter()
 	r.Use(s.recoverPanic)
-	if s.log.GetLevel() <= zerolog.DebugLevel {
-		r.Use(s.logAccess)
-	}
 	r.Use(s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
 	r.NotFound(http.NotFound)
 
@@ -60,6 +56,9 @@ func (s *Server) routes() http.Handler {
 	get.HandleFunc("/health", s.handleHealth)
 	get.HandleFunc("/livez", httpserver.Live) // ours
 	get.HandleFunc("/readyz", s.handleReady)  // ours
+
+	get.HandleFunc("/metrics", s.config.Observer.ServeMetrics)
+	r.With(httpserver.Allow("PUT")).HandleFunc("/config/local/log", s.config.Observer.ServeLogLevel)
 	return r
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/park"
 )
 
@@ -34,6 +35,9 @@ const (
 // Config is how a Server is set up. The zero Config is valid.
 type Config struct {
 	Logger zerolog.Logger
+
+	// Observer counts, logs and traces requests. Nil means a new one for Logger.
+	Observer *observe.Observer
 
 	// MaxValueBytes is the longest value of a key. A longer one is refused
 	// with 413. 0 means 1 MiB.
@@ -122,6 +126,10 @@ func newServer(c Config) *Server {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.Observer == nil {
+		c.Observer = observe.New(observe.Config{Logger: c.Logger})
+		c.Logger = c.Observer.Logger()
+	}
 	memory := budget.ForProcess(c.MemoryLimit)
 	s := &Server{
 		config:       c,
@@ -138,7 +146,7 @@ func newServer(c Config) *Server {
 	base, cut := context.WithCancel(context.Background())
 	s.cut = cut
 	s.failures = s.log.Sample(&zerolog.BurstSampler{Burst: maxFailures, Period: failuresPeriod})
-	handler := http.HandlerFunc(s.serveNow)
+	handler := c.Observer.Wrap(http.HandlerFunc(s.serveNow))
 	s.parked = park.New(park.Config{
 		Handler:       handler,
 		Context:       base,
@@ -154,7 +162,7 @@ func newServer(c Config) *Server {
 }
 
 // Checks returns what answers /health and its like, and nothing else. See httpserver.Checks.
-func (s *Server) Checks() http.Handler { return httpserver.Checks(http.HandlerFunc(s.serveNow)) }
+func (s *Server) Checks() http.Handler { return httpserver.Checks(s.http.Handler) }
 
 // Serve accepts connections from l until Close, closes l and returns nil, or
 // returns the error that broke l. It may be called for several listeners.

@@ -12,7 +12,7 @@ import (
 const retryStarting = "1"
 
 // NewStartingServer returns a Server for a member that has not started yet. Until
-// Start it answers /livez with 200 and everything else with 503, and says what the
+// Start it answers /livez and /metrics with 200 and everything else with 503, and says what the
 // start waits for: clients go to another member, and people see why.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
@@ -24,6 +24,7 @@ func NewStartingServer(c Config) *Server {
 // Start makes a Server serve b, which must know its cluster's id already. Connections
 // that were accepted before go on. It is called once.
 func (s *Server) Start(b Backend) {
+	b = traced(b, s.config.Observer.Tracer())
 	s.backend = b
 	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
 	s.handle(s.routes())
@@ -49,6 +50,10 @@ func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 	path := routePath(r.URL.Path)
 	if path == "/livez" {
 		httpserver.Live(w, r)
+		return
+	}
+	if path == "/metrics" {
+		s.config.Observer.ServeMetrics(w, r)
 		return
 	}
 	h := w.Header()

@@ -156,6 +156,8 @@ type groupStats struct {
 	Hash      string   `json:"hash"`
 	Voters    []string `json:"voters"`
 	Skipped   uint64   `json:"skippedEntries"` // of the log, because they could not be read
+
+	StoreBytes int64 `json:"storeBytes"` // on the disk
 }
 
 // metaStats is the group that knows the members.
@@ -174,6 +176,7 @@ func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 		groups = append(groups, groupStats{
 			Group: g.Group, Leader: formatID(g.Leader), Term: g.Term,
 			RaftIndex: g.RaftIndex, Index: g.Index, Hash: strconv.FormatUint(g.Hash, 16), Voters: formatIDs(g.Voters), Skipped: g.Skipped,
+			StoreBytes: g.StoreBytes,
 		})
 	}
 	writeJSON(w, http.StatusOK, struct {

@@ -844,6 +844,51 @@ paths:
       operationId: headHealth
       summary: The status alone
       responses: *plainHead
+  /metrics:
+    get:
+      tags: [health]
+      operationId: getMetrics
+      summary: Metrics for Prometheus
+      description: Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+      responses:
+        '200':
+          description: The Prometheus text format.
+          content:
+            text/plain:
+              schema: { type: string }
+              example: "# TYPE witan_has_leader gauge\nwitan_has_leader 1\n"
+        '503':
+          description: Eight other requests for the metrics are being served.
+          content:
+            text/plain:
+              schema: { type: string }
+              example: "Limit of concurrent requests reached (8), try again later.\n"
+    head:
+      tags: [health]
+      operationId: headMetrics
+      summary: The status alone
+      responses: *plainHead
+  /config/local/log:
+    put:
+      tags: [health]
+      operationId: setLogLevel
+      summary: Change the log level
+      description: Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [Level]
+              properties:
+                Level: { type: string, description: 'CRITICAL, ERROR, WARNING, NOTICE, INFO, DEBUG or TRACE, in any case.' }
+            example: { Level: DEBUG }
+      responses:
+        '204': { description: The level is changed. }
+        '400': { $ref: '#/components/responses/Message' }
+        '401': { $ref: '#/components/responses/Message' }
+        '403': { $ref: '#/components/responses/Message' }
   /livez:
     get:
       tags: [health]
@@ -1458,6 +1503,7 @@ components:
               index: { type: integer, format: int64 }
               hash: { type: string }
               voters: { type: array, items: { type: string } }
+              storeBytes: { type: integer, format: int64, description: Disk space of the group's store on this member. }
               skippedEntries: { type: integer, format: int64 }
         meta:
           type: object

@@ -71,3 +71,9 @@ func (s *Store) Stats() Stats {
 		ExpireCount:             c.expired.Load(),
 	}
 }
+
+// HistorySize returns how many events the history holds, and the index of the oldest.
+func (s *Store) HistorySize() (events int, oldest uint64) {
+	h := s.kv.current()
+	return h.count, h.oldest
+}

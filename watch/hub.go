@@ -31,6 +31,7 @@ type Hub struct {
 	live   tree
 	all    map[*Watcher]struct{} // those in live and those that still look back
 	closed bool
+	stats  Stats // but for Polls, which follows from all
 }
 
 // NewHub returns a hub that has published everything up to last, which src
@@ -59,6 +60,7 @@ func (h *Hub) Publish(frontier uint64, events ...*store.Event) {
 			continue
 		}
 		h.last = e.Index
+		h.stats.Published++
 		h.tail.push(e)
 		h.tellLocked(e)
 	}
@@ -107,6 +109,23 @@ func (h *Hub) Watchers() int {
 	return len(h.all)
 }
 
+// Stats counts a hub's watchers, and what it has done since it was made.
+type Stats struct {
+	Polls, Streams int    // open watchers that want one event, and all events
+	Published      uint64 // events
+	Notified       uint64 // events that waiting watchers wanted, once for each watcher
+	Dropped        uint64 // watchers that the hub has ended
+}
+
+// Stats returns the counts as they are now.
+func (h *Hub) Stats() Stats {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	stats := h.stats
+	stats.Polls = len(h.all) - stats.Streams
+	return stats
+}
+
 // tellLocked queues e for every live watcher that wants it.
 func (h *Hub) tellLocked(e *store.Event) {
 	// Many may watch one key, and whether a removal took it is searched for
@@ -123,6 +142,7 @@ func (h *Hub) tellLocked(e *store.Event) {
 		if !answer {
 			return
 		}
+		h.stats.Notified++
 		switch ok := w.push(e); {
 		case !ok:
 			h.live.remove(w)
@@ -149,6 +169,12 @@ func (h *Hub) endLocked(w *Watcher, why ending) {
 		return
 	}
 	delete(h.all, w)
+	if w.req.Stream {
+		h.stats.Streams--
+	}
+	if why == cut {
+		h.stats.Dropped++
+	}
 	if w.place != nil {
 		h.live.remove(w)
 	}

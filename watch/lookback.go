@@ -37,6 +37,9 @@ func (h *Hub) Watch(req Request) (*Watcher, error) {
 		w.pos = h.last + 1
 	}
 	h.all[w] = struct{}{}
+	if req.Stream {
+		h.stats.Streams++
+	}
 	if w.pos > h.last {
 		h.goLiveLocked(w)
 	}

@@ -44,6 +44,7 @@ type backups struct {
 	keep     int
 	node     *cluster.Node
 	log      zerolog.Logger
+	metrics  backupMetrics
 }
 
 // startBackups begins to make scheduled backups, if there are to be any.
@@ -59,6 +60,7 @@ func (p *program) startBackups() {
 		// A name may hold anything; a file name may not.
 		prefix: url.PathEscape(c.Name) + "-" + strconv.FormatUint(p.node.ClusterID(), 16) + "-",
 	}
+	b.metrics.register(c.observer, c.BackupInterval)
 	p.serving.Go(func() { b.run(ctx) })
 }
 
@@ -79,10 +81,12 @@ func (b *backups) run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
+			b.metrics.failures.Add(1)
 			wait = min(b.interval, retryBackup)
 			b.log.Error().Err(err).Stringer("retry", wait).Msg("a scheduled backup has failed")
 			continue
 		}
+		b.metrics.newest.Store(time.Now().Unix())
 		b.log.Info().Str("file", path).Msg("a scheduled backup was made")
 		if err := b.prune(); err != nil {
 			b.log.Error().Err(err).Msg("old backups could not be removed")
@@ -98,6 +102,7 @@ func (b *backups) due(now time.Time) time.Duration {
 		return 0
 	}
 	last := own[len(own)-1].made
+	b.metrics.newest.Store(last.Unix())
 	return min(max(last.Add(b.interval).Sub(now), 0), b.interval) // a clock may have been ahead
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/observe"
 )
 
 // config is everything that can be set. The flag tags are the names users know
@@ -62,7 +63,10 @@ type config struct {
 	LogLevel string     `flag:"log-level" validate:"oneof=debug info warn error dpanic panic fatal"`
 	Debug    bool       `flag:"debug"`
 
-	ShutdownDelay time.Duration `flag:"shutdown-delay" validate:"min=0"`
+	AccessLog        bool          `flag:"access-log"`
+	TraceEndpoint    string        `flag:"trace-endpoint" validate:"omitempty,http_url"` // "" = no tracing
+	TraceSampleRatio float64       `flag:"trace-sample-ratio" validate:"min=0,max=1"`
+	ShutdownDelay    time.Duration `flag:"shutdown-delay" validate:"min=0"`
 
 	ConfigFile  string `flag:"config-file"`
 	PrintConfig bool   `flag:"print-config"`
@@ -74,6 +78,7 @@ type config struct {
 	peers    []cluster.Peer    // InitialCluster, parsed by validate, or what discover found
 	given    map[string]string // the flags that were set, and where
 	resolver *net.Resolver     // for --discovery-srv, nil = the system's
+	observer *observe.Observer // set by startObserver
 }
 
 // defaultConfig returns etcd's defaults: those of 3.4, which listens on one
@@ -107,6 +112,8 @@ func defaultConfig() config {
 		ProxyRefresh:      30_000,
 		ProxyDialTimeout:  1000,
 		ProxyWriteTimeout: 5000,
+
+		TraceSampleRatio: 1,
 
 		BackupInterval: 24 * time.Hour,
 		BackupKeep:     7,

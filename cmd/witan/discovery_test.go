@@ -21,6 +21,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/observe"
 )
 
 // startEtcd starts etcd 3.4 with a fresh data directory, or skips the test.
@@ -324,6 +325,7 @@ func TestDiscoverySRV(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.resolver = resolver
+		c.observer = observe.New(observe.Config{})
 		starting.Go(func() { programs[i], errs[i] = open(ctx, c, newLogger(zerolog.NewTestWriter(t), "warn")) })
 	}
 	starting.Wait()

@@ -56,7 +56,7 @@ func (t *flagTable) defineMember(c *config) {
 		s.StringVar(&c.DataDir, "data-dir", c.DataDir, "where the member keeps its data (default NAME.etcd)")
 		s.Var(&c.ListenClient, "listen-client-urls", "URLs to serve clients on")
 		s.Var(&c.AdvertiseClient, "advertise-client-urls", "client URLs told to others")
-		s.Var(&c.ListenMetrics, "listen-metrics-urls", "URLs to serve /health, /livez, /readyz and /version on, and nothing else")
+		s.Var(&c.ListenMetrics, "listen-metrics-urls", "URLs to serve /metrics, /health, /livez, /readyz and /version on, and nothing else")
 		s.Var(&c.ListenPeer, "listen-peer-urls", "URLs to serve the other members on")
 		s.Uint64Var(&c.SnapshotCount, "snapshot-count", c.SnapshotCount, "log entries between two snapshots")
 		s.UintVar(&c.Heartbeat, "heartbeat-interval", c.Heartbeat, "milliseconds between a leader's heartbeats")

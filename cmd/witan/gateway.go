@@ -125,6 +125,7 @@ func (c *config) gatewayFile() string { return filepath.Join(c.DataDir, "proxy",
 func (c *config) gateway(m memory, log zerolog.Logger) gateway.Config {
 	ms := func(n uint) time.Duration { return time.Duration(n) * time.Millisecond }
 	return gateway.Config{
+		Observer:     c.observer,
 		Logger:       log,
 		File:         c.gatewayFile(),
 		ReadOnly:     c.Proxy == "readonly",

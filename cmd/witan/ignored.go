@@ -38,6 +38,7 @@ func families() []family {
 		{"log-package-levels", "--log-level sets the level of all parts"},
 		{"logger log-format", "the log is JSON, or plain text on a terminal"},
 		{"log-output log-rotation- enable-log-rotation disable-log-sampling", oneLog},
+		{"distributed-tracing- enable-distributed-tracing", "--trace-endpoint sends traces, by OTLP over HTTP"},
 		{"unsafe-no-fsync", "every write is synced"},
 		{"gRPC- grpc- enable-grpc- max-txn-ops max-concurrent-streams auth-token auth-token- lease- enable-lease- enable-v2v3 watch- txn- " +
 			"backend-bbolt- compact- compaction- v3demo bootstrap-defrag- stop-grpc- warning-unary- discovery-", noV3},

@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"httpapi", "cluster", "cluster/discovery", "httpapi/gateway"},
+			ours:   []string{"httpapi", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -46,7 +46,7 @@ func rooms() map[string]room {
 			reason: "it uses the public API only",
 		},
 		"httpapi": {
-			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
+			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
@@ -63,8 +63,10 @@ func rooms() map[string]room {
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "github.com/go-chi/": "it has no routes"},
 			reason: "it serves members and gateways alike; of store it knows Error",
 		},
+		"httpapi/observe": {ours: []string{"httpapi/httpserver"}, reason: "it observes members and gateways alike"},
+		"httpapi/tracing": {reason: "it sends spans and need not know of what"},
 		"httpapi/gateway": {
-			ours:   []string{"httpapi/budget", "httpapi/httpserver", "store"},
+			ours:   []string{"httpapi/budget", "httpapi/httpserver", "httpapi/observe", "store"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},

@@ -36,7 +36,8 @@ type program struct {
 }
 
 // open starts a member and returns when it has joined its cluster and serves
-// clients, or when ctx ends. Until then clients are told why they have to wait. c must be valid.
+// clients, or when ctx ends. Until then clients are told why they have to wait. c must be valid
+// and have its observer.
 func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err error) {
 	p = &program{config: c, log: log}
 	defer func() {
@@ -78,6 +79,7 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 		return p, fmt.Errorf("opening the member: %w", err)
 	}
 	p.seam.serve(p.node)
+	c.observer.Register(p.node.Metrics())
 	p.server.Start(p.node)
 	p.startBackups()
 	return p, nil
@@ -194,6 +196,7 @@ func (c *config) cluster(m memory, log zerolog.Logger) cluster.Config {
 // api returns the settings of the HTTP server.
 func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 	return httpapi.Config{
+		Observer:      c.observer,
 		Logger:        log,
 		MaxValueBytes: c.MaxValueBytes,
 		MaxBatchBytes: c.MaxBatchBytes,

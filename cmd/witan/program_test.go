@@ -12,6 +12,8 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
+
+	"github.com/witan-kv/witan/httpapi/observe"
 )
 
 // TestProgram runs a member in this process, as main does.
@@ -20,6 +22,7 @@ func TestProgram(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	c := testConfig(t)
+	c.observer = observe.New(observe.Config{})
 	p, err := open(ctx, c, newLogger(zerolog.NewTestWriter(t), "warn"))
 	if err != nil {
 		t.Fatal(err)

@@ -73,6 +73,12 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 // serve runs a member or a gateway until ctx ends, which is no error.
 func serve(ctx context.Context, c config, log zerolog.Logger) error {
 	log.Info().Str("version", version).Str("commit", commit).Str("data-dir", c.DataDir).Msg("witan starts")
+	stopObserver, err := c.startObserver(log)
+	if err != nil {
+		return err
+	}
+	defer stopObserver()
+	log = c.observer.Logger()
 	if c.isGateway() {
 		return runGateway(ctx, c, log)
 	}

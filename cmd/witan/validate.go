@@ -101,6 +101,8 @@ func ruleText(f validator.FieldError) string {
 		return "is too large; the most is " + f.Param()
 	case "oneof":
 		return "is not one of: " + strings.ReplaceAll(f.Param(), " ", ", ")
+	case "http_url":
+		return "is not a URL; write http://HOST:PORT or https://HOST:PORT"
 	case "excludesall":
 		return "must not contain a comma or an equals sign"
 	}

@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/observe"
 )
 
 const (
@@ -29,6 +31,9 @@ const (
 // Config is how a Gateway is set up.
 type Config struct {
 	Logger zerolog.Logger
+
+	// Observer counts, logs and traces requests. Nil means a new one for Logger.
+	Observer *observe.Observer
 
 	// File is where the members' peer URLs are kept for the next start, "" if
 	// nowhere. See SavedPeers.
@@ -77,7 +82,9 @@ type Gateway struct {
 	transport *http.Transport
 	client    *http.Client // for questions of our own
 
-	drainer httpserver.Drainer
+	drainer   httpserver.Drainer
+	watchers  atomic.Int64 // being forwarded
+	unhealthy atomic.Int64 // members, at the last health check
 
 	// closing is done when Close begins. It ends the watches, and only them:
 	// other requests have until the end of Close to finish.
@@ -94,6 +101,10 @@ type Gateway struct {
 // Open returns a Gateway that knows no member before Follow, and says so to
 // clients. Nothing is served before Serve. It must be closed.
 func Open(c Config) *Gateway {
+	if c.Observer == nil {
+		c.Observer = observe.New(observe.Config{Logger: c.Logger})
+		c.Logger = c.Observer.Logger()
+	}
 	g := &Gateway{
 		config:    c,
 		log:       c.Logger.With().Str("component", "gateway").Logger(),
@@ -105,11 +116,12 @@ func Open(c Config) *Gateway {
 		transport: newTransport(c),
 	}
 	g.client = &http.Client{Transport: g.transport}
+	g.registerMetrics()
 	g.members = newDirectory(g)
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cut = context.WithCancel(context.Background())
-	g.http = httpserver.New(g.handler(), g.base, g.log)
+	g.http = httpserver.New(c.Observer.Wrap(g.handler()), g.base, g.log)
 	g.work.Go(func() { g.keepHealthy(g.closing) })
 	return g
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -28,17 +29,19 @@ func (g *Gateway) handler() http.Handler {
 		"/v2/config/local/proxy": onlyGet(http.HandlerFunc(g.showEndpoints)),
 		"/livez":                 onlyGet(http.HandlerFunc(httpserver.Live)),
 		"/readyz":                onlyGet(http.HandlerFunc(g.showReady)),
+		"/metrics":               onlyGet(http.HandlerFunc(g.config.Observer.ServeMetrics)),
+		"/config/local/log":      httpserver.Allow(http.MethodPut)(http.HandlerFunc(g.setLogLevel)),
 	}
 	received := g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case len(g.config.CORS) > 0 && r.Method == http.MethodOptions:
 			w.WriteHeader(http.StatusOK)
+		case own[r.URL.Path] != nil:
+			own[r.URL.Path].ServeHTTP(w, r)
 		case g.config.ReadOnly && r.Method != http.MethodGet && r.Method != http.MethodHead:
 			httpserver.WriteError(w, http.StatusNotImplemented, &store.Error{
 				Code: store.CodeInvalidField, Cause: "this gateway is for reading only (--proxy readonly): send a " + r.Method + " to a member",
 			})
-		case own[r.URL.Path] != nil:
-			own[r.URL.Path].ServeHTTP(w, r)
 		default:
 			g.forward(w, r)
 		}
@@ -74,6 +77,11 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusLoopDetected, "proxy: this request has come back to where it was: "+
 			"a member tells the gateway's address as its own; correct its --advertise-client-urls")
 		return
+	}
+	if isWatch(r) {
+		observe.SetMethod(w, observe.Watch)
+		g.watchers.Add(1)
+		defer g.watchers.Add(-1)
 	}
 	ctx, done := g.outlive(r)
 	defer done()
@@ -146,6 +154,9 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 
 // modify looks at an answer before the client gets it.
 func (g *Gateway) modify(resp *http.Response) error {
+	if resp.Request.Header[httpserver.HeaderRequestID] != nil {
+		delete(resp.Header, httpserver.HeaderRequestID) // the gateway has set it already
+	}
 	if len(g.config.CORS) > 0 {
 		httpserver.RemoveCORS(resp.Header) // ours are there already
 	}

@@ -56,7 +56,7 @@ func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]condition)
 	if ctx.Err() != nil {
 		return before
 	}
-	anyWell := false
+	unhealthy := 0
 	for _, member := range members {
 		c := now[member]
 		if c.silent > 0 {
@@ -64,8 +64,12 @@ func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]condition)
 			now[member] = c
 		}
 		g.logChange(member, before[member].err, c.err)
-		anyWell = anyWell || c.err == nil
+		if c.err != nil {
+			unhealthy++
+		}
 	}
+	g.unhealthy.Store(int64(unhealthy))
+	anyWell := unhealthy < len(members)
 	for _, member := range members {
 		c := now[member]
 		switch {

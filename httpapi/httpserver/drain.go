@@ -41,7 +41,7 @@ func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
 		return true
 	}
 	w.Header().Set("Connection", "close")
-	if !d.refusing.Load() || isCheck(r.URL.Path) {
+	if !d.refusing.Load() || IsCheck(r.URL.Path) {
 		return true
 	}
 	if AcceptsEventStream(r) {

@@ -32,3 +32,14 @@ func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 	w.WriteHeader(status)
 	_, _ = w.Write(body) // a client that is gone is of no interest
 }
+
+// WriteMessage answers with an error of the shape used outside the key space (contract §3.2).
+func WriteMessage(w http.ResponseWriter, status int, text string) {
+	body, err := json.Marshal(map[string]string{"message": text})
+	if err != nil {
+		panic(err) // the type always encodes
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // fails only if the client is gone
+}

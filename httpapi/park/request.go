@@ -78,6 +78,10 @@ func (a *answer) Write([]byte) (int, error) { return 0, errNotHere }
 // waits: it gets the request again from net/http.
 func IsTrial(w http.ResponseWriter) bool { return answerBehind(w) != nil }
 
+// Discarded reports, after the handler, whether the request will be served again
+// by net/http. Middleware that counts or logs requests asks this.
+func (a *answer) Discarded() bool { return !a.parked }
+
 // answerBehind returns the answer that w wraps, if there is one.
 func answerBehind(w http.ResponseWriter) *answer {
 	for {

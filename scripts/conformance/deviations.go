@@ -299,11 +299,16 @@ func answerDeviations() []deviation {
 				strings.HasPrefix(string(x.answers[right].body), `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"`)
 		},
 	}, {
-		name: "no-metrics", where: "not built yet",
-		why: "/metrics and /debug/vars are not served yet",
+		name: "metrics-format", where: "docs/monitoring.md",
+		why: "the Content-Type of /metrics has the parameters of a newer Prometheus library",
+		explains: func(x *exchange, d difference) bool {
+			return x.reqs[left].path() == "/metrics" && d.class == "header:Content-Type"
+		},
+	}, {
+		name: "no-expvar", where: "docs/monitoring.md",
+		why: "/debug/vars is not served: it shows the command line, and /metrics has its figures",
 		explains: func(x *exchange, _ difference) bool {
-			path := x.reqs[left].path()
-			return (path == "/metrics" || path == "/debug/vars") && x.answers[right].status == 404
+			return x.reqs[left].path() == "/debug/vars" && x.answers[right].status == 404
 		},
 	}}
 }

@@ -1,0 +1,29 @@
+package gateway
+
+import (
+	"net/http"
+	"net/netip"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/observe"
+)
+
+func (g *Gateway) registerMetrics() {
+	o := g.config.Observer
+	o.Gauge(observe.GatewayMembers, "Client URLs of members that the gateway knows.",
+		func() float64 { return float64(len(g.line.candidates())) })
+	o.Gauge("witan_gateway_members_unhealthy", "Client URLs of members that failed the last health check.",
+		func() float64 { return float64(g.unhealthy.Load()) })
+	o.Gauge("witan_gateway_watchers", "Watches that the gateway is forwarding.",
+		func() float64 { return float64(g.watchers.Load()) })
+}
+
+// setLogLevel changes the gateway's own log level. A gateway cannot check
+// credentials, so it obeys only clients on its own machine.
+func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
+	if client, err := netip.ParseAddrPort(r.RemoteAddr); err != nil || !client.Addr().IsLoopback() {
+		httpserver.WriteMessage(w, http.StatusForbidden, "the log level of a gateway can only be changed from a loopback address")
+		return
+	}
+	g.config.Observer.ServeLogLevel(w, r)
+}

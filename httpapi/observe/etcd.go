@@ -1,0 +1,67 @@
+package observe
+
+// GatewayMembers is the name of a gauge that only gateways register. A process
+// that has it exports the names of etcd's proxy, and not those of a member.
+const GatewayMembers = "witan_gateway_members"
+
+// etcdMemberMetrics are the names that dashboards for etcd look for (contract §4.6).
+func etcdMemberMetrics() []derived {
+	method, action := []string{"method"}, []string{"action"}
+	keys := func(l map[string]string) bool { return l["route"] == "/v2/keys" && l["method"] != Watch.String() }
+	failed := func(l map[string]string) bool { return keys(l) && l["code"] >= "400" }
+	successful := func(l map[string]string) bool { return keys(l) && l["code"] < "400" }
+	watches := func(l map[string]string) bool { return l["method"] == Watch.String() }
+	reads := func(l map[string]string) bool { return l["action"] == "get" }
+	writes := func(l map[string]string) bool { return l["action"] != "get" }
+	first := func(l map[string]string) bool { return l["group"] == "0" } // its leader is the one of /v2/members/leader
+	all := []derived{
+		// etcd 2.3
+		{name: "etcd_http_received_total", from: requestDurations, by: method, where: keys, count: true},
+		{name: "etcd_http_failed_total", from: requestDurations, by: []string{"method", "code"}, where: failed, count: true},
+		{name: "etcd_http_successful_duration_second", from: requestDurations, by: method, where: successful},
+		{name: "etcd_server_proposal_durations_seconds", from: "witan_proposal_duration_seconds"},
+		{name: "etcd_server_pending_proposal_total", from: "witan_proposals_pending"},
+		{name: "etcd_server_proposal_failed_total", from: "witan_proposals_failed_total"},
+		{name: "etcd_server_file_descriptors_used_total", from: "process_open_fds"},
+		{name: "etcd_wal_fsync_durations_seconds", from: "witan_raft_log_fsync_duration_seconds"},
+		{name: "etcd_wal_last_index_saved", from: "witan_group_last_index"},
+		{name: "etcd_snapshot_save_total_durations_seconds", from: "witan_snapshot_duration_seconds"},
+		{name: "etcd_rafthttp_message_sent_failed_total", from: "witan_peer_appends_failed_total"},
+		// etcd 3
+		{name: "etcd_http_successful_duration_seconds", from: requestDurations, by: method, where: successful},
+		{name: "etcd_server_has_leader", from: "witan_has_leader"},
+		{name: "etcd_server_is_leader", from: "witan_group_is_leader", where: first},
+		{name: "etcd_server_leader_changes_seen_total", from: "witan_group_leader_changes_total", where: first},
+		{name: "etcd_server_proposals_committed_total", from: "witan_group_commit_index"},
+		{name: "etcd_server_proposals_applied_total", from: "witan_group_applied_index"},
+		{name: "etcd_server_proposals_pending", from: "witan_proposals_pending"},
+		{name: "etcd_server_proposals_failed_total", from: "witan_proposals_failed_total"},
+		{name: "etcd_disk_wal_fsync_duration_seconds", from: "witan_raft_log_fsync_duration_seconds"},
+	}
+	for _, store := range []string{"etcd_store_", "etcd_debugging_store_"} {
+		all = append(all,
+			derived{name: store + "reads_total", from: "witan_store_operations_total", by: action, where: reads},
+			derived{name: store + "writes_total", from: "witan_store_operations_total", by: action, where: writes},
+			derived{name: store + "expires_total", from: "witan_ttl_expired_total"},
+			derived{name: store + "watch_requests_total", from: requestDurations, where: watches, count: true},
+			derived{name: store + "watchers", from: "witan_watchers"},
+		)
+	}
+	return all
+}
+
+// etcdProxyMetrics are the same for a gateway.
+func etcdProxyMetrics() []derived {
+	method := []string{"method"}
+	forwarded := func(l map[string]string) bool {
+		return l["route"] != "/metrics" && l["route"] != "/livez" && l["route"] != "/readyz"
+	}
+	dropped := func(l map[string]string) bool { return forwarded(l) && (l["code"] == "502" || l["code"] == "503") }
+	handled := func(l map[string]string) bool { return forwarded(l) && !dropped(l) }
+	return []derived{
+		{name: "etcd_proxy_requests_total", from: requestDurations, by: method, where: forwarded, count: true},
+		{name: "etcd_proxy_handled_total", from: requestDurations, by: []string{"method", "code"}, where: handled, count: true},
+		{name: "etcd_proxy_dropped_total", from: requestDurations, by: method, where: dropped, count: true},
+		{name: "etcd_proxy_handling_duration_seconds", from: requestDurations, by: method, where: handled},
+	}
+}

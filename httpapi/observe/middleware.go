@@ -1,0 +1,146 @@
+package observe
+
+import (
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+)
+
+const (
+	// statusClientGone is recorded, as nginx does, for a request that failed
+	// because its client left. It is never sent.
+	statusClientGone = 499
+
+	// maxLogged is how many bytes of a text from the client go into a log line or a span.
+	maxLogged = 1024
+)
+
+// Wrap returns a handler that counts, logs and traces the requests that next serves.
+func (o *Observer) Wrap(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rec := recorders.Get().(*recorder)
+		rec.ResponseWriter, rec.route, rec.method = w, routeOf(r.URL.Path), methodOf(r.Method)
+		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled()
+		if rec.logged || r.Header[httpserver.HeaderRequestID] != nil {
+			rec.id = httpserver.RequestID(w, r)
+		}
+		if o.config.Tracer != nil {
+			r = o.startSpan(rec, r)
+		}
+		defer o.finish(rec, r, time.Since(o.epoch)) // also if next aborts with a panic
+		next.ServeHTTP(rec, r)
+		if rec.status == 0 {
+			rec.status = http.StatusOK
+		}
+	})
+}
+
+// tentative is a ResponseWriter whose answer may be thrown away. The request is
+// then served again, and is recorded that second time. See package park.
+type tentative interface{ Discarded() bool }
+
+// finish records a request and releases rec.
+func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
+	defer rec.release()
+	if t, ok := rec.ResponseWriter.(tentative); ok && t.Discarded() {
+		return
+	}
+	took := time.Since(o.epoch) - start
+	if rec.status == 0 {
+		rec.status = http.StatusInternalServerError
+	}
+	if rec.status >= http.StatusInternalServerError && r.Context().Err() != nil {
+		rec.status = statusClientGone
+	}
+	o.requests.observe(rec.route, rec.method, rec.status, took)
+	if rec.logged {
+		o.logRequest(rec, r, took)
+	}
+	if rec.span != nil {
+		rec.endSpan()
+	}
+}
+
+// SetMethod makes the request that w answers count under m. It does nothing for
+// a request that has not passed Wrap.
+func SetMethod(w http.ResponseWriter, m Method) {
+	for {
+		switch t := w.(type) {
+		case *recorder:
+			t.method = m
+			return
+		case interface{ Unwrap() http.ResponseWriter }:
+			w = t.Unwrap()
+		default:
+			return
+		}
+	}
+}
+
+// recorder is a ResponseWriter that remembers what was answered. It is reused,
+// so nothing may keep it after the handler has returned.
+type recorder struct {
+	http.ResponseWriter
+	route  int
+	method Method
+	status int // 0 until the answer begins
+	bytes  int
+	id     string
+	logged bool
+	span   trace.Span // nil if the request is not traced
+}
+
+var recorders = sync.Pool{New: func() any { return new(recorder) }}
+
+func (rec *recorder) release() {
+	*rec = recorder{}
+	recorders.Put(rec)
+}
+
+func (rec *recorder) WriteHeader(status int) {
+	if rec.status < http.StatusOK {
+		rec.status = status
+	}
+	rec.ResponseWriter.WriteHeader(status)
+}
+
+func (rec *recorder) Write(p []byte) (int, error) {
+	n, err := rec.ResponseWriter.Write(p)
+	rec.bytes += n
+	return n, err
+}
+
+// Unwrap lets http.ResponseController flush, hijack and set deadlines.
+func (rec *recorder) Unwrap() http.ResponseWriter { return rec.ResponseWriter }
+
+// logRequest writes a line of the access log. The query is left out: it may hold a value.
+func (o *Observer) logRequest(rec *recorder, r *http.Request, took time.Duration) {
+	fields := func(line *zerolog.Event) {
+		line.Str("component", "access").Str("requestId", rec.id).
+			Str("method", truncate(r.Method)).Str("path", truncate(r.URL.Path)).Str("client", r.RemoteAddr).
+			Int("status", rec.status).Int("bytes", rec.bytes).Dur("took", took)
+		if rec.method == Watch {
+			line.Bool("watch", true)
+		}
+		if rec.span != nil {
+			line.Stringer("traceId", rec.span.SpanContext().TraceID())
+		}
+	}
+	if o.config.AccessLog {
+		o.always.Info().Func(fields).Msg("request")
+	} else {
+		o.log.Debug().Func(fields).Msg("request")
+	}
+}
+
+func truncate(s string) string {
+	if len(s) > maxLogged {
+		return s[:maxLogged] + "..."
+	}
+	return s
+}

@@ -1,0 +1,123 @@
+package tracing
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/sdk/resource"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
+)
+
+const (
+	scopeName     = "github.com/witan-kv/witan"
+	exportTimeout = 10 * time.Second
+	flushTimeout  = 2 * time.Second
+	maxAnswer     = 64 << 10 // bytes read of a collector's answer
+)
+
+// Config says where spans go and which requests get one.
+type Config struct {
+	// Endpoint is the collector's URL. Without a path, /v1/traces is used.
+	Endpoint string
+
+	// SampleRatio is the share of new traces that are recorded, 0 to 1. A request
+	// that continues a trace follows its client's decision.
+	SampleRatio float64
+
+	// Instance and Version describe the process.
+	Instance, Version string
+
+	Logger zerolog.Logger
+}
+
+// Start returns a tracer whose spans are sent in batches in the background. When
+// the collector is slow or down, spans are dropped: requests never wait for it.
+// stop sends what is left, for two seconds at most.
+func Start(c Config) (tracer trace.Tracer, stop func(), err error) {
+	endpoint, err := url.Parse(c.Endpoint)
+	if err != nil {
+		return nil, nil, fmt.Errorf("tracing: %w", err)
+	}
+	if endpoint.Path == "" || endpoint.Path == "/" {
+		endpoint.Path = "/v1/traces"
+	}
+	process, err := resource.New(context.Background(), resource.WithAttributes(
+		attribute.String("service.name", "witan"),
+		attribute.String("service.version", c.Version),
+		attribute.String("service.instance.id", c.Instance),
+	), resource.WithFromEnv())
+	if err != nil {
+		return nil, nil, fmt.Errorf("tracing: OTEL_RESOURCE_ATTRIBUTES: %w", err)
+	}
+	e := &exporter{endpoint: endpoint, log: c.Logger, client: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment}}}
+	provider := sdk.NewTracerProvider(
+		sdk.WithBatcher(e, sdk.WithExportTimeout(exportTimeout)),
+		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(c.SampleRatio))),
+		sdk.WithResource(process),
+	)
+	return provider.Tracer(scopeName), func() {
+		ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
+		defer cancel()
+		_ = provider.Shutdown(ctx) // lost spans do not make a stop a failure
+	}, nil
+}
+
+// exporter posts spans to a collector. The SDK makes one call at a time.
+type exporter struct {
+	endpoint *url.URL
+	client   *http.Client
+	log      zerolog.Logger
+	failing  bool
+}
+
+// ExportSpans implements sdk.SpanExporter. It logs the first of a run of errors
+// and returns none, because the SDK would print each outside our log.
+func (e *exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
+	if len(spans) == 0 {
+		return nil
+	}
+	err := e.post(ctx, newExportRequest(spans))
+	if err != nil && !e.failing {
+		e.log.Warn().Err(err).Str("endpoint", e.endpoint.Redacted()).Msg("traces cannot be sent and are dropped")
+	}
+	e.failing = err != nil
+	return nil
+}
+
+func (e *exporter) post(ctx context.Context, message object) error {
+	body, err := json.Marshal(message)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.endpoint.String(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := e.client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	_, _ = io.CopyN(io.Discard, resp.Body, maxAnswer) // so that the connection can be used again
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return errors.New("the collector answered " + resp.Status)
+	}
+	return nil
+}
+
+// Shutdown implements sdk.SpanExporter.
+func (e *exporter) Shutdown(context.Context) error {
+	e.client.CloseIdleConnections()
+	return nil
+}
