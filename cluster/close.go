@@ -42,7 +42,7 @@ func (n *Node) close() error {
 	}
 	var errs []error
 	if n.nh != nil {
-		errs = append(errs, closeNodeHost(n.nh))
+		errs = append(errs, n.nh.close())
 	}
 	if n.server != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), peerCloseTimeout)

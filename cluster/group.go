@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 	"github.com/rs/zerolog"
 
@@ -27,7 +26,7 @@ type raftGroup struct {
 	timeout time.Duration // of a whole request
 	tick    time.Duration // of Dragonboat
 	lead    *leadership
-	nh      *dragonboat.NodeHost // set when the replica has started
+	nh      *nodeHost // set when the replica has started
 	session *client.Session
 	stopped <-chan struct{}
 }

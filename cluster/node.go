@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lni/dragonboat/v4"
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/peer"
@@ -39,10 +38,10 @@ type Node struct {
 	strangers chan refusal // by members of other clusters, for runStrangers
 	transport *peer.Transport
 	server    *peer.Server
-	nh        *dragonboat.NodeHost
+	nh        *nodeHost
 	raftLog   *witnessedLog
-	raft      atomic.Pointer[dragonboat.NodeHost] // nh, for those who do not wait until it is set
-	boot      uint64                              // a random number of this process
+	raft      atomic.Pointer[nodeHost] // nh, for those who do not wait until it is set
+	boot      uint64                   // a random number of this process
 
 	latency   latencies
 	raftUsage diskUsage

@@ -91,7 +91,7 @@ func shardConfig(c *Config, id *identity, t timing, shard uint64) config.Config 
 
 // newNodeHost opens the raft log. A NodeHost that panics inside may come back
 // as nil without an error (engine §0.11).
-func newNodeHost(c config.NodeHostConfig) (*dragonboat.NodeHost, error) {
+func newNodeHost(c config.NodeHostConfig) (*nodeHost, error) {
 	tuneRaft()
 	nh, err := dragonboat.NewNodeHost(c)
 	if err != nil {
@@ -100,19 +100,7 @@ func newNodeHost(c config.NodeHostConfig) (*dragonboat.NodeHost, error) {
 	if nh == nil {
 		return nil, errors.New("cluster: open the raft log: it failed without saying why; the log above may tell")
 	}
-	return nh, nil
-}
-
-// closeNodeHost closes it. Close panics on errors inside; what matters is on
-// disk already, so they are returned to be logged.
-func closeNodeHost(nh *dragonboat.NodeHost) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("cluster: close the raft log: %v", p)
-		}
-	}()
-	nh.Close()
-	return nil
+	return guardNodeHost(nh), nil
 }
 
 // settingsFile is where Dragonboat keeps the host name beside settings that

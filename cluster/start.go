@@ -123,7 +123,7 @@ func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Targe
 }
 
 // attach makes a started replica ready for proposals and reads.
-func (g *raftGroup) attach(nh *dragonboat.NodeHost) {
+func (g *raftGroup) attach(nh *nodeHost) {
 	g.nh, g.session = nh, nh.GetNoOPSession(g.shard)
 	if leader, term, ok, err := nh.GetLeaderID(g.shard); err == nil && ok {
 		g.lead.set(leader, term)

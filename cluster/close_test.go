@@ -1,0 +1,37 @@
+package cluster_test
+
+import (
+	"sync"
+	"testing"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+)
+
+// TestCloseDuringRequests is for the race detector: without nodeHost's lock it
+// sees calls use what Close clears. The crash itself is rare.
+func TestCloseDuringRequests(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{})
+	n := c.Nodes[0]
+	var started, ended sync.WaitGroup
+	closed := make(chan struct{})
+	for _, request := range []func(){func() { n.Status() }, func() { _ = n.Healthy(t.Context()) }} {
+		started.Add(1)
+		ended.Go(func() {
+			for started.Done(); ; request() {
+				select {
+				case <-closed:
+					return
+				default:
+				}
+			}
+		})
+	}
+	started.Wait()
+	c.Stop(0)
+	close(closed)
+	ended.Wait()
+	if n.Healthy(t.Context()) == nil {
+		t.Error("a closed member says that it is healthy")
+	}
+}
