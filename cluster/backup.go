@@ -19,6 +19,10 @@ const backupTries = 5
 // answered to anybody before the call. The caller writes and closes it, and
 // does not close the node before.
 func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
+	users, err := n.readAuth(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: backup: %w", err)
+	}
 	for try := 1; ; try++ {
 		index, err := n.settledIndex(ctx)
 		if err != nil {
@@ -26,6 +30,7 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 		}
 		b, err := store.NewBackup(n.stores(), store.BackupInfo{
 			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.groups), Time: time.Now(), Version: n.cfg.Version,
+			Auth: users.Encode(),
 		})
 		var gone *store.Error
 		if errors.As(err, &gone) && gone.Code == store.CodeEventIndexCleared && try < backupTries {

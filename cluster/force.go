@@ -129,6 +129,7 @@ func (id *identity) alone(t *table) (*identity, error) {
 	next := *id
 	next.Members = []identityMember{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
 	next.Removed, next.Seed = removed, hex.EncodeToString(random)
+	next.Auth = t.Auth
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	return &next, nil
 }

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/witan-kv/witan/cluster/auth"
 )
 
 // identity says whose data a data directory holds. It is written and synced
@@ -59,6 +61,8 @@ type identity struct {
 	// from, when it did not begin empty. Then nobody may replay a key group's
 	// log from its beginning without that state.
 	Seed string `json:"seed,omitempty"`
+	// Auth is the users and roles of that first state, until they are in the log.
+	Auth *auth.Table `json:"auth,omitempty"`
 	// Removed are ids that never come back, as they were when the cluster began.
 	Removed []uint64 `json:"removed,omitempty"`
 	// Rebuilt tells of groups whose store was rebuilt from another member's

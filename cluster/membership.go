@@ -173,6 +173,7 @@ var verdictErrors = map[verdict]error{
 	idTaken:       ErrIDExists,
 	otherInstance: errOtherInstance,
 	rolledBack:    errRolledBack,
+	authOutdated:  errAuthOutdated,
 }
 
 func (o *outcome) err() error {

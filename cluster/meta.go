@@ -7,8 +7,11 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
+
+	"github.com/witan-kv/witan/cluster/auth"
 )
 
 // meta is this member's replica of the meta group: a state machine of
@@ -19,6 +22,8 @@ type meta struct {
 	table   table
 	changed chan struct{} // closed when the table changes
 	unread  unread
+
+	authTable atomic.Pointer[auth.Table] // table.Auth, which every request reads
 }
 
 var _ sm.IStateMachine = (*meta)(nil)
@@ -98,6 +103,7 @@ func (m *meta) Update(e sm.Entry) (sm.Result, error) {
 		m.unread.skip(e.Index, err)
 		return sm.Result{}, nil
 	}
+	m.authTable.Store(m.table.Auth)
 	close(m.changed)
 	m.changed = make(chan struct{})
 	return o.encode(), nil
@@ -125,6 +131,7 @@ func (m *meta) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan st
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.table = t
+	m.authTable.Store(t.Auth)
 	close(m.changed)
 	m.changed = make(chan struct{})
 	return nil

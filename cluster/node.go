@@ -33,6 +33,9 @@ type Node struct {
 	order     *order // of events over several groups; nil with one
 	turn      atomic.Uint64
 
+	authLeaseEnd atomic.Int64 // in nanoseconds since started
+	authChanging sync.Mutex   // keeps this member's changes of users and roles from outdating each other
+
 	contacts  contacts
 	dials     chan dial    // attempts to connect that have failed, for runPeerLog
 	strangers chan refusal // by members of other clusters, for runStrangers
@@ -292,6 +295,7 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { n.runPeerLog(ctx) })
 	n.wg.Go(func() { n.runMemberLog(ctx) })
 	n.wg.Go(func() { n.runBalance(ctx) })
+	n.wg.Go(func() { n.runAuth(ctx) })
 	n.wg.Go(func() {
 		if err := n.space.run(ctx); err != nil {
 			n.halt(err)

@@ -65,7 +65,7 @@ func checkMetaCommand(data []byte) error {
 	switch cmd.Op {
 	case opAdd, opUpdate:
 		return checkPeerURLs(cmd.PeerURLs)
-	case opPublish, opRemove, opClaim, opReached:
+	case opPublish, opRemove, opClaim, opReached, opAuthChange, opAuthSeen, opAuthSeed:
 		return nil
 	}
 	return fmt.Errorf("the unknown operation %q", cmd.Op)

@@ -62,6 +62,9 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if err := n.sealLogs(ctx); err != nil {
 		return err
 	}
+	if err := n.seedAuth(ctx); err != nil {
+		return err
+	}
 	_, err := n.proposeMeta(ctx, &metaCommand{
 		Op: opPublish, ID: n.id.MemberID, Name: n.cfg.Name, ClientURLs: slices.Sorted(slices.Values(n.cfg.AdvertiseClientURLs)),
 		Instance: n.id.Instance, Boots: n.id.Boots, Nonce: n.boot,

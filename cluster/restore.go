@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -80,6 +81,9 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 		return Restored{}, err
 	}
 	id.FirstIndex, id.Seed = first, seed
+	if id.Auth, err = auth.Decode(info.Auth); err != nil {
+		return Restored{}, err
+	}
 	if err := id.save(c.DataDir); err != nil {
 		return Restored{}, err
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/witan-kv/witan/cluster/auth"
 )
 
 // table is the state of the meta group: who the members are, which of them
@@ -19,6 +21,10 @@ type table struct {
 	Removed []uint64 `json:"removed,omitempty"`
 	// Change is the one membership change that is not through yet.
 	Change *change `json:"change,omitempty"`
+	// Auth is the users and roles, nil before their first change. AuthNonces are
+	// those of the latest changes, newest first.
+	Auth       *auth.Table `json:"auth,omitempty"`
+	AuthNonces []uint64    `json:"authNonces,omitempty"`
 }
 
 // record is a member with what only the cluster itself has to know of it.
@@ -29,6 +35,7 @@ type record struct {
 	Boots    uint64 `json:"boots,omitempty"`           // starts from that directory
 	Boot     uint64 `json:"boot,omitempty,string"`     // nonce of the last start
 	Leaving  bool   `json:"leaving,omitempty"`         // being removed
+	AuthSeen uint64 `json:"authSeen,omitempty"`        // version of users and roles it has confirmed
 }
 
 func (r *record) started() bool { return r.Name != "" }
@@ -55,6 +62,10 @@ type metaCommand struct {
 	Strict     bool     `json:"strict,omitempty"`
 	Change     uint64   `json:"change,omitempty"`
 	Shard      uint64   `json:"shard,omitempty"`
+
+	Auth        *auth.Command `json:"auth,omitempty"`
+	AuthVersion uint64        `json:"authVersion,omitempty"`
+	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
 }
 
 type metaOp string
@@ -81,6 +92,7 @@ const (
 	unsafeChange
 	otherInstance
 	rolledBack
+	authOutdated
 )
 
 // apply carries out a command. It is deterministic: all replicas do the same.
@@ -98,6 +110,12 @@ func (t *table) apply(cmd *metaCommand, index uint64) (outcome, error) {
 		return t.claim(cmd), nil
 	case opReached:
 		return t.reached(cmd), nil
+	case opAuthChange:
+		return t.changeAuth(cmd)
+	case opAuthSeen:
+		return t.noteAuthSeen(cmd), nil
+	case opAuthSeed:
+		return t.seedAuth(cmd), nil
 	}
 	return outcome{}, fmt.Errorf("the unknown operation %q: this version is older than the one that wrote it", cmd.Op)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -31,6 +32,7 @@ type Backend interface {
 	OpenBackup(ctx context.Context) (*store.Backup, error)
 
 	Membership
+	Users
 
 	// Status reports on this member.
 	Status() cluster.Status
@@ -38,6 +40,16 @@ type Backend interface {
 	Healthy(ctx context.Context) error
 	// Caught reports whether the member has caught up with its cluster since it started.
 	Caught() bool
+}
+
+// Users is the cluster's table of users and roles.
+type Users interface {
+	// Auth returns a table that includes every change answered so far.
+	Auth(ctx context.Context) (*auth.Table, error)
+	// LocalAuth returns this member's table at once, and whether Auth would return it.
+	LocalAuth() (t *auth.Table, current bool)
+	// ChangeAuth makes a change on all members. A refusal is an *auth.Error.
+	ChangeAuth(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error)
 }
 
 // Membership is who the members are and how that is changed. The errors of

@@ -5,12 +5,14 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/store"
@@ -27,6 +29,7 @@ type member struct {
 	mu        sync.Mutex // held over Apply and Publish
 	raftIndex uint64
 	members   []cluster.Member
+	users     atomic.Pointer[auth.Table] // changed under mu
 
 	failMu  sync.Mutex
 	failure error // what everything answers, if not nil
@@ -51,6 +54,7 @@ func newMember(tb testing.TB) *member {
 		tb.Fatal(err)
 	}
 	m := &member{st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20), raftIndex: 4, members: founders()}
+	m.users.Store(new(auth.Table))
 	tb.Cleanup(func() {
 		m.hub.Close()
 		if err := st.Close(); err != nil {
@@ -63,6 +67,7 @@ func newMember(tb testing.TB) *member {
 // serve starts a server for b that ends with the test, and returns its address.
 func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) {
 	tb.Helper()
+	c.BcryptCost = 4 // the lowest
 	if c.Now == nil {
 		c.Now = func() time.Time { return testNow }
 	}
@@ -193,6 +198,22 @@ func (m *member) Watch(_ context.Context, req watch.Request) (*watch.Watcher, cl
 	}
 	_, raftIndex := m.st.Position()
 	return w, cluster.Answer{Index: w.Index(), RaftIndex: raftIndex, Term: 2}, nil
+}
+
+func (m *member) Auth(context.Context) (*auth.Table, error) { return m.users.Load(), nil }
+
+func (m *member) LocalAuth() (*auth.Table, bool) { return m.users.Load(), true }
+
+func (m *member) ChangeAuth(_ context.Context, c *auth.Command) (before, after *auth.Table, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before = m.users.Load()
+	if after, err = before.Apply(c); err != nil {
+		return nil, nil, err
+	}
+	m.users.Store(after)
+	m.hub.EndDenied()
+	return before, after, nil
 }
 
 func (m *member) Leader() (cluster.Member, bool) {

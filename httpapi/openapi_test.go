@@ -50,6 +50,9 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/history/*": {"/v2/history/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
+
+		"/v2/auth/users/*": {"/v2/auth/users/{name}"},
+		"/v2/auth/roles/*": {"/v2/auth/roles/{name}"},
 	}
 	var served []string
 	err = chi.Walk(server.Routes(), func(_, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {

@@ -15,7 +15,8 @@ import (
 func (s *Server) routes() http.Handler {
 	r := chi.NewRouter()
 	r.Use(s.recoverPanic)
-	r.Use(s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
+	r.Use(httpserver.Hosts(s.config.Hosts).Allow, s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
+	r.Use(s.auditRequests, s.guard) // a route is for root only unless access.go has a rule for it
 	r.NotFound(http.NotFound)
 
 	// The key space: /v2/keys and everything below, see routePath.
@@ -39,6 +40,11 @@ func (s *Server) routes() http.Handler {
 	get.HandleFunc(searchPath, s.handleSearch)   // ours
 
 	get.HandleFunc("/v2/backup", s.handleBackup) // ours
+
+	s.routeAuth(r)
+	if s.config.Pprof {
+		get.HandleFunc("/debug/pprof/*", handleProfile)
+	}
 
 	get.HandleFunc("/openapi.yaml", s.handleDocument)     // ours
 	get.HandleFunc("/openapi.json", s.handleDocumentJSON) // ours

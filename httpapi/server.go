@@ -13,10 +13,12 @@ import (
 	"github.com/go-playground/validator/v10"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/password"
 )
 
 const (
@@ -58,6 +60,25 @@ type Config struct {
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
 	CORS []string
 
+	// Hosts lists the host names that requests without TLS may name. Empty means all.
+	Hosts []string
+
+	// AuthGuest is what the role guest may do if enabling auth has to create it:
+	// "none", "read" or "all". Empty means all, as in etcd.
+	AuthGuest string
+
+	// BcryptCost is the cost of new password hashes. 0 means 10.
+	BcryptCost int
+
+	// CertUsers makes the common name of a verified client certificate a user.
+	CertUsers bool
+
+	// Audit records requests; nil means that nothing does. The caller closes it.
+	Audit *audit.Log
+
+	// Pprof serves /debug/pprof/.
+	Pprof bool
+
 	// BodyGrace is how long the body of a request may take in any case; 0
 	// means 30 s (see httpserver.Receiver).
 	BodyGrace time.Duration
@@ -78,6 +99,9 @@ type Server struct {
 	bodies       httpserver.Receiver
 	writeTimeout time.Duration       // httpserver.WriteTimeout, but in tests
 	validator    *validator.Validate // of bodies in JSON
+
+	passwords *password.Checker
+	guest     *caller // of all requests without a user; set by Start
 
 	handler  atomic.Pointer[http.Handler] // of the requests that come from now on
 	waiting  atomic.Pointer[string]       // what the start waits for
@@ -141,6 +165,7 @@ func newServer(c Config) *Server {
 		turns:        make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		backups:      make(chan struct{}, maxBackups),
 		validator:    newValidator(),
+		passwords:    password.NewChecker(c.BcryptCost),
 	}
 	s.closing, s.close = context.WithCancel(context.Background())
 	base, cut := context.WithCancel(context.Background())

@@ -364,10 +364,12 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
 		"/v3/*": "TestV3GetsAHint", "/v3alpha/*": "TestV3GetsAHint", "/v3beta/*": "TestV3GetsAHint",
 
-		"/openapi.yaml": "TestDocumentIsServed",
-		"/openapi.json": "TestDocumentIsServed",
-		"/v2/members/*": "cluster.txt, by a member's id",
-		"/v2/backup":    "TestBackup",
+		"/openapi.yaml":    "TestDocumentIsServed",
+		"/openapi.json":    "TestDocumentIsServed",
+		"/v2/members/*":    "cluster.txt, by a member's id",
+		"/v2/backup":       "TestBackup",
+		"/v2/auth/users/*": "auth.txt",
+		"/v2/auth/roles/*": "auth.txt",
 	}
 	var asked strings.Builder
 	for _, file := range scripts(t) {

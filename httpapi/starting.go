@@ -25,7 +25,10 @@ func NewStartingServer(c Config) *Server {
 // that were accepted before go on. It is called once.
 func (s *Server) Start(b Backend) {
 	b = traced(b, s.config.Observer.Tracer())
-	s.backend = b
+	s.guest = &caller{users: b}
+	s.backend = &guardedBackend{Backend: b, guest: s.guest}
+	users, _ := b.LocalAuth()
+	s.warnOfOpenGuest(users)
 	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
 	s.handle(s.routes())
 }

@@ -25,6 +25,7 @@ info:
     | 105 | 412 | the key is there already |
     | 107 | 400 | the root cannot be changed |
     | 108 | 403 | the directory is not empty |
+    | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
     | 201, 202, 203, 209, 210, 211, 212, 213 | 400 | a parameter, a form or a key cannot be used; `cause` says which |
     | 300 | 500, 503, 504 | no quorum, a member that starts or is short of something; try again or another member |
     | 400, 401 | 400 | a watch was ended, or asks for changes that are no longer kept |
@@ -33,11 +34,16 @@ info:
     url: https://www.apache.org/licenses/LICENSE-2.0
 servers:
   - url: /
+security:
+  - {}
+  - basic: []
 tags:
   - name: keys
     description: Read, write and watch the tree.
   - name: members
     description: Who makes the cluster. Changes are carried out while it runs.
+  - name: auth
+    description: Users, roles and their permissions on keys. While auth is enabled, only the role root may see or change them.
   - name: health
     description: For load balancers, supervisors and people on call.
   - name: operations
@@ -85,6 +91,7 @@ paths:
         '204': { $ref: '#/components/responses/NoEvent' }
         '304': { $ref: '#/components/responses/NotModified' }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
@@ -116,6 +123,7 @@ paths:
         '200': { $ref: '#/components/responses/Headers' }
         '304': { $ref: '#/components/responses/Headers' }
         '400': { $ref: '#/components/responses/Headers' }
+        '401': { $ref: '#/components/responses/Headers' }
         '403': { $ref: '#/components/responses/Headers' }
         '404': { $ref: '#/components/responses/Headers' }
         '500': { $ref: '#/components/responses/Headers' }
@@ -139,6 +147,7 @@ paths:
         '200': { $ref: '#/components/responses/Event' }
         '201': { $ref: '#/components/responses/Event' }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
         '408': { $ref: '#/components/responses/Error' }
@@ -154,6 +163,7 @@ paths:
       requestBody: { $ref: '#/components/requestBodies/Change' }
       responses: &rootResponses
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
         default: { $ref: '#/components/responses/Error' }
     delete:
@@ -278,6 +288,7 @@ paths:
               schema: { $ref: '#/components/schemas/EventPage' }
               example: { index: 4, events: [{ action: set, node: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }] }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
@@ -345,6 +356,7 @@ paths:
               schema: { $ref: '#/components/schemas/SearchPage' }
               example: { action: search, index: 4, nodes: [{ key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 }] }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
@@ -393,6 +405,7 @@ paths:
                   - { action: set, node: { key: /cfg/owner, value: me, modifiedIndex: 4, createdIndex: 4 } }
                   - { action: set, node: { key: /cfg/a, value: '1', modifiedIndex: 5, createdIndex: 5 } }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '403': { $ref: '#/components/responses/Error' }
         '404': { $ref: '#/components/responses/Error' }
         '408': { $ref: '#/components/responses/Error' }
@@ -438,6 +451,7 @@ paths:
               schema: { $ref: '#/components/schemas/HistoryPage' }
               example: { index: 5, events: [{ action: set, node: { key: /cfg/a, value: '1', modifiedIndex: 5, createdIndex: 5 }, time: '2016-01-01T00:00:00.5Z' }] }
         '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
         '500': { $ref: '#/components/responses/Error' }
         '503': { $ref: '#/components/responses/Unavailable' }
         '504': { $ref: '#/components/responses/Error' }
@@ -490,6 +504,7 @@ paths:
               schema: { $ref: '#/components/schemas/Member' }
               example: { id: 5282b16e923af92f, name: '', peerURLs: ['http://10.0.0.4:2380'], clientURLs: [] }
         '400': *message
+        '401': { $ref: '#/components/responses/NotRoot' }
         '409': *message
         '413': *message
         '415': *message
@@ -513,6 +528,7 @@ paths:
           description: It is done in all groups.
           headers: *clusterHeaders
         '400': *message
+        '401': { $ref: '#/components/responses/NotRoot' }
         '404': *message
         '409': *message
         '410': *message
@@ -631,6 +647,210 @@ paths:
       operationId: headGroupStats
       summary: The headers of that
       responses: *plainHead
+  /v2/auth/enable:
+    get:
+      tags: [auth]
+      operationId: getAuthEnabled
+      summary: Whether auth is enabled
+      responses:
+        '200':
+          description: Everybody may ask.
+          headers: &authHeaders
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [enabled]
+                properties:
+                  enabled: { type: boolean }
+              example: { enabled: true }
+        default: *message
+    put:
+      tags: [auth]
+      operationId: enableAuth
+      summary: Enable auth
+      description: >-
+        The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything.
+        409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+      responses: &authSwitched
+        '200': &authDone
+          description: Done, on every member.
+          headers: *authHeaders
+        '401': &notRoot { $ref: '#/components/responses/NotRoot' }
+        '409': *message
+        default: *message
+    delete:
+      tags: [auth]
+      operationId: disableAuth
+      summary: Disable auth
+      description: Users and roles are kept. Credentials are ignored from then on.
+      responses: *authSwitched
+  /v2/auth/whoami:
+    get:
+      tags: [auth]
+      operationId: whoami
+      summary: Who the caller is and what it may do
+      description: Not in etcd.
+      responses:
+        '200':
+          description: The caller.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Caller' }
+              example: { enabled: true, user: alice, method: password, roles: [app], permissions: &appPermissions { kv: { read: [/app/*], write: [/app/*] } } }
+        '401': *notRoot
+        default: *message
+  /v2/auth/users:
+    get:
+      tags: [auth]
+      operationId: listUsers
+      summary: List the users
+      responses:
+        '200':
+          description: The users by name, null if there are none. Roles that do not exist are left out.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  users: { type: array, nullable: true, items: { $ref: '#/components/schemas/User' } }
+              example: { users: [&alice { user: alice, roles: [&appRole { role: app, permissions: *appPermissions }] }] }
+        '401': *notRoot
+        default: *message
+  /v2/auth/users/{name}:
+    parameters:
+      - { name: name, in: path, required: true, description: The name of the user., schema: { type: string }, example: alice }
+    get:
+      tags: [auth]
+      operationId: getUser
+      summary: Show a user
+      description: As in etcd, the answer is also 404 if one of the user's roles does not exist.
+      responses:
+        '200':
+          description: The user.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/User' }
+              example: *alice
+        '400': *message
+        '401': *notRoot
+        '404': *message
+        default: *message
+    put:
+      tags: [auth]
+      operationId: putUser
+      summary: Create a user, or change its password or roles
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/UserChange' }
+            examples:
+              create:
+                value: { user: alice, password: correct horse, roles: [app] }
+              grant:
+                value: { user: alice, grant: [reports] }
+      responses:
+        '200':
+          description: The user was changed, or created with roles.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/UserRoles' }
+              example: { user: alice, roles: [app] }
+        '201':
+          description: The user was created without roles.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/UserRoles' }
+              example: { user: alice, roles: null }
+        '400': *message
+        '401': *notRoot
+        '403': *message
+        '404': *message
+        '409': *message
+        default: *message
+    delete:
+      tags: [auth]
+      operationId: deleteUser
+      summary: Delete a user
+      responses: &authDeleted
+        '200': *authDone
+        '401': *notRoot
+        '403': *message
+        '404': *message
+        default: *message
+  /v2/auth/roles:
+    get:
+      tags: [auth]
+      operationId: listRoles
+      summary: List the roles
+      responses:
+        '200':
+          description: The roles by name. `root` is always among them.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  roles: { type: array, items: { $ref: '#/components/schemas/Role' } }
+              example: { roles: [*appRole, { role: root, permissions: { kv: { read: [/*], write: [/*] } } }] }
+        '401': *notRoot
+        default: *message
+  /v2/auth/roles/{name}:
+    parameters:
+      - { name: name, in: path, required: true, description: The name of the role., schema: { type: string }, example: app }
+    get:
+      tags: [auth]
+      operationId: getRole
+      summary: Show a role
+      responses:
+        '200': &role
+          description: The role.
+          headers: *authHeaders
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/Role' }
+              example: *appRole
+        '400': *message
+        '401': *notRoot
+        '404': *message
+        default: *message
+    put:
+      tags: [auth]
+      operationId: putRole
+      summary: Create a role, or grant and revoke permissions
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/RoleChange' }
+            examples:
+              create:
+                value: *appRole
+              revoke:
+                value: { role: app, revoke: { kv: { write: [/app/*] } } }
+      responses:
+        '200': *role
+        '201': *role
+        '400': *message
+        '401': *notRoot
+        '403': *message
+        '404': *message
+        '409': *message
+        default: *message
+    delete:
+      tags: [auth]
+      operationId: deleteRole
+      summary: Delete a role
+      responses: *authDeleted
+
   /v2/backup:
     get:
       tags: [operations]
@@ -649,6 +869,7 @@ paths:
           content:
             application/zstd:
               schema: { type: string, format: binary }
+        '401': { $ref: '#/components/responses/NotRoot' }
         '500': { $ref: '#/components/responses/Error' }
         '503': *message
         default: { $ref: '#/components/responses/Error' }
@@ -935,6 +1156,12 @@ paths:
       responses: *plainHead
 
 components:
+  securitySchemes:
+    basic:
+      type: http
+      scheme: basic
+      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies.
+
   parameters:
     key:
       name: key
@@ -1292,6 +1519,15 @@ components:
         application/json:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 300, message: Raft Internal Error, cause: 'the member has not started yet: it waits for a quorum', index: 0 }
+    NotRoot:
+      description: The credentials are wrong, or the operation needs the role root.
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              message: { type: string }
+          example: { message: Insufficient credentials }
     Headers:
       description: The headers of the answer to a GET.
     Message:
@@ -1437,6 +1673,61 @@ components:
         name: { type: string }
         peerURLs: { type: array, items: { type: string } }
         clientURLs: { type: array, items: { type: string } }
+    Permissions:
+      type: object
+      description: Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.
+      properties:
+        kv:
+          type: object
+          properties:
+            read: &texts { type: array, nullable: true, items: { type: string } }
+            write: *texts
+    Role:
+      type: object
+      required: [role, permissions]
+      properties:
+        role: { type: string }
+        permissions: { $ref: '#/components/schemas/Permissions' }
+    RoleChange:
+      type: object
+      description: With `grant` or `revoke` the role is changed; otherwise it is created with `permissions`.
+      required: [role]
+      properties:
+        role: { type: string, description: The name in the path. }
+        permissions: { $ref: '#/components/schemas/Permissions' }
+        grant: { $ref: '#/components/schemas/Permissions' }
+        revoke: { $ref: '#/components/schemas/Permissions' }
+    User:
+      type: object
+      required: [user]
+      properties:
+        user: { type: string }
+        roles: { type: array, items: { $ref: '#/components/schemas/Role' } }
+    UserRoles:
+      type: object
+      required: [user]
+      properties:
+        user: { type: string }
+        roles: *texts
+    UserChange:
+      type: object
+      description: '`roles` is for a new user; `grant` and `revoke` change the roles of one that exists.'
+      required: [user]
+      properties:
+        user: { type: string, description: The name in the path. }
+        password: { type: string, format: password, description: At most 72 bytes. }
+        roles: *texts
+        grant: *texts
+        revoke: *texts
+    Caller:
+      type: object
+      required: [enabled, user, method, roles, permissions]
+      properties:
+        enabled: { type: boolean, description: Whether auth is enabled. }
+        user: { type: string, description: Empty for a guest and while auth is disabled. }
+        method: { type: string, description: '`password`, `certificate` or `none`.' }
+        roles: { type: array, items: { type: string } }
+        permissions: { $ref: '#/components/schemas/Permissions' }
     StoreStats:
       type: object
       additionalProperties: { type: integer, format: int64 }

@@ -13,6 +13,7 @@ import (
 // A backup is a file that says what it is and whether it is whole:
 //
 //	block 'H'                     BackupInfo as JSON
+//	block 'A', …                  BackupInfo.Auth in pieces, if there is any
 //	block 'C' zstd-frame, …       nodes, in order of their places
 //	block 'E'                     backupEnd as JSON
 //
@@ -34,12 +35,17 @@ import (
 // before what is in them, because places sort by the length of the parent.
 const (
 	backupFormat = "witan-backup/1"
+	// backupFormatAuth is the format of a backup with users and roles. A version
+	// that would restore it without them refuses it.
+	backupFormatAuth = "witan-backup/2"
+	maxAuthBytes     = 16 << 20 // the most a reader believes in
 
 	backupBlock     = 512
 	backupBlockText = backupBlock - 8 - 1 - 4
 	skippableMagic  = 0x184d2a57
 
 	blockHeader = 'H'
+	blockAuth   = 'A'
 	blockChunk  = 'C'
 	blockEnd    = 'E'
 
@@ -59,6 +65,7 @@ type BackupInfo struct {
 	Groups    int       // key groups of the cluster it was taken from
 	Time      time.Time // when it was taken, by the clock of the member
 	Version   string    // of the program
+	Auth      string    `json:"-"` // users and roles as JSON, with password hashes; "" if there are none
 }
 
 // backupHeader is BackupInfo in a file.
@@ -69,6 +76,7 @@ type backupHeader struct {
 	Groups    int       `json:"groups"`
 	Time      time.Time `json:"time"`
 	Version   string    `json:"version"`
+	AuthBytes int       `json:"authBytes,omitempty"`
 }
 
 // backupEnd closes a backup.

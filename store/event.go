@@ -71,6 +71,20 @@ func (e *Event) Removed(k Key) bool {
 	return e.removed != nil && k != e.Node.Key && e.Node.Key.Contains(k) && e.removed(k)
 }
 
+// WithoutValues returns a copy of the event with empty values, for a client that
+// may not read them.
+func (e *Event) WithoutValues() *Event {
+	blank := func(n *Node) *Node {
+		if n == nil {
+			return nil
+		}
+		c := *n
+		c.Value = ""
+		return &c
+	}
+	return &Event{Action: e.Action, Node: blank(e.Node), Prev: blank(e.Prev), Index: e.Index, Refresh: e.Refresh}
+}
+
 // size returns how many bytes of keys and values the event holds.
 func (e *Event) size() int {
 	n := len(e.Node.Key.path) + len(e.Node.Value)

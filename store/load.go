@@ -118,15 +118,32 @@ func (b *BackupReader) header() error {
 	if err := json.Unmarshal(content, &h); err != nil || letter != blockHeader {
 		return b.damaged("its header cannot be read")
 	}
-	if h.Format != backupFormat {
+	if h.Format != backupFormat && h.Format != backupFormatAuth {
 		return fmt.Errorf("store: the backup has the format %q, this version knows %q: use the version that wrote it, or a newer one",
-			h.Format, backupFormat)
+			h.Format, backupFormatAuth)
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
-	if err != nil || h.Groups < 1 {
+	if err != nil || h.Groups < 1 || h.AuthBytes > maxAuthBytes {
 		return b.damaged("its header makes no sense")
 	}
 	b.info = BackupInfo{ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version}
+	return b.readAuth(h.AuthBytes)
+}
+
+// readAuth reads the users and roles that follow the header.
+func (b *BackupReader) readAuth(size int) error {
+	var text []byte
+	for len(text) < size {
+		letter, content, _, err := b.block()
+		if err != nil {
+			return err
+		}
+		if letter != blockAuth || len(content) != min(size-len(text), backupBlockText) {
+			return b.damaged("its users and roles are incomplete")
+		}
+		text = append(text, content...)
+	}
+	b.info.Auth = string(text)
 	return nil
 }
 

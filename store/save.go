@@ -7,6 +7,7 @@ import (
 	"hash"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -178,12 +179,23 @@ func newBackupWriter(w io.Writer, info BackupInfo) (*backupWriter, error) {
 		return nil, err
 	}
 	out := &backupWriter{w: w, pack: pack, sum: sha256.New()}
+	format := backupFormat
+	if info.Auth != "" {
+		format = backupFormatAuth
+	}
 	head, err := makeJSONBlock(blockHeader, backupHeader{
-		Format: backupFormat, ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
-		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version,
+		Format: format, ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
+		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
 	})
 	if err != nil {
 		return nil, err
+	}
+	for piece := range slices.Chunk([]byte(info.Auth), backupBlockText) {
+		block, err := makeBlock(blockAuth, piece)
+		if err != nil {
+			return nil, err
+		}
+		head = append(head, block...)
 	}
 	return out, out.write(head)
 }

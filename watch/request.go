@@ -9,6 +9,7 @@ type Request struct {
 	Hidden    bool   // with Recursive: hidden nodes, too
 	Stream    bool   // every matching event until it is closed; otherwise exactly one
 	From      uint64 // lowest index wanted, the waitIndex of the API; 0 = whatever comes next
+	Guard     Guard  // nil = everything is allowed
 }
 
 func (r Request) scope() store.Scope {

@@ -37,22 +37,25 @@ type Watcher struct {
 	pos uint64
 
 	// Owned by the reader.
-	page []*store.Event // found while looking back, to be returned before anything queued
-	wake wakeup         // what Next waits for; made when it first waits
+	page  []*store.Event // found while looking back, to be returned before anything queued
+	wake  wakeup         // what Next waits for; made when it first waits
+	holds uint8          // how often the next event was held back for an undecided guard
 
 	// Guarded by hub.mu. place is nil unless the watcher is live.
 	place *place
 	slot  int
 
 	// mu is taken after hub.mu where both are held.
-	mu    sync.Mutex
-	live  bool // in the tree of the hub; otherwise it looks back from pos
-	over  bool // off the hub; what is queued may still be read
-	cut   bool // over although the client could have had more
-	queue []*store.Event
-	bytes int           // weight of queue
-	waker Waker         // of the reader that waits; nil if none does
-	ended chan struct{} // made when first asked for
+	mu     sync.Mutex
+	live   bool // in the tree of the hub; otherwise it looks back from pos
+	over   bool // off the hub; what is queued may still be read
+	cut    bool // over although the client could have had more
+	closed bool // by Close
+	held   bool // a timer will wake the reader, see hold
+	queue  []*store.Event
+	bytes  int           // weight of queue
+	waker  Waker         // of the reader that waits; nil if none does
+	ended  chan struct{} // made when first asked for
 }
 
 // Waker is told that a watcher it waits for has something to say. Wake is
@@ -107,7 +110,7 @@ func (w *Watcher) Next(ctx context.Context) (*store.Event, error) {
 		w.wake = make(wakeup, 1)
 	}
 	for {
-		e, next := w.take(w.wake)
+		e, next := w.takeAllowed(w.wake)
 		switch next {
 		case stepReturn:
 			return e, nil
@@ -164,7 +167,7 @@ func (w *Watcher) LetGo() {
 // no more than a page. A nil waker is not called.
 func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 	for looked := false; ; looked = true {
-		e, next := w.take(waker)
+		e, next := w.takeAllowed(waker)
 		switch {
 		case next == stepReturn:
 			return e, nil
@@ -184,7 +187,13 @@ func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 
 // Close takes the watcher off its hub. Calling it again does nothing. Next
 // returns ErrEnded once it has returned what it had found before.
-func (w *Watcher) Close() { w.hub.end(w, left) }
+func (w *Watcher) Close() {
+	w.hub.end(w, left)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.closed = true
+	w.wakeLocked() // a reader whose event is held back waits even after the end
+}
 
 // Ended returns a channel that is closed when the hub has ended the watcher
 // although more might have come: its position is no longer in the history, or

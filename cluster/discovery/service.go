@@ -54,7 +54,7 @@ type client struct {
 func newClient(s Service) (*client, error) {
 	base, err := url.Parse(s.URL)
 	if err != nil {
-		return nil, fmt.Errorf("--discovery: %q is not a URL; write http://HOST:PORT/v2/keys/DIRECTORY/TOKEN", s.URL)
+		return nil, fmt.Errorf("--discovery: %q is not a URL; write http://HOST:PORT/v2/keys/DIRECTORY/TOKEN", withoutUser(s.URL))
 	}
 	if base.Scheme != "http" && base.Scheme != "https" || base.Host == "" || strings.Trim(base.Path, "/") == "" || base.RawQuery != "" {
 		return nil, fmt.Errorf("--discovery: %s is not the URL of a token; write http://HOST:PORT/v2/keys/DIRECTORY/TOKEN", base.Redacted())
@@ -88,9 +88,17 @@ func parseProxy(raw string) (*url.URL, error) {
 	}
 	u, err := url.Parse(full)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("--discovery-proxy: %q is not the address of an HTTP proxy; write http://HOST:PORT", raw)
+		return nil, fmt.Errorf("--discovery-proxy: %q is not the address of an HTTP proxy; write http://HOST:PORT", withoutUser(raw))
 	}
 	return u, nil
+}
+
+// withoutUser masks what may be a user and a password in a malformed URL.
+func withoutUser(raw string) string {
+	if i := strings.LastIndexByte(raw, '@'); i >= 0 {
+		return "xxxxx" + raw[i:]
+	}
+	return raw
 }
 
 func (c *client) close() { c.http.CloseIdleConnections() }

@@ -48,6 +48,12 @@ type config struct {
 	ProxyWriteTimeout uint   `flag:"proxy-write-timeout"`
 	ProxyReadTimeout  uint   `flag:"proxy-read-timeout"` // 0 = none, which watches need
 
+	HostWhitelist stringList `flag:"host-whitelist"` // nil = all
+	AuthGuest     string     `flag:"auth-guest" validate:"oneof=none read all"`
+	BcryptCost    int        `flag:"bcrypt-cost" validate:"min=4,max=31"`
+	AuditLog      string     `flag:"audit-log"` // "" = none, "-" = standard output
+	EnablePprof   bool       `flag:"enable-pprof"`
+
 	BackupDir      string        `flag:"backup-dir"`      // "" = no scheduled backups
 	BackupInterval time.Duration `flag:"backup-interval"` // 0 = no scheduled backups
 	BackupKeep     int           `flag:"backup-keep" validate:"min=1"`
@@ -114,6 +120,9 @@ func defaultConfig() config {
 		ProxyWriteTimeout: 5000,
 
 		TraceSampleRatio: 1,
+
+		AuthGuest:  "all",
+		BcryptCost: 10,
 
 		BackupInterval: 24 * time.Hour,
 		BackupKeep:     7,

@@ -244,6 +244,7 @@ func TestFileOfEtcd(t *testing.T) {
 	}
 	want, _ := parse(t, []string{"--strict-reconfig-check=false"}, nil)
 	c.peers = nil // what validate makes of the initial cluster
+	want.EnablePprof = true
 	if diff := sameSettings(want, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

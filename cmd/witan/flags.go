@@ -43,6 +43,7 @@ func newFlagTable(c *config) *flagTable {
 	t.defineCluster(c)
 	t.defineDiscovery(c)
 	t.defineProxy(c)
+	t.defineAccess(c)
 	t.defineOwn(c)
 	t.defineMonitoring(c)
 	t.defineOther(c)

@@ -130,6 +130,7 @@ func (c *config) gateway(m memory, log zerolog.Logger) gateway.Config {
 		File:         c.gatewayFile(),
 		ReadOnly:     c.Proxy == "readonly",
 		CORS:         c.CORS,
+		Hosts:        c.HostWhitelist,
 		MemoryLimit:  m.limit,
 		FailureWait:  ms(c.ProxyFailureWait),
 		Refresh:      ms(c.ProxyRefresh),

@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"httpapi", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway"},
+			ours:   []string{"httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -46,7 +46,7 @@ func rooms() map[string]room {
 			reason: "it uses the public API only",
 		},
 		"httpapi": {
-			ours:   []string{"cluster", "store", "watch", "openapi", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
+			ours:   []string{"cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
@@ -71,10 +71,17 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"store", "watch", "cluster/peer"},
+			ours:   []string{"store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
+		"cluster/auth": {
+			ours:   []string{"store"},
+			not:    map[string]string{badger: noStore, dragonboat: noRaft, "net/http": noHTTP, "time": noClock},
+			reason: "it is a deterministic table; of store it knows Key",
+		},
+		"httpapi/audit":    {reason: "it writes lines and need not know what they mean"},
+		"httpapi/password": {reason: "it compares passwords with hashes and need not know whose they are"},
 		"cluster/peer": {
 			not:    map[string]string{badger: noStore, "github.com/go-chi/": noHTTP},
 			reason: "it moves bytes between members and need not know what they mean",

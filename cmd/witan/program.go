@@ -32,6 +32,7 @@ type program struct {
 
 	stopBackups context.CancelFunc // nil when there are none to make
 	stopChecks  func()             // nil before they are served
+	stopAudit   func()             // nil before the audit log is opened
 	freeMemory  func()             // ends what keeps the limit of the heap
 }
 
@@ -63,8 +64,12 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 	if p.seam, err = openSeam(); err != nil {
 		return p, err
 	}
+	api := p.seam.api(c.api(memory, log))
+	if api.Audit, p.stopAudit, err = openAudit(c.AuditLog, log); err != nil {
+		return p, err
+	}
 	// Until the member has joined, clients hear what it waits for.
-	p.server = httpapi.NewStartingServer(p.seam.api(c.api(memory, log)))
+	p.server = httpapi.NewStartingServer(api)
 	p.serve(newDescriptors(files, c.Groups, log))
 	if p.stopChecks, err = serveChecks(ctx, c.ListenMetrics, p.server.Checks(), log); err != nil {
 		return p, err
@@ -143,6 +148,9 @@ func (p *program) close() error {
 		close(p.closing)
 	}
 	p.serving.Wait()
+	if p.stopAudit != nil {
+		p.stopAudit()
+	}
 	p.seam.close()
 	if p.node != nil {
 		if err := p.node.Close(); err != nil {
@@ -203,5 +211,9 @@ func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 		MemoryLimit:   m.limit,
 		Version:       claimedVersion,
 		CORS:          c.CORS,
+		Hosts:         c.HostWhitelist,
+		AuthGuest:     c.AuthGuest,
+		BcryptCost:    c.BcryptCost,
+		Pprof:         c.EnablePprof,
 	}
 }

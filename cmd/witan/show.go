@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"regexp"
 	"time"
 
 	"go.yaml.in/yaml/v4"
@@ -59,14 +60,20 @@ func writeConfig(w io.Writer, c *config) error {
 	return err
 }
 
+// urlPassword finds the password in a URL, such as that of --discovery-proxy.
+var urlPassword = regexp.MustCompile(`(^[^:/@]*|//[^:/@]*):[^/]*@`)
+
 // yamlValue returns a flag's value with the type it has in YAML. Lists are
-// text with commas, as etcd takes them.
+// text with commas, as etcd takes them. Passwords are masked.
 func yamlValue(v flag.Value) (*yaml.Node, error) {
 	var value any = v.String()
 	if g, ok := v.(flag.Getter); ok {
 		if _, isTime := g.Get().(time.Duration); !isTime {
 			value = g.Get()
 		}
+	}
+	if text, ok := value.(string); ok {
+		value = urlPassword.ReplaceAllString(text, "$1:xxxxx@")
 	}
 	var node yaml.Node
 	return &node, node.Encode(value)

@@ -46,6 +46,9 @@ type Config struct {
 	// it is the members who decide.
 	CORS []string
 
+	// Hosts lists the host names that requests without TLS may name. Empty means all.
+	Hosts []string
+
 	// BodyGrace is how long the body of a request may take in any case; 0
 	// means 30 s (see httpserver.Receiver).
 	BodyGrace time.Duration
@@ -121,7 +124,7 @@ func Open(c Config) *Gateway {
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cut = context.WithCancel(context.Background())
-	g.http = httpserver.New(c.Observer.Wrap(g.handler()), g.base, g.log)
+	g.http = httpserver.New(c.Observer.Wrap(httpserver.Hosts(c.Hosts).Allow(g.handler())), g.base, g.log)
 	g.work.Go(func() { g.keepHealthy(g.closing) })
 	return g
 }

@@ -144,7 +144,11 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	if client, _, err := net.SplitHostPort(p.In.RemoteAddr); err == nil {
 		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
 	}
-	h.Add("Via", "1.1 "+g.name)
+	h.Add("Via", "1.1 "+g.name)                           // by this, members do not take the gateway's certificate for the client's
+	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) { // the members need not know the origin
+		h.Del("Origin")
+		h.Del("Sec-Fetch-Site")
+	}
 	// Members switch no protocols and send no trailers, the body is at hand, and
 	// net/http sends again what has these keys, which mean nothing to members.
 	for _, name := range []string{"Connection", "Te", "Upgrade", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {

@@ -1,6 +1,7 @@
 package httpserver
 
 import (
+	"context"
 	"net/http"
 	"slices"
 )
@@ -13,7 +14,7 @@ func Checks(h http.Handler) http.Handler {
 			http.Error(w, "only /metrics, /health, /livez, /readyz and /version are served here", http.StatusNotFound)
 			return
 		}
-		h.ServeHTTP(w, r)
+		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), anyHost{}, true))) // probes come by IP address
 	})
 }
 

@@ -1,0 +1,186 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/go-chi/chi/v5"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/store"
+)
+
+// maxAuthBytes is the longest body of a request to change a user or a role.
+const maxAuthBytes = 64 << 10
+
+// routeAuth adds /v2/auth (contract §4.8).
+func (s *Server) routeAuth(r chi.Router) {
+	r.Handle("/v2/auth/enable", s.authResource(s.showEnabled, s.enableAuth, s.disableAuth))
+	r.Handle("/v2/auth/whoami", s.authList(s.showCaller)) // ours
+	routeCollection(r, "/v2/auth/users", s.authList(listUsers), s.authResource(s.showUser, s.putUser, s.deleteUser))
+	routeCollection(r, "/v2/auth/roles", s.authList(listRoles), s.authResource(s.showRole, s.putRole, s.deleteRole))
+}
+
+// routeCollection serves a list at prefix and its items one segment below.
+func routeCollection(router chi.Router, prefix string, list, item http.Handler) {
+	router.Handle(prefix, list)
+	router.HandleFunc(prefix+"/*", func(w http.ResponseWriter, r *http.Request) {
+		switch name := itemName(r); {
+		case name == "":
+			list.ServeHTTP(w, r)
+		case strings.Contains(name, "/"):
+			writeMessage(w, http.StatusBadRequest, "Invalid path")
+		default:
+			item.ServeHTTP(w, r)
+		}
+	})
+}
+
+// itemName returns the name of the user or role in the path, which routeByPath
+// has decoded.
+func itemName(r *http.Request) string { return strings.TrimSuffix(chi.URLParam(r, "*"), "/") }
+
+// authHandler answers a request below /v2/auth, or returns an error without
+// having answered.
+type authHandler func(http.ResponseWriter, *http.Request) error
+
+// authList returns a handler that answers GET with a view of the table.
+func (s *Server) authList(view func(*http.Request, *auth.Table) any) http.Handler {
+	return s.authMethods("GET", map[string]authHandler{http.MethodGet: func(w http.ResponseWriter, r *http.Request) error {
+		table, err := s.backend.Auth(r.Context())
+		if err == nil {
+			writeJSON(w, http.StatusOK, view(r, table), "\n")
+		}
+		return err
+	}})
+}
+
+func (s *Server) authResource(get, put, remove authHandler) http.Handler {
+	return s.authMethods("GET,PUT,DELETE", map[string]authHandler{http.MethodGet: get, http.MethodPut: put, http.MethodDelete: remove})
+}
+
+// authMethods dispatches by method. As in etcd, HEAD is not among them.
+func (s *Server) authMethods(allow string, handlers map[string]authHandler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		handle, ok := handlers[r.Method]
+		if !ok {
+			w.Header().Set("Allow", allow)
+			http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
+			return
+		}
+		w.Header()[headerClusterID] = s.clusterID
+		w.Header()[headerContentType] = jsonType // also of empty answers, as in etcd
+		if err := handle(w, r); err != nil {
+			s.writeAuthError(w, r, err)
+		}
+	})
+}
+
+// badBodyError says what is wrong with the body of a request.
+type badBodyError string
+
+func (e badBodyError) Error() string { return string(e) }
+
+var authStatus = map[auth.Kind]int{
+	auth.Invalid:   http.StatusBadRequest,
+	auth.Forbidden: http.StatusForbidden,
+	auth.NotFound:  http.StatusNotFound,
+	auth.Conflict:  http.StatusConflict,
+}
+
+func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err error) {
+	var refused *auth.Error
+	switch {
+	case errors.As(err, &refused):
+		writeMessage(w, authStatus[refused.Kind], refused.Error())
+	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrTooLong):
+		writeMessage(w, http.StatusBadRequest, err.Error())
+	default:
+		status, e := s.explain(r, err)
+		writeMessage(w, status, e.Cause)
+	}
+}
+
+// readAuthBody decodes the body into v, whatever its Content-Type says. The error
+// does not quote the body, which may hold a password.
+func readAuthBody(r *http.Request, v any) error {
+	body := httpserver.ReceivedBody(r)
+	if len(body) > maxAuthBytes {
+		return badBodyError(fmt.Sprintf("The body is longer than %d bytes. Grant in several requests.", maxAuthBytes))
+	}
+	if json.Unmarshal(body, v) != nil {
+		return badBodyError("Invalid JSON in request body.")
+	}
+	return nil
+}
+
+// changeAuth makes a change and logs it.
+func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
+	before, after, err = s.backend.ChangeAuth(r.Context(), cmd)
+	if after != nil {
+		s.log.Info().Str("change", string(cmd.Op)).Str("name", cmd.Name).Str("by", userOf(r.Context())).
+			Str("client", r.RemoteAddr).Msg("users and roles were changed")
+	}
+	return before, after, err
+}
+
+// showEnabled is public, so it answers without a quorum, too.
+func (s *Server) showEnabled(w http.ResponseWriter, _ *http.Request) error {
+	table, _ := s.backend.LocalAuth()
+	writeJSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled}, "\n")
+	return nil
+}
+
+func (s *Server) enableAuth(_ http.ResponseWriter, r *http.Request) error {
+	_, after, err := s.changeAuth(r, &auth.Command{Op: auth.OpEnable, Grant: guestPermissions(s.config.AuthGuest)})
+	if after != nil {
+		s.warnOfOpenGuest(after)
+	}
+	return err
+}
+
+func (s *Server) disableAuth(_ http.ResponseWriter, r *http.Request) error {
+	_, _, err := s.changeAuth(r, &auth.Command{Op: auth.OpDisable})
+	return err
+}
+
+// guestPermissions returns what Config.AuthGuest stands for.
+func guestPermissions(setting string) auth.Permissions {
+	switch setting {
+	case "", "all":
+		return auth.Everything()
+	case "read":
+		return auth.Permissions{Read: auth.Everything().Read, Write: []string{}}
+	}
+	return auth.Permissions{Read: []string{}, Write: []string{}}
+}
+
+func (s *Server) warnOfOpenGuest(table *auth.Table) {
+	if table.Enabled && table.Grant(auth.Caller{}).Writes(store.Key{}).Below {
+		s.log.Warn().Msg("auth is enabled, but the role guest lets everybody write every key; revoke /* from it")
+	}
+}
+
+// showCaller is the answer to GET /v2/auth/whoami.
+func (s *Server) showCaller(r *http.Request, table *auth.Table) any {
+	c := callerOf(r.Context(), s.guest)
+	method := "none"
+	if c.Hash != "" {
+		method = "password"
+	} else if c.User != "" {
+		method = "certificate"
+	}
+	grant := table.Grant(c.Caller)
+	return struct {
+		Enabled     bool            `json:"enabled"`
+		User        string          `json:"user"`
+		Method      string          `json:"method"`
+		Roles       []string        `json:"roles"`
+		Permissions permissionsJSON `json:"permissions"`
+	}{table.Enabled, c.User, method, grant.Roles(), permissionsJSON{grant.Permissions()}}
+}

@@ -1,0 +1,183 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// guardedBackend checks the caller's permissions on every call that reads or
+// writes keys. Handlers have no other Backend, so the key that is checked is the
+// one that the store gets, however the request spelled it.
+//
+// A request is allowed or refused as a whole. Nothing is filtered, so counts and
+// cursors cannot tell of keys outside the grant.
+type guardedBackend struct {
+	Backend
+	guest *caller
+}
+
+// mayRead reports whether a read or a watch may begin. Whether a read returns a
+// file or a directory is not known yet.
+func mayRead(reads auth.Coverage, recursive bool) bool {
+	return reads.Below || reads.Node && !recursive
+}
+
+// Get returns a file or a history to who may read its key, and a directory to who may read
+// everything in it.
+func (b *guardedBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
+	auditOf(ctx).setKey(r.Key)
+	grant, err := callerOf(ctx, b.guest).grant(ctx)
+	if err != nil {
+		return cluster.Answer{}, err
+	}
+	reads := grant.Reads(r.Key)
+	if !mayRead(reads, r.Recursive) || r.History != nil && !reads.Node {
+		return cluster.Answer{}, denied()
+	}
+	a, err := b.Backend.Get(ctx, r)
+	if err != nil || r.History != nil {
+		return a, err
+	}
+	if dir := a.Event.Node.Dir; dir && !reads.Below || !dir && !reads.Node {
+		closeTree(a)
+		return cluster.Answer{}, denied()
+	}
+	return a, nil
+}
+
+// WaitIndex lets nobody wait who will be refused afterwards.
+func (b *guardedBackend) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+	grant, err := callerOf(ctx, b.guest).grant(ctx)
+	if err != nil {
+		return err
+	}
+	if !mayRead(grant.Reads(key), false) {
+		return denied()
+	}
+	return b.Backend.WaitIndex(ctx, key, index, timeout)
+}
+
+// Watch registers a watcher that ends when its caller loses the permission.
+func (b *guardedBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
+	auditOf(ctx).setKey(req.Key)
+	c := callerOf(ctx, b.guest)
+	grant, err := c.grant(ctx)
+	if err != nil {
+		return nil, cluster.Answer{}, err
+	}
+	if !mayRead(grant.Reads(req.Key), req.Recursive) {
+		return nil, cluster.Answer{}, denied()
+	}
+	req.Guard = c
+	w, a, err := b.Backend.Watch(ctx, req)
+	if err == nil && c.Check(store.Scope{Key: req.Key, Recursive: req.Recursive}) == watch.Denied {
+		w.Close() // revoked just now, perhaps before the hub knew the watcher
+		return nil, cluster.Answer{}, denied()
+	}
+	return w, a, err
+}
+
+// Do makes a change. A caller who may write but not read gets no values back.
+func (b *guardedBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
+	auditOf(ctx).setBatch(cmd.Batch)
+	c := callerOf(ctx, b.guest)
+	grant, err := c.grant(ctx)
+	if err != nil {
+		return cluster.Answer{}, err
+	}
+	cmd.User = c.User
+	if grant.IsRoot() {
+		return b.Backend.Do(ctx, cmd, seen)
+	}
+	if err := b.checkCommand(ctx, grant, &cmd); err != nil {
+		return cluster.Answer{}, err
+	}
+	a, err := b.Backend.Do(ctx, cmd, seen)
+	a.Event = redact(grant, a.Event)
+	a.Batch = slices.Clone(a.Batch) // the store shares it with the watchers
+	for i, e := range a.Batch {
+		a.Batch[i] = redact(grant, e)
+	}
+	return a, err
+}
+
+// checkCommand is checkWrite for a command or for all operations of a batch.
+func (b *guardedBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
+	if cmd.Op != store.OpBatch {
+		return b.checkWrite(ctx, grant, cmd)
+	}
+	for i := range cmd.Batch {
+		err := b.checkWrite(ctx, grant, &cmd.Batch[i])
+		if refused, ok := errors.AsType[*store.Error](err); ok {
+			return refused.AtOp(i)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkWrite returns an error unless grant allows all that cmd can do.
+func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
+	writes := grant.Writes(cmd.Key)
+	allowed := writes.Node
+	switch {
+	case cmd.Op == store.OpCheck:
+		allowed = grant.Reads(cmd.Key).Node
+	case (cmd.PrevValue != "" || cmd.PrevEmpty) && !grant.Reads(cmd.Key).Node: // a comparison reveals the value
+		allowed = false
+	case cmd.Op == store.OpCreateInOrder:
+		allowed = writes.Node || writes.Below
+	case cmd.Recursive, cmd.Dir && cmd.HasTTL: // a directory expires with all that is in it
+		allowed = writes.Node && writes.Below
+	case cmd.Op == store.OpUpdate && cmd.HasTTL && cmd.Value == "" && writes.Node && !writes.Below:
+		return b.denyDirectory(ctx, cmd.Key) // for the same reason
+	}
+	if !allowed {
+		return denied()
+	}
+	return nil
+}
+
+// denyDirectory returns an error if there is a directory at key.
+func (b *guardedBackend) denyDirectory(ctx context.Context, key store.Key) error {
+	a, err := b.Backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeKeyNotFound {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	closeTree(a)
+	if a.Event.Node.Dir {
+		return denied()
+	}
+	return nil
+}
+
+// redact returns the event of a write without the stored values that the writer
+// may not read. The value it has just sent is no secret to it.
+func redact(grant auth.Grant, e *store.Event) *store.Event {
+	if e == nil || e.Prev == nil || grant.Reads(e.Node.Key).Node {
+		return e
+	}
+	shown := e.WithoutValues()
+	if !e.Refresh && !e.Action.Removes() {
+		shown.Node = e.Node
+	}
+	return shown
+}
+
+func closeTree(a cluster.Answer) {
+	if a.Tree != nil {
+		a.Tree.Close()
+	}
+}

@@ -1,0 +1,53 @@
+package httpserver
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// sameOrigin judges by Sec-Fetch-Site, or else by Origin and Host.
+var sameOrigin http.CrossOriginProtection
+
+// IsForeignWrite reports whether r is a change that a browser sends for a page of
+// another origin, and c does not allow that. Browsers add client certificates and
+// remembered passwords to such requests by themselves.
+func (c CORS) IsForeignWrite(r *http.Request) bool {
+	return sameOrigin.Check(r) != nil && !c.AllowsWrite(r)
+}
+
+// AllowsWrite reports whether the origin of r may make this change. "*" does not
+// allow POST, the one change that a browser sends with credentials and without
+// asking first.
+func (c CORS) AllowsWrite(r *http.Request) bool {
+	return slices.Contains(c, r.Header.Get("Origin")) || r.Method != http.MethodPost && slices.Contains(c, "*")
+}
+
+// Hosts lists host names. No names, or "*" among them, means all.
+type Hosts []string
+
+// anyHost is a context key that exempts a request from Hosts.Allow.
+type anyHost struct{}
+
+// Allow refuses plain HTTP requests for other hosts, which defeats DNS rebinding
+// (contract §4.9). Over TLS the certificate does that.
+func (hosts Hosts) Allow(next http.Handler) http.Handler {
+	if len(hosts) == 0 || slices.Contains(hosts, "*") {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		host := (&url.URL{Host: r.Host}).Hostname()
+		listed := slices.ContainsFunc(hosts, func(h string) bool { return strings.EqualFold(h, host) })
+		if listed || r.TLS != nil || r.Context().Value(anyHost{}) != nil {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Connection", "close") // the body is not read
+		WriteError(w, http.StatusMisdirectedRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
+			"the host %.255q is not in --host-whitelist; use a name that is, add this one, or connect with TLS", host)})
+	})
+}

@@ -1,0 +1,233 @@
+package password
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/bcrypt"
+)
+
+// Errors of a Checker.
+var (
+	ErrWrong     = errors.New("wrong user or password")
+	ErrThrottled = errors.New("too many attempts to authenticate; try again in a few seconds")
+	ErrTooLong   = errors.New("a password cannot be longer than 72 bytes")
+)
+
+const (
+	maxPasswordBytes = 72               // bcrypt ignores the rest
+	maxRemembered    = 1 << 14          // entries in each cache
+	maxQueueTime     = 30 * time.Second // for a turn at bcrypt
+)
+
+// Attempt is one presentation of a password.
+type Attempt struct {
+	User, Password string
+	Hash           string // as stored; "" if there is no such user
+	RemoteAddr     string // of the connection, "ip:port"
+	ForwardedFor   string // the client's address as a proxy tells it, or ""; it may be forged
+}
+
+// digest stands for a user, a hash and a password. Its key is secret, so the
+// time that a comparison takes tells nothing.
+type digest [sha256.Size]byte
+
+// Checker verifies passwords. Its methods may be called concurrently.
+type Checker struct {
+	cost  int
+	dummy string // a hash of that cost that no password matches
+	key   [16]byte
+	seed  maphash.Seed
+
+	// bcrypt runs on half of the processors at most. An address waits in one of
+	// the lanes first, so that a flood from it has one place in the queue for them.
+	processors chan struct{}
+	lanes      [64]chan struct{}
+
+	mu       sync.RWMutex
+	clients  map[uint64]digest // by clientOf: what it presented last, if that was right
+	right    map[digest]bool
+	wrong    map[digest]bool // apart from right, which guesses must not evict
+	pending  map[digest]bool // charged to the throttle and not decided yet
+	throttle throttle
+}
+
+// NewChecker returns a Checker that makes hashes of a bcrypt cost; 0 means 10.
+func NewChecker(cost int) *Checker {
+	if cost == 0 {
+		cost = bcrypt.DefaultCost
+	}
+	c := &Checker{
+		cost:       cost,
+		dummy:      fmt.Sprintf("$2a$%02d$%s", cost, strings.Repeat(".", 53)),
+		seed:       maphash.MakeSeed(),
+		processors: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		clients:    map[uint64]digest{},
+		right:      map[digest]bool{},
+		wrong:      map[digest]bool{},
+		pending:    map[digest]bool{},
+	}
+	_, _ = rand.Read(c.key[:]) // it never fails
+	for i := range c.lanes {
+		c.lanes[i] = make(chan struct{}, 1)
+	}
+	return c
+}
+
+// Hash returns the hash to store for a password. The error is ErrTooLong or ctx's.
+func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
+	if len(password) > maxPasswordBytes {
+		return "", ErrTooLong
+	}
+	if err := acquire(ctx, c.processors); err != nil {
+		return "", err
+	}
+	defer func() { <-c.processors }()
+	hash, err := bcrypt.GenerateFromPassword([]byte(password), c.cost)
+	return string(hash), err
+}
+
+// Check returns nil if the password is right, and otherwise ErrWrong,
+// ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
+func (c *Checker) Check(ctx context.Context, a Attempt) error {
+	if len(a.Password) > maxPasswordBytes {
+		return ErrWrong
+	}
+	if a.Hash == "" {
+		a.Hash = c.dummy
+	}
+	d, client := c.digestOf(&a), c.clientOf(&a)
+	c.mu.RLock()
+	proven, wrong := c.clients[client] == d, c.wrong[d]
+	c.mu.RUnlock()
+	switch {
+	case proven:
+		return nil
+	case wrong: // no new guess: a client with an old password slows nobody down
+		return ErrWrong
+	}
+	return c.checkThrottled(ctx, &a, d, client)
+}
+
+// checkThrottled charges the attempt as a wrong guess and refunds it if it is
+// right. Concurrent attempts with the same password are one guess.
+func (c *Checker) checkThrottled(ctx context.Context, a *Attempt, d digest, client uint64) error {
+	network := networkOf(a.RemoteAddr)
+	bucket := maphash.Comparable(c.seed, [2]string{a.User, network})
+
+	c.mu.Lock()
+	delete(c.clients, client)
+	delay := c.throttle.delay(bucket)
+	if delay > maxDelay {
+		c.mu.Unlock()
+		return ErrThrottled
+	}
+	charged := !c.pending[d]
+	if charged {
+		c.pending[d] = true
+		c.throttle.charge(bucket)
+	}
+	c.mu.Unlock()
+
+	time.Sleep(delay)
+	err := c.verify(ctx, a, d, network)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if charged {
+		delete(c.pending, d)
+	}
+	if err == nil {
+		remember(c.clients, client, d)
+		if charged {
+			c.throttle.refund(bucket)
+		}
+	}
+	return err
+}
+
+// verify decides from the caches or, when it is the address's turn, by bcrypt.
+func (c *Checker) verify(ctx context.Context, a *Attempt, d digest, network string) error {
+	if known, err := c.recall(d); known {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, maxQueueTime, ErrThrottled)
+	defer cancel()
+	lane := c.lanes[maphash.String(c.seed, network)%uint64(len(c.lanes))]
+	for _, queue := range []chan struct{}{lane, c.processors} {
+		if err := acquire(ctx, queue); err != nil {
+			return err
+		}
+		defer func() { <-queue }()
+		if known, err := c.recall(d); known {
+			return err
+		}
+	}
+	err := bcrypt.CompareHashAndPassword([]byte(a.Hash), []byte(a.Password))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		remember(c.wrong, d, true)
+		return ErrWrong
+	}
+	remember(c.right, d, true)
+	return nil
+}
+
+func (c *Checker) recall(d digest) (known bool, err error) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.wrong[d] {
+		return true, ErrWrong
+	}
+	return c.right[d], nil
+}
+
+func (c *Checker) digestOf(a *Attempt) digest {
+	var room [256]byte
+	b := append(room[:0], c.key[:]...)
+	for _, field := range [...]string{a.User, a.Hash, a.Password} {
+		b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
+	}
+	return sha256.Sum256(b)
+}
+
+// clientOf identifies a user on one connection or, since the clients of a proxy
+// share its connections, at one address behind it. Forging that address gains one
+// guess for each time that the real client has passed the throttle.
+func (c *Checker) clientOf(a *Attempt) uint64 {
+	from := a.RemoteAddr
+	if a.ForwardedFor != "" {
+		from = from[:strings.LastIndexByte(from, ':')+1]
+	}
+	return maphash.Comparable(c.seed, [3]string{a.User, from, a.ForwardedFor})
+}
+
+// remember adds an entry to a cache. A full one loses a random entry.
+func remember[K comparable, V any](cache map[K]V, key K, value V) {
+	if len(cache) >= maxRemembered {
+		for victim := range cache {
+			delete(cache, victim)
+			break
+		}
+	}
+	cache[key] = value
+}
+
+func acquire(ctx context.Context, semaphore chan<- struct{}) error {
+	select {
+	case semaphore <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,98 @@
+package watch
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// Guard decides whether a watcher may go on. It is asked before every event, so
+// that a permission that is revoked takes effect at once. Check is called from
+// many goroutines, with locks held: it must not wait.
+type Guard interface {
+	Check(store.Scope) Access
+}
+
+// Access is the decision of a Guard.
+type Access uint8
+
+// The decisions.
+const (
+	Denied       Access = iota // the watcher ends
+	Allowed                    // events are shown as they are
+	AllowedBelow               // the same, but values at the watched key itself are left out
+	Undecided                  // events are held back, and the guard is asked again
+)
+
+// An undecided guard is asked every holdPause. After maxHolds times the watcher
+// ends, so that its client tries another member.
+const (
+	holdPause = 100 * time.Millisecond
+	maxHolds  = 100
+)
+
+func (r Request) access() Access {
+	if r.Guard == nil {
+		return Allowed
+	}
+	return r.Guard.Check(r.scope())
+}
+
+// EndDenied ends the watchers whose guards deny them now.
+func (h *Hub) EndDenied() {
+	h.mu.Lock()
+	all := slices.Collect(maps.Keys(h.all))
+	h.mu.Unlock()
+	for _, w := range all {
+		if w.req.access() == Denied {
+			h.end(w, cut)
+		}
+	}
+}
+
+// takeAllowed is take under the watcher's guard. The guard is asked after the
+// event was taken, so its decision is never older than the event.
+func (w *Watcher) takeAllowed(waker Waker) (*store.Event, step) {
+	e, next := w.take(waker)
+	if next != stepReturn {
+		return nil, next
+	}
+	access := w.req.access()
+	if access == Allowed || access == AllowedBelow {
+		w.holds = 0
+		if access == AllowedBelow && e.Node.Key == w.req.Key {
+			e = e.WithoutValues()
+		}
+		return e, stepReturn
+	}
+	w.page = slices.Insert(w.page, 0, e) // it has not been delivered
+	if access == Undecided && w.hold(waker) {
+		return nil, stepWait
+	}
+	w.hub.end(w, cut)
+	return nil, stepEnd
+}
+
+// hold has waker called after holdPause. It reports false if the watcher is
+// closed or has been held for too long.
+func (w *Watcher) hold(waker Waker) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed || w.holds >= maxHolds {
+		return false
+	}
+	w.waker = waker
+	if !w.held {
+		w.held = true
+		w.holds++
+		time.AfterFunc(holdPause, func() {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.held = false
+			w.wakeLocked()
+		})
+	}
+	return true
+}
