@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // Limits of a Config.
@@ -57,6 +59,7 @@ type Config struct {
 	ListenPeerURLs      []string
 	AdvertisePeerURLs   []string
 	AdvertiseClientURLs []string
+	PeerTLS             peer.TLS // nil if no member has an https peer URL
 
 	Groups       int // key groups; fixed when the cluster is made (design §3)
 	EventHistory int // events kept per group for watchers that ask for the past

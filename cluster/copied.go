@@ -23,7 +23,7 @@ func (n *Node) refuseCopy(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for i, u := range n.id.PeerURLs {
 		wg.Go(func() {
-			cluster, member, err := peer.WhoRuns(ctx, u)
+			cluster, member, err := n.cfg.dialer().WhoRuns(ctx, u)
 			if err == nil && cluster == peer.Target(n.id.ClusterID) && member == peer.Target(n.id.MemberID) {
 				refusals[i] = fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
 					"to move the member, stop it first; to start another one, use an empty data directory", member, u, n.cfg.DataDir)

@@ -13,6 +13,10 @@ import (
 // lockFileName is in the data directory. While a member runs it holds the lock of that file, and the file is where it was.
 const lockFileName = "lock"
 
+// CertificatesDir is the folder of the data directory that holds self-signed
+// certificates, named as in etcd. It stays when the data is discarded.
+const CertificatesDir = "fixtures"
+
 func makeDataDir(dir string) error {
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {

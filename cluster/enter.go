@@ -208,7 +208,7 @@ func (n *Node) enterBy(ctx context.Context, answers []answer, j peer.JoinRequest
 	}
 	var failures []error
 	for _, a := range answers {
-		taken, err := peer.Join(ctx, a.url, j)
+		taken, err := n.cfg.dialer().Join(ctx, a.url, j)
 		if err == nil {
 			return joinedIdentity(&taken, instance), nil
 		}
@@ -280,18 +280,18 @@ func (n *Node) askOthers(ctx context.Context, timeout time.Duration) []answer {
 			urls = append(urls, p.URLs...)
 		}
 	}
-	return ask(ctx, urls, timeout)
+	return n.ask(ctx, urls, timeout)
 }
 
 // ask asks at several peer URLs at once and returns what those say that answer, in that order.
-func ask(ctx context.Context, urls []string, timeout time.Duration) []answer {
+func (n *Node) ask(ctx context.Context, urls []string, timeout time.Duration) []answer {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answers := make([]answer, len(urls))
 	var wg sync.WaitGroup
 	for i, u := range urls {
 		wg.Go(func() {
-			if d, err := peer.Ask(ctx, u); err == nil {
+			if d, err := n.cfg.dialer().Ask(ctx, u); err == nil {
 				answers[i] = answer{u, d}
 			}
 		})

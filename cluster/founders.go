@@ -113,7 +113,7 @@ func (n *Node) meetStrangers(ctx context.Context, r refusal, told map[uint64]str
 	for _, m := range members {
 		urls = append(urls, m.PeerURLs...)
 	}
-	strangers := strangersAmong(n.id, members, ask(ctx, urls, askTimeout))
+	strangers := strangersAmong(n.id, members, n.ask(ctx, urls, askTimeout))
 	here := peer.Target(n.id.ClusterID) + ": " + n.id.describe()
 	for _, s := range strangers {
 		if told[s.member.ID] == s.Cluster { // an id stands for a list

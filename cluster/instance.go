@@ -71,7 +71,7 @@ func discardData(dir string) error {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	for _, e := range entries {
-		if e.Name() == identityFile {
+		if e.Name() == identityFile || e.Name() == CertificatesDir {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {

@@ -117,7 +117,7 @@ func (n *Node) reachable(ctx context.Context, members []Member) int {
 	answered := make([]bool, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
-		wg.Go(func() { answered[i] = m.ID == n.id.MemberID || answers(ctx, m) })
+		wg.Go(func() { answered[i] = m.ID == n.id.MemberID || n.answers(ctx, m) })
 	}
 	wg.Wait()
 	count := 0
@@ -130,9 +130,9 @@ func (n *Node) reachable(ctx context.Context, members []Member) int {
 }
 
 // answers reports whether a member answers at one of its peer URLs.
-func answers(ctx context.Context, m Member) bool {
+func (n *Node) answers(ctx context.Context, m Member) bool {
 	for _, u := range m.PeerURLs {
-		d, err := peer.Ask(ctx, u)
+		d, err := n.cfg.dialer().Ask(ctx, u)
 		if err == nil && slices.ContainsFunc(d.Members, func(o peer.Member) bool { return o.ID == m.ID }) {
 			return true
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -185,7 +184,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 // openPeerPort serves the peer port. Raft connections are refused until raft runs.
 func (n *Node) openPeerPort() error {
 	n.transport = peer.New(peer.Config{
-		Cluster: n.id.ClusterID, Self: n.id.MemberID,
+		Cluster: n.id.ClusterID, Self: n.id.MemberID, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peerURLs, Met: n.contacts.meet, Dialed: n.dialed,
 		Silence:  silenceTicks * newTiming(&n.cfg).tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
@@ -200,18 +199,18 @@ func (n *Node) openPeerPort() error {
 		Join:    n.takeInWhenCaught,
 		Store:   n.sendStore,
 	}, n.log)
-	for _, u := range n.cfg.ListenPeerURLs {
-		addr, err := hostPort(u)
+	ports, err := Ports(n.cfg.ListenPeerURLs)
+	if err != nil {
+		return err
+	}
+	for _, port := range ports {
+		l, err := n.cfg.listenForPeers(port)
 		if err != nil {
-			return err
-		}
-		l, err := net.Listen("tcp", addr)
-		if err != nil {
-			return fmt.Errorf("cluster: listen for peers on %s: %w", u, err)
+			return fmt.Errorf("cluster: listen for peers on %s: %w", port.URL, err)
 		}
 		n.wg.Go(func() {
 			if err := n.server.Serve(l); err != nil {
-				n.fail(fmt.Errorf("cluster: serve peers on %s: %w", u, err))
+				n.fail(fmt.Errorf("cluster: serve peers on %s: %w", port.URL, err))
 			}
 		})
 	}

@@ -38,8 +38,8 @@ func CheckPeerURL(raw string) error {
 	if u.Path != "" {
 		return fmt.Errorf("URL must not contain a path: %s", raw)
 	}
-	if u.Scheme != "http" {
-		return fmt.Errorf("members talk to each other by http only, not yet by %s: %s", u.Scheme, raw)
+	if u.Scheme != "http" && u.Scheme != "https" {
+		return fmt.Errorf("members talk to each other by http or https, not by %s: %s", u.Scheme, raw)
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" {
 		return fmt.Errorf("URL must have a host and a port from 1 to 65535: %s", raw)
@@ -109,13 +109,4 @@ func resolved(urls []string) []string {
 		}
 	}
 	return addrs
-}
-
-// hostPort returns what to listen on for a URL.
-func hostPort(raw string) (string, error) {
-	u, err := url.Parse(raw)
-	if err != nil {
-		return "", fmt.Errorf("cluster: %w", err)
-	}
-	return u.Host, nil
 }

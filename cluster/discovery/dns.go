@@ -87,6 +87,7 @@ func promptly(r *net.Resolver) *net.Resolver {
 type lookup struct {
 	DNS
 	retries backoff
+	secure  int // how many of the first targets speak https
 }
 
 func (l *lookup) peers(ctx context.Context, self cluster.Peer) ([]cluster.Peer, error) {
@@ -94,14 +95,13 @@ func (l *lookup) peers(ctx context.Context, self cluster.Peer) ([]cluster.Peer, 
 	if err != nil {
 		return nil, err
 	}
-	if len(secure) > 0 {
-		return nil, fmt.Errorf("--discovery-srv: %s lists members that speak https (%s), which needs certificates that witan cannot use yet; "+
-			"list them under %s", l.question(secureService), describeTargets(secure), l.question(plainService))
-	}
 	targets, err := l.targets(ctx, plainService)
 	if err != nil {
 		return nil, err
 	}
+	// A port that is listed under both names is one member, which is reached by https.
+	targets = append(secure, slices.DeleteFunc(targets, func(t target) bool { return slices.Contains(secure, t) })...)
+	l.secure = len(secure)
 	if len(targets) == 0 {
 		return nil, fmt.Errorf("--discovery-srv: neither %s nor %s has SRV records; add one for each member", l.question(secureService), l.question(plainService))
 	}
@@ -111,12 +111,20 @@ func (l *lookup) peers(ctx context.Context, self cluster.Peer) ([]cluster.Peer, 
 			return nil, err
 		}
 	}
-	return nameTargets(targets, own, self.Name), nil
+	return l.nameTargets(targets, own, self.Name), nil
 }
 
 // question is the name that the records of a service are asked for by.
 func (l *lookup) question(service string) string {
 	return "_" + l.service(service) + "._tcp." + l.Domain
+}
+
+// asked names the records that the targets come from, for messages.
+func (l *lookup) asked() string {
+	if l.secure > 0 {
+		return l.question(secureService) + " and " + l.question(plainService)
+	}
+	return l.question(plainService)
 }
 
 func (l *lookup) service(service string) string {
@@ -189,7 +197,7 @@ func (l *lookup) find(ctx context.Context, targets []target, urls []string) (int
 		return found[0], nil
 	}
 	return 0, fmt.Errorf("--discovery-srv: %s and %s of %s are both this member (%s); leave one SRV record for each member",
-		targets[found[0]], targets[found[1]], l.question(plainService), strings.Join(urls, ","))
+		targets[found[0]], targets[found[1]], l.asked(), strings.Join(urls, ","))
 }
 
 // notAmong is the error for a member that is none of the targets, as far as
@@ -197,7 +205,7 @@ func (l *lookup) find(ctx context.Context, targets []target, urls []string) (int
 func (l *lookup) notAmong(targets []target, urls []string, failures []error) error {
 	err := fmt.Errorf("--discovery-srv: cannot find this member (%s) among %s of %s; "+
 		"add an SRV record for it, or set --initial-advertise-peer-urls to what its record says",
-		strings.Join(urls, ","), describeTargets(targets), l.question(plainService))
+		strings.Join(urls, ","), describeTargets(targets), l.asked())
 	if len(failures) == 0 {
 		return err
 	}
@@ -256,11 +264,15 @@ func lookupError(err error) error {
 }
 
 // nameTargets makes members of targets.
-func nameTargets(targets []target, own int, name string) []cluster.Peer {
+func (l *lookup) nameTargets(targets []target, own int, name string) []cluster.Peer {
 	peers := make([]cluster.Peer, len(targets))
 	next := 0
 	for i, t := range targets {
-		peers[i] = cluster.Peer{Name: name, URLs: []string{"http://" + t.String()}}
+		scheme := "http://"
+		if i < l.secure {
+			scheme = "https://"
+		}
+		peers[i] = cluster.Peer{Name: name, URLs: []string{scheme + t.String()}}
 		if i == own {
 			continue
 		}

@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"sync"
@@ -151,9 +152,6 @@ func TestLookUpMistakes(t *testing.T) {
 	}{
 		{"no records", func(s *nameServer) { s.srv = nil }, a,
 			"neither _etcd-server-ssl._tcp.example.com nor _etcd-server._tcp.example.com has SRV records; add one for each member"},
-		{"https", func(s *nameServer) { s.srv["_etcd-server-ssl._tcp.example.com"] = []string{"a.example.com:2380"} }, a,
-			"_etcd-server-ssl._tcp.example.com lists members that speak https (a.example.com:2380), which needs certificates that witan cannot use yet; " +
-				"list them under _etcd-server._tcp.example.com"},
 		{"somebody else", func(*nameServer) {}, cluster.Peer{Name: "x", URLs: []string{"http://10.0.0.9:2380"}},
 			"cannot find this member (http://10.0.0.9:2380) among a.example.com:2380, b.example.com:7001, c.example.com:2380 of _etcd-server._tcp.example.com; " +
 				"add an SRV record for it, or set --initial-advertise-peer-urls to what its record says"},
@@ -241,5 +239,15 @@ func TestLookUpEndsWithContext(t *testing.T) {
 	}()
 	if got := wait(t, done); !errors.Is(got.err, stopped) {
 		t.Errorf("ended with %v", got.err)
+	}
+}
+
+func TestLookUpHTTPS(t *testing.T) {
+	s := three()
+	s.srv["_etcd-server-ssl._tcp.example.com"] = []string{"c.example.com:2380"}
+	peers, err := lookUp(t, s, cluster.Peer{Name: "x", URLs: []string{"https://c.example.com:2380"}})
+	const want = "[{x [https://c.example.com:2380]} {0 [http://a.example.com:2380]} {1 [http://b.example.com:7001]}]"
+	if got := fmt.Sprint(peers); err != nil || got != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }

@@ -66,10 +66,7 @@ func parsePeer(value string) (cluster.Peer, error) {
 
 func checkPeerURL(name, raw string) error {
 	u, err := url.Parse(raw)
-	switch {
-	case err == nil && u.Scheme == "https":
-		return fmt.Errorf("discovery: member %q has the peer URL %s, and https needs certificates, which witan cannot use yet", name, raw)
-	case err != nil || u.Scheme != "http" || u.Hostname() == "" || u.Port() == "" || u.Path != "" || u.RawQuery != "":
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Port() == "" || u.Path != "" || u.RawQuery != "" {
 		return fmt.Errorf("discovery: invalid peer URL: member %q has %.200q; peer URLs are http://HOST:PORT", name, raw)
 	}
 	return nil

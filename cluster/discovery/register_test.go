@@ -138,7 +138,6 @@ func TestMistakes(t *testing.T) {
 		{"huge", "1000000000", nil, "discovery: size key is bad: "},
 		{"duplicate-name", "2", []string{"m1=http://10.0.0.9:2380"}, `discovery: found duplicate name: two members are called "m1"`},
 		{"duplicate-url", "2", []string{"m2=http://10.0.0.2:2380,m2=http://10.0.0.1:2380"}, `"m2" and "m1" both have the peer URL http://10.0.0.1:2380`},
-		{"https", "2", []string{"m2=https://10.0.0.2:2380"}, `member "m2" has the peer URL https://10.0.0.2:2380, and https needs certificates`},
 		{"no-url", "2", []string{"m2"}, `"m2" is not the registration of a member`},
 		{"no-port", "2", []string{"m2=http://10.0.0.2"}, `invalid peer URL: member "m2" has "http://10.0.0.2"`},
 		{"two-names", "2", []string{"m2=http://h:1,m3=http://h:2"}, `"m2=http://h:1,m3=http://h:2" is not the registration of a member`},

@@ -3,6 +3,7 @@ package discovery
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,8 +20,9 @@ import (
 
 // Service says where a discovery service is.
 type Service struct {
-	URL    string // --discovery, the token included: http://HOST:PORT/v2/keys/DIRECTORY/TOKEN
-	Proxy  string // --discovery-proxy: HOST:PORT or the URL of an HTTP proxy, "" = none
+	URL    string      // --discovery, the token included: http://HOST:PORT/v2/keys/DIRECTORY/TOKEN
+	Proxy  string      // --discovery-proxy: HOST:PORT or the URL of an HTTP proxy, "" = none
+	TLS    *tls.Config // for an https URL, nil = the defaults
 	Logger zerolog.Logger
 
 	pause   time.Duration // after the first failure, 0 = firstPause
@@ -61,7 +63,7 @@ func newClient(s Service) (*client, error) {
 	}
 	base.Path, base.RawPath = path.Join("/", base.Path), ""
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.Proxy = nil
+	transport.Proxy, transport.TLSClientConfig = nil, s.TLS
 	if s.Proxy != "" {
 		proxy, err := parseProxy(s.Proxy)
 		if err != nil {

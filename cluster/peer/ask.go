@@ -26,23 +26,23 @@ type Description struct {
 }
 
 // Ask reads /members of the peer port at a URL.
-func Ask(ctx context.Context, peerURL string) (Description, error) {
-	resp, err := getMembers(ctx, peerURL)
+func (d Dialer) Ask(ctx context.Context, peerURL string) (Description, error) {
+	resp, err := d.getMembers(ctx, peerURL)
 	if err != nil {
 		return Description{}, err
 	}
 	defer resp.Body.Close()
-	d := Description{Cluster: resp.Header.Get(headerClusterID), Running: resp.Header.Get(headerRunning) != ""}
-	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxAnswer)).Decode(&d.Members); err != nil {
+	said := Description{Cluster: resp.Header.Get(headerClusterID), Running: resp.Header.Get(headerRunning) != ""}
+	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxAnswer)).Decode(&said.Members); err != nil {
 		return Description{}, fmt.Errorf("peer: members of %s: %w", peerURL, err)
 	}
-	return d, nil
+	return said, nil
 }
 
 // WhoRuns returns the ids, as Target writes them, of the cluster and the member
 // that serve the peer port at a URL. They are empty if it is no member of witan's.
-func WhoRuns(ctx context.Context, peerURL string) (cluster, member string, err error) {
-	resp, err := getMembers(ctx, peerURL)
+func (d Dialer) WhoRuns(ctx context.Context, peerURL string) (cluster, member string, err error) {
+	resp, err := d.getMembers(ctx, peerURL)
 	if err != nil {
 		return "", "", err
 	}
@@ -50,12 +50,12 @@ func WhoRuns(ctx context.Context, peerURL string) (cluster, member string, err e
 	return resp.Header.Get(headerClusterID), resp.Header.Get(headerMember), nil
 }
 
-func getMembers(ctx context.Context, peerURL string) (*http.Response, error) {
+func (d Dialer) getMembers(ctx context.Context, peerURL string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, peerURL+"/members", nil)
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := d.do(req)
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}

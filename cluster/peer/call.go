@@ -25,8 +25,7 @@ func (t *Transport) call(ctx context.Context, raw string, to uint64, method, req
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}
-	d := net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
-	conn, err := d.DialContext(ctx, "tcp", u.Host)
+	conn, err := t.cfg.Dialer.dial(ctx, u)
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}

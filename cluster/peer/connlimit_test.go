@@ -46,12 +46,12 @@ func TestJoinsAtOnce(t *testing.T) {
 	answers := make(chan error, maxAtOnce)
 	for range maxAtOnce {
 		go func() {
-			_, err := Join(context.Background(), srv.URL, JoinRequest{})
+			_, err := new(Dialer).Join(context.Background(), srv.URL, JoinRequest{})
 			answers <- err
 		}()
 		<-entered
 	}
-	if _, err := Join(t.Context(), srv.URL, JoinRequest{}); err == nil || !strings.Contains(err.Error(), "try again") {
+	if _, err := new(Dialer).Join(t.Context(), srv.URL, JoinRequest{}); err == nil || !strings.Contains(err.Error(), "try again") {
 		t.Errorf("one more: %v", err)
 	}
 	close(leave)

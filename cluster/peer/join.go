@@ -56,7 +56,7 @@ const joinTimeout = 30 * time.Second
 
 // Join asks the member at a URL to take this process in. The error is a
 // *RefusedError when asking again would not help.
-func Join(ctx context.Context, peerURL string, j JoinRequest) (JoinAnswer, error) {
+func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinAnswer, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	body, err := json.Marshal(j)
@@ -68,7 +68,7 @@ func Join(ctx context.Context, peerURL string, j JoinRequest) (JoinAnswer, error
 		return JoinAnswer{}, fmt.Errorf("peer: %w", err)
 	}
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := d.do(req)
 	if err != nil {
 		return JoinAnswer{}, fmt.Errorf("peer: %w", err)
 	}

@@ -347,7 +347,7 @@ func TestUnwantedMembersHearWhy(t *testing.T) {
 
 func TestMembersAndVersion(t *testing.T) {
 	a, _ := pair(t)
-	described, err := Ask(t.Context(), "http://"+a.addr)
+	described, err := new(Dialer).Ask(t.Context(), "http://"+a.addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 type Config struct {
 	Cluster uint64
 	Self    uint64
+	Dialer  Dialer
 	// Addresses returns the peer URLs of a member, nil for one that is not in
 	// the cluster. It is asked at every connect, so a member may move.
 	Addresses func(member uint64) []string

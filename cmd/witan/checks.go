@@ -14,8 +14,8 @@ const maxChecks = 16
 
 // serveChecks answers /health and its like with h at the URLs of
 // --listen-metrics-urls until it is stopped.
-func serveChecks(ctx context.Context, urls []string, h http.Handler, logger zerolog.Logger) (stop func(), err error) {
-	listeners, err := listen(ctx, "listen-metrics-urls", urls)
+func (c *config) serveChecks(ctx context.Context, h http.Handler, logger zerolog.Logger) (stop func(), err error) {
+	listeners, err := listen(ctx, "listen-metrics-urls", c.ListenMetrics)
 	if err != nil {
 		return func() {}, err
 	}
@@ -25,7 +25,7 @@ func serveChecks(ctx context.Context, urls []string, h http.Handler, logger zero
 	}
 	for _, l := range listeners {
 		// It ends when it is closed; a listener that breaks is not worth the member.
-		go func() { _ = server.Serve(make(slots, maxChecks).limit(l)) }()
+		go func() { _ = server.Serve(l.withTLS(make(slots, maxChecks).limit(l), c.credentials)) }()
 	}
 	return func() { _ = server.Close() }, nil
 }

@@ -79,6 +79,9 @@ type config struct {
 	Version     bool   `flag:"version"`
 	Help        bool   `flag:"help"`
 
+	TLS         tlsFlags
+	credentials *credentials // loaded from TLS by openTLS
+
 	older olderFlags
 
 	peers    []cluster.Peer    // InitialCluster, parsed by validate, or what discover found
@@ -111,6 +114,8 @@ func defaultConfig() config {
 		MaxValueBytes:   1 << 20,
 		LogLevel:        "info",
 		StrictReconfig:  true,
+
+		TLS: tlsFlags{MinVersion: "TLS1.2", AutoYears: 1},
 
 		DiscoveryFallback: "proxy",
 		Proxy:             "off",

@@ -145,9 +145,9 @@ func TestFaults(t *testing.T) {
 		}},
 		{"no URL", "--listen-peer-urls=,", []string{"--listen-peer-urls: no URL given; write http://HOST:PORT"}},
 		{"https", "--listen-peer-urls https://h:1", []string{
-			"--listen-peer-urls: https://h:1: https needs certificates, which witan cannot use yet; write http://",
+			"listening on https needs a certificate; set --peer-cert-file and --peer-key-file, or --peer-auto-tls",
 		}},
-		{"unix", "--listen-peer-urls unix://h:1", []string{"--listen-peer-urls: unix://h:1: only http is served; write http://HOST:PORT"}},
+		{"unix", "--listen-peer-urls unix://h:1", []string{"--listen-peer-urls: unix://h:1: only http and https are served; write http://HOST:PORT"}},
 		{"no scheme", "--listen-peer-urls 127.0.0.1:1", []string{`--listen-peer-urls: "127.0.0.1:1" is not a URL; write http://HOST:PORT`}},
 		{"path", "--listen-peer-urls http://h:1/", []string{"--listen-peer-urls: http://h:1/: there must be nothing but http://HOST:PORT"}},
 		{"no port", "--listen-peer-urls http://h", []string{"--listen-peer-urls: http://h: the port is missing; write http://HOST:PORT"}},
@@ -171,8 +171,8 @@ func TestFaults(t *testing.T) {
 		{"duplicate in cluster", "--name a --initial-cluster a=http://h:1,b=http://h:1 --initial-advertise-peer-urls http://h:1", []string{
 			"--initial-cluster: duplicate URL http://h:1; every member needs its own",
 		}},
-		{"URL in cluster", "--name a --initial-cluster a=http://h:1,b=https://h:2 --initial-advertise-peer-urls http://h:1", []string{
-			"--initial-cluster: https://h:2: https needs certificates, which witan cannot use yet; write http://",
+		{"URL in cluster", "--name a --initial-cluster a=http://h:1,b=unix://h:2 --initial-advertise-peer-urls http://h:1", []string{
+			"--initial-cluster: unix://h:2: only http and https are served; write http://HOST:PORT",
 		}},
 		{"two ways to start", "--discovery http://d:1/x --initial-cluster default=http://localhost:2380", []string{
 			"--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them",

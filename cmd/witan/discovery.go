@@ -51,7 +51,7 @@ func (c *config) findMembers(ctx context.Context, log zerolog.Logger) ([]cluster
 }
 
 func (c *config) service(log zerolog.Logger) discovery.Service {
-	return discovery.Service{URL: c.Discovery, Proxy: c.DiscoveryProxy, Logger: log}
+	return discovery.Service{URL: c.Discovery, Proxy: c.DiscoveryProxy, TLS: c.credentials.outgoing.ServiceConfig(), Logger: log}
 }
 
 func (c *config) dns(log zerolog.Logger) discovery.DNS {

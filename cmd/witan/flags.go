@@ -44,6 +44,7 @@ func newFlagTable(c *config) *flagTable {
 	t.defineDiscovery(c)
 	t.defineProxy(c)
 	t.defineAccess(c)
+	t.defineTLS(&c.TLS)
 	t.defineOwn(c)
 	t.defineMonitoring(c)
 	t.defineOther(c)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"sync"
 	"time"
@@ -27,19 +26,23 @@ func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
 	if err != nil {
 		return err
 	}
+	if err := c.openTLS(memory, log); err != nil {
+		return err
+	}
+	defer c.credentials.close()
 	clients, err := listen(ctx, "listen-client-urls", c.ListenClient)
 	if err != nil {
 		return err
 	}
 	g := gateway.Open(c.gateway(memory, log))
-	stopChecks, err := serveChecks(ctx, c.ListenMetrics, g.Checks(), log)
+	stopChecks, err := c.serveChecks(ctx, g.Checks(), log)
 	defer stopChecks()
 	// Clients are answered from the beginning, if only that no member is known.
 	var serving sync.WaitGroup
 	ended := make(chan error, len(clients))
 	limit := make(slots, (files-reservedFiles)/2) // every client may need a connection to a member
 	for _, l := range clients {
-		serving.Go(func() { ended <- g.Serve(limit.limit(l)) })
+		serving.Go(func() { ended <- g.Serve(l.withTLS(limit.limit(l), c.credentials)) })
 	}
 	if err == nil {
 		err = c.followMembers(ctx, g, clients, ended, log)
@@ -57,7 +60,7 @@ func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
 
 // followMembers finds the members and lets the gateway follow them until ctx
 // ends, which is no error, or a listener breaks.
-func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients []net.Listener, ended <-chan error, log zerolog.Logger) error {
+func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients []port, ended <-chan error, log zerolog.Logger) error {
 	peers, err := c.gatewayPeers(ctx, log)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -68,7 +71,7 @@ func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients 
 	}
 	g.Follow(peers)
 	for _, l := range clients {
-		log.Info().Msgf("ready to serve client requests on http://%s", l.Addr())
+		l.announce(log)
 	}
 	// Whether there are members yet is /readyz's to say: a gateway may well
 	// start before them.
@@ -86,7 +89,7 @@ func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients 
 	}
 }
 
-func closeAll(listeners []net.Listener) {
+func closeAll(listeners []port) {
 	for _, l := range listeners {
 		_ = l.Close() // those that were served are closed already
 	}
@@ -132,6 +135,8 @@ func (c *config) gateway(m memory, log zerolog.Logger) gateway.Config {
 		CORS:         c.CORS,
 		Hosts:        c.HostWhitelist,
 		MemoryLimit:  m.limit,
+		PeerTLS:      c.credentials.peers,
+		ClientTLS:    c.credentials.outgoing,
 		FailureWait:  ms(c.ProxyFailureWait),
 		Refresh:      ms(c.ProxyRefresh),
 		DialTimeout:  ms(c.ProxyDialTimeout),

@@ -15,7 +15,6 @@ type family struct {
 }
 
 const (
-	noTLS    = "connections are not encrypted yet"
 	noV3     = "it belongs to etcd's v3 API"
 	noDisk   = "files are kept and removed as snapshots need them"
 	oneLog   = "the log goes to standard error"
@@ -25,8 +24,7 @@ const (
 // families are looked through in order.
 func families() []family {
 	return []family{
-		{"cert- key-file ca-file trusted-ca- client- auto-tls cipher- tls- self-signed- metric- peer-cert- peer-key-file peer-ca-file " +
-			"peer-trusted-ca- peer-client- peer-crl-file peer-auto-tls peer-skip-", noTLS},
+		{"metric-", "--listen-metrics-urls uses the TLS settings for clients"},
 		{"wal-dir", "the log is kept inside --data-dir"},
 		{"max-snapshots max-wals snapshot-catchup-", noDisk},
 		{"max-request-bytes", "--max-value-bytes limits values"},
@@ -137,9 +135,7 @@ func defaultValues() map[string]string {
 		"pre-vote":                          "true",
 		"raft-read-timeout":                 "5s",
 		"raft-write-timeout":                "5s",
-		"self-signed-cert-validity":         "1",
 		"snapshot-catchup-entries":          "5000",
-		"tls-min-version":                   "TLS1.2",
 		"txn-mode-write-with-shared-buffer": "true",
 		"v2-deprecation":                    "not-yet write-only",
 		"wait-cluster-ready-timeout":        "5s",

@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway"},
+			ours:   []string{"httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -53,8 +53,9 @@ func rooms() map[string]room {
 		"httpapi/apidocs":  {reason: "it serves files"},
 		"httpapi/v3compat": {reason: "it knows a member or a gateway by its http.Handler only"},
 		"httpapi/budget":   {reason: "it counts bytes and need not know of what"},
+		"httpapi/tlsconn":  {reason: "it encrypts connections and need not know what they carry"},
 		"httpapi/park": {
-			ours:   []string{"store", "watch", "httpapi/httpserver"},
+			ours:   []string{"httpapi/tlsconn", "store", "watch", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "github.com/go-chi/": "it serves requests through one http.Handler"},
 			reason: "it moves events from watchers to connections and need not know what they mean",
 		},
@@ -66,7 +67,7 @@ func rooms() map[string]room {
 		"httpapi/observe": {ours: []string{"httpapi/httpserver"}, reason: "it observes members and gateways alike"},
 		"httpapi/tracing": {reason: "it sends spans and need not know of what"},
 		"httpapi/gateway": {
-			ours:   []string{"httpapi/budget", "httpapi/httpserver", "httpapi/observe", "store"},
+			ours:   []string{"httpapi/budget", "httpapi/httpserver", "httpapi/observe", "store", "httpapi/tlsconn"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},

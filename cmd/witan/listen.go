@@ -8,11 +8,39 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
 )
 
-// listen opens a listener for each URL that a flag lists. It closes those it has opened when a
+// port is a TCP listener with the schemes that are served on it.
+type port struct {
+	net.Listener
+	cluster.Port
+}
+
+// withTLS returns l, which wraps p, with TLS if p serves https.
+func (p port) withTLS(l net.Listener, cr *credentials) net.Listener {
+	if !p.HTTPS {
+		return l
+	}
+	return cr.clients.Listen(l, p.HTTP)
+}
+
+// announce logs the URLs that the port serves.
+func (p port) announce(log zerolog.Logger) {
+	if p.HTTPS {
+		log.Info().Msgf("ready to serve client requests on https://%s", p.Addr())
+	}
+	if p.HTTP {
+		log.Info().Msgf("ready to serve client requests on http://%s", p.Addr())
+	}
+}
+
+// listen opens a listener for each address that a flag lists. It closes those it has opened when a
 // later one fails.
-func listen(ctx context.Context, flag string, urls []string) (listeners []net.Listener, err error) {
+func listen(ctx context.Context, flag string, urls []string) (listeners []port, err error) {
 	defer func() {
 		if err != nil {
 			for _, l := range listeners {
@@ -22,12 +50,16 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []net.Li
 		}
 	}()
 	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 30 * time.Second}}
-	for _, u := range urls {
-		l, err := lc.Listen(ctx, "tcp", address(u))
+	ports, err := cluster.Ports(urls)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range ports {
+		l, err := lc.Listen(ctx, "tcp", p.Address)
 		if err != nil {
-			return listeners, fmt.Errorf("--%s: %s: %w", flag, u, err)
+			return listeners, fmt.Errorf("--%s: %s: %w", flag, p.URL, err)
 		}
-		listeners = append(listeners, l)
+		listeners = append(listeners, port{l, p})
 	}
 	return listeners, nil
 }

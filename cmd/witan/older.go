@@ -79,6 +79,8 @@ func (c *config) applyOlder() {
 			c.given[f.setting] = c.given[f.name] + ", " + f.name
 		}
 	}
+	c.TLS.Client.applyOlder()
+	c.TLS.Peer.applyOlder()
 	c.ListenClient = append(c.ListenClient, c.older.listenClientHTTP...)
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"sync"
 	"time"
 
@@ -21,7 +20,7 @@ const drainTime = 5 * time.Second
 type program struct {
 	config  config
 	log     zerolog.Logger
-	clients []net.Listener
+	clients []port
 	node    *cluster.Node
 	server  *httpapi.Server
 
@@ -61,6 +60,11 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 	if p.clients, err = listen(ctx, "listen-client-urls", c.ListenClient); err != nil {
 		return p, err
 	}
+	if err := c.openTLS(memory, log); err != nil {
+		return p, err
+	}
+	p.config.credentials = c.credentials
+	c.warnOfOpenPeerPort(log)
 	if p.seam, err = openSeam(); err != nil {
 		return p, err
 	}
@@ -71,7 +75,7 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 	// Until the member has joined, clients hear what it waits for.
 	p.server = httpapi.NewStartingServer(api)
 	p.serve(newDescriptors(files, c.Groups, log))
-	if p.stopChecks, err = serveChecks(ctx, c.ListenMetrics, p.server.Checks(), log); err != nil {
+	if p.stopChecks, err = c.serveChecks(ctx, p.server.Checks(), log); err != nil {
 		return p, err
 	}
 	p.server.Waiting("it looks for the members of its cluster")
@@ -79,7 +83,7 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 		return p, err
 	}
 	settings := p.seam.cluster(c.cluster(memory, log))
-	settings.Waiting = p.server.Waiting
+	settings.Waiting, settings.PeerTLS = p.server.Waiting, c.credentials.peers
 	if p.node, err = cluster.Open(ctx, settings); err != nil {
 		return p, fmt.Errorf("opening the member: %w", err)
 	}
@@ -94,7 +98,7 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 func (p *program) serve(files *descriptors) {
 	p.ended = make(chan error, len(p.clients))
 	for _, l := range p.clients {
-		p.serving.Go(func() { p.ended <- p.server.Serve(files.share(l)) })
+		p.serving.Go(func() { p.ended <- p.server.Serve(l.withTLS(files.share(l), p.config.credentials)) })
 	}
 	p.closing = make(chan struct{})
 	p.serving.Go(func() { files.follow(p.closing) })
@@ -157,6 +161,7 @@ func (p *program) close() error {
 			errs = append(errs, fmt.Errorf("closing the member: %w", err))
 		}
 	}
+	p.config.credentials.close()
 	p.freeMemory()
 	return errors.Join(errs...)
 }
@@ -169,7 +174,7 @@ func (p *program) announce() {
 	p.log.Info().Msgf("etcdserver: set the initial cluster version to %s", clusterVersion)
 	p.log.Info().Msgf("etcdserver: enabled capabilities for version %s", clusterVersion)
 	for _, l := range p.clients {
-		p.log.Info().Msgf("ready to serve client requests on http://%s", l.Addr())
+		l.announce(p.log)
 	}
 	if err := notifySystemd("READY=1"); err != nil {
 		p.log.Warn().Err(err).Msg("systemd was not told that the member is ready")

@@ -25,12 +25,8 @@ func checkURL(raw string, what use) error {
 	if err != nil {
 		return fmt.Errorf("%q is not a URL; write http://HOST:PORT", raw)
 	}
-	switch u.Scheme {
-	case "http":
-	case "https":
-		return fmt.Errorf("%s: https needs certificates, which witan cannot use yet; write http://", raw)
-	default:
-		return fmt.Errorf("%s: only http is served; write http://HOST:PORT", raw)
+	if u.Scheme != "http" && u.Scheme != "https" {
+		return fmt.Errorf("%s: only http and https are served; write http://HOST:PORT", raw)
 	}
 	if u.Path != "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
 		return fmt.Errorf("%s: there must be nothing but http://HOST:PORT", raw)

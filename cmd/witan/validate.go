@@ -38,6 +38,7 @@ func (c *config) validate() error {
 	}
 	errs = append(errs, checkURLs("initial-advertise-peer-urls", c.AdvertisePeer, toAdvertise)...)
 	errs = append(errs, checkURLs("advertise-client-urls", c.AdvertiseClient, toAdvertise)...)
+	errs = append(errs, c.tlsFaults()...)
 	errs = append(errs, c.older.faults(c.given)...)
 	if len(c.InitialCluster) > 0 && (c.Discovery != "" || c.DiscoverySRV != "") || c.Discovery != "" && c.DiscoverySRV != "" {
 		errs = append(errs, errors.New("--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them"))
@@ -52,7 +53,7 @@ func (c *config) validate() error {
 
 // doubts returns what may be meant but is more likely a mistake.
 func (c *config) doubts() []string {
-	var doubts []string
+	doubts := c.tlsDoubts()
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
 		doubts = append(doubts, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}

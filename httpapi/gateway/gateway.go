@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 const (
@@ -64,6 +65,10 @@ type Config struct {
 	// each piece sent to it and received. 0 means no limit. Watches are silent
 	// for as long as nothing happens, so ReadTimeout ends them.
 	DialTimeout, WriteTimeout, ReadTimeout time.Duration
+
+	// PeerTLS is for the https URLs of peer ports, where the members are listed, and
+	// ClientTLS for those of client ports. nil means the system's CAs and no certificate.
+	PeerTLS, ClientTLS *tlsconn.Credentials
 
 	// healthTimeout is how long a member may take to say how it is; 0 means 2 s.
 	healthTimeout time.Duration
@@ -116,7 +121,7 @@ func Open(c Config) *Gateway {
 		line:      &line{wait: c.FailureWait},
 		inflight:  newInflight(),
 		unsure:    make(chan struct{}, 1),
-		transport: newTransport(c),
+		transport: newTransport(c, c.ClientTLS),
 	}
 	g.client = &http.Client{Transport: g.transport}
 	g.registerMetrics()
@@ -173,30 +178,40 @@ func (g *Gateway) Close(ctx context.Context) error {
 	}
 	g.work.Wait()
 	g.transport.CloseIdleConnections()
+	g.members.client.CloseIdleConnections()
 	return err
 }
 
 // newTransport returns what members are spoken to with. It adds nothing to
 // requests, compression included, and knows no HTTP proxy: members are near.
-func newTransport(c Config) *http.Transport {
+func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 	dialer := &net.Dialer{
 		Timeout: c.DialTimeout,
 		// A watch says nothing for hours. These find out within half a minute
 		// that there is nobody at the other end any more.
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3},
 	}
-	return &http.Transport{
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dialer.DialContext(ctx, network, address)
-			if err != nil || c.ReadTimeout == 0 && c.WriteTimeout == 0 {
-				return conn, err
-			}
-			return &timedConn{Conn: conn, read: c.ReadTimeout, write: c.WriteTimeout}, nil
-		},
-		DisableCompression:  true,
-		MaxIdleConnsPerHost: maxIdle,
-		IdleConnTimeout:     upstreamIdle,
+	timed := func(conn net.Conn, err error) (net.Conn, error) {
+		if err != nil || c.ReadTimeout == 0 && c.WriteTimeout == 0 {
+			return conn, err
+		}
+		return &timedConn{Conn: conn, read: c.ReadTimeout, write: c.WriteTimeout}, nil
 	}
+	t := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: upstreamIdle}
+	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return timed(dialer.DialContext(ctx, network, address))
+	}
+	if credentials != nil {
+		t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dialer.DialContext(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			host, _, _ := net.SplitHostPort(address) // it was dialed
+			return timed(credentials.Client(ctx, conn, host))
+		}
+	}
+	return t
 }
 
 // timedConn limits the time of every single read and write.

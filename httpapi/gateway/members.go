@@ -42,7 +42,7 @@ type directory struct {
 func newDirectory(g *Gateway) *directory {
 	return &directory{
 		log:     g.log,
-		client:  g.client,
+		client:  &http.Client{Transport: newTransport(g.config, g.config.PeerTLS)},
 		line:    g.line,
 		refresh: g.config.Refresh,
 		file:    g.config.File,

@@ -98,7 +98,7 @@ func (l *countingListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &countingConn{Conn: c}, nil
+	return WithTLSState(&countingConn{Conn: c}, c), nil
 }
 
 type countingConn struct {

@@ -66,18 +66,13 @@ func (b *buffer) WriteString(s string) (int, error) {
 
 // tryWrite writes what the socket takes at once, and returns the rest, which
 // outlives the buffer.
-func (b *buffer) tryWrite(raw syscall.RawConn) (rest net.Buffers, err error) {
+func (b *buffer) tryWrite(c *conn) (rest net.Buffers, err error) {
 	for i, part := range b.parts() {
 		n := 0
-		if len(part) > 0 && rest == nil && raw != nil {
-			b.out = part
-			if err := raw.Write(b.writable); err != nil {
+		if len(part) > 0 && rest == nil {
+			if n, err = b.tryPart(c, part); err != nil {
 				return nil, err
 			}
-			if b.err != nil {
-				return nil, b.err
-			}
-			n = b.n
 		}
 		if part = part[n:]; len(part) == 0 {
 			continue
@@ -88,6 +83,21 @@ func (b *buffer) tryWrite(raw syscall.RawConn) (rest net.Buffers, err error) {
 		rest = append(rest, part)
 	}
 	return rest, nil
+}
+
+// tryPart writes as much of part as the connection takes at once.
+func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
+	switch {
+	case c.tls != nil:
+		return c.tls.TryWrite(part)
+	case c.raw == nil:
+		return 0, nil
+	}
+	b.out = part
+	if err := c.raw.Write(b.writable); err != nil {
+		return 0, err
+	}
+	return b.n, b.err
 }
 
 // writeNow writes as much of out as the socket takes, and never waits.

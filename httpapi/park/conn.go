@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -28,7 +29,8 @@ const copiedBytes = 16 << 10
 type conn struct {
 	lot     *Lot
 	net     net.Conn
-	raw     syscall.RawConn // nil if net has none: then nothing is tried, and everything written slowly
+	raw     syscall.RawConn // nil if net has none
+	tls     *tlsconn.Conn   // net, if it is encrypted; with neither raw nor tls everything is written slowly
 	remote  string          // its address, once it is known
 	chunked bool            // HTTP/1.1; otherwise the end of the connection ends the body
 	keep    bool            // another request may follow
@@ -56,6 +58,7 @@ type conn struct {
 func (l *Lot) newConn(nc net.Conn) *conn {
 	c := &conn{lot: l, net: nc}
 	c.readable = c.readNow
+	c.tls, _ = nc.(*tlsconn.Conn)
 	if sc, ok := nc.(syscall.Conn); ok {
 		c.raw, _ = sc.SyscallConn()
 	}
@@ -85,7 +88,7 @@ func (l *Lot) takeOver(w http.ResponseWriter, r *http.Request) (*conn, error) {
 		early, _ = rw.Peek(n)
 		early = bytes.Clone(early) // and not all of the buffer
 	}
-	if re, ok := nc.(*replay); ok {
+	if re := replayOf(nc); re != nil {
 		nc, early = re.Conn, append(early, re.early...)
 	}
 	c := l.newConn(nc)
@@ -158,7 +161,7 @@ func (c *conn) deliver(b *buffer) {
 func (c *conn) deliverLocked(b *buffer) {
 	defer c.recoverLocked()
 	next := c.gatherLocked(b)
-	rest, err := b.tryWrite(c.raw)
+	rest, err := b.tryWrite(c)
 	switch {
 	case err != nil:
 		c.abandonLocked()

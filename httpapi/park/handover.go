@@ -4,6 +4,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
 // handover is a net.Listener of connections whose next request is not for the lot.
@@ -38,7 +40,7 @@ func (c *conn) handOver(read []byte) {
 	c.lot.remove(c)
 	_ = c.net.SetReadDeadline(time.Time{}) // a replay begins without
 	select {
-	case c.lot.handover.conns <- &replay{Conn: c.net, early: append([]byte(nil), read...)}:
+	case c.lot.handover.conns <- httpserver.WithTLSState(&replay{Conn: c.net, early: append([]byte(nil), read...)}, c.net):
 	case <-c.lot.handover.done:
 		_ = c.net.Close()
 	}

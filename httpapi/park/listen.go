@@ -59,6 +59,9 @@ func (c *conn) heard(in *buffer, err error) (goOn bool) {
 // read waits until there is something to read and returns it. While it waits
 // there is no buffer.
 func (c *conn) read() (*buffer, error) {
+	if c.tls != nil {
+		return c.readTLS()
+	}
 	if c.raw == nil {
 		b := &buffer{b: make([]byte, 1)}
 		_, err := io.ReadFull(c.net, b.b)

@@ -19,7 +19,7 @@ func (c *conn) serve(b *buffer) {
 		if c.remote == "" {
 			c.remote = c.net.RemoteAddr().String()
 		}
-		r.RemoteAddr = c.remote
+		r.RemoteAddr, r.TLS = c.remote, c.tlsState()
 		a := &answer{conn: c, header: make(http.Header, 8)}
 		if a.try(c.lot.config.Handler, r) {
 			return

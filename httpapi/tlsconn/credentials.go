@@ -118,14 +118,6 @@ func (c *Credentials) use(m *material) {
 	c.closeRevoked(m.revoked)
 }
 
-// Certificate returns the certificate that listeners show now, nil if there is none.
-func (c *Credentials) Certificate() *x509.Certificate {
-	if own := c.current.Load().server; own != nil {
-		return own.Leaf
-	}
-	return nil
-}
-
 // warnOfExpiry warns once a day of own certificates in the last tenth of their life.
 func (c *Credentials) warnOfExpiry(now time.Time) {
 	if now.Sub(c.warnedAt) < 24*time.Hour {

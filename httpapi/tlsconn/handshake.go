@@ -46,7 +46,7 @@ func (c *Credentials) ClientConfig() *tls.Config {
 	m := c.current.Load()
 	config := c.baseConfig()
 	config.RootCAs = m.pool
-	config.InsecureSkipVerify = c.config.AutoDir != "" && m.pool == nil // self-signed certificates cannot be verified
+	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" // self-signed peers cannot be verified
 	config.VerifyConnection = m.revoked.check
 	own := m.client
 	if own == nil {

@@ -167,7 +167,7 @@ func memberDeviations() []deviation {
 		},
 	}, {
 		name: "peer-urls-of-use", where: "contract §4.1",
-		why:   "peer URLs where no member could be reached (https and unix, for now), more than 16 of them, and bodies over 64 KiB, are refused; etcd takes them",
+		why:   "peer URLs where no member could be reached (unix sockets), more than 16 of them, and bodies over 64 KiB, are refused; etcd takes them",
 		amend: amendMember,
 	}}
 }
@@ -192,7 +192,7 @@ func amendMember(x *exchange) (amendment, bool) {
 		return amendment{}, false
 	}
 	ours := []string{
-		"members talk to each other by http only, ", "URL must have a host and a port ", "URL must not have an IPv6 zone, ",
+		"members talk to each other by http or https, ", "URL must have a host and a port ", "URL must not have an IPv6 zone, ",
 		"URL must be http://HOST:PORT and no more: ", "the body is longer than ", "a member has at most ", "URL must have a host of at most ",
 	}
 	if !slices.ContainsFunc(ours, func(start string) bool { return strings.HasPrefix(messageOf(r), start) }) {

@@ -97,16 +97,16 @@ func TestExplainsMembers(t *testing.T) {
 
 func TestAmendMember(t *testing.T) {
 	amend := find(t, "peer-urls-of-use").amend
-	added := jsonReply(201, `{"id":"abc","name":"","peerURLs":["https://x:1"],"clientURLs":[]}`+"\n")
-	https := jsonReply(400, `{"message":"members talk to each other by http only, not yet by https: https://x:1"}`)
-	a, ok := amend(fakeExchange("POST", "/v2/members", added, https))
+	added := jsonReply(201, `{"id":"abc","name":"","peerURLs":["unix://x:1"],"clientURLs":[]}`+"\n")
+	unix := jsonReply(400, `{"message":"members talk to each other by http or https, not by unix: unix://x:1"}`)
+	a, ok := amend(fakeExchange("POST", "/v2/members", added, unix))
 	if !ok || !a.skip || len(a.heal[left]) != 1 || a.heal[left][0].target != "/v2/members/abc" || a.heal[right] != nil {
 		t.Errorf("%t %+v", ok, a)
 	}
 	for name, x := range map[string]*exchange{
 		"another refusal": fakeExchange("POST", "/v2/members", added, jsonReply(400, `{"message":"no valid URLs given"}`)),
-		"both refuse":     fakeExchange("POST", "/v2/members", https, https),
-		"an update":       fakeExchange("PUT", "/v2/members/1", added, https),
+		"both refuse":     fakeExchange("POST", "/v2/members", unix, unix),
+		"an update":       fakeExchange("PUT", "/v2/members/1", added, unix),
 	} {
 		if _, ok := amend(x); ok {
 			t.Error(name, "was taken for it")

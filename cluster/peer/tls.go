@@ -1,0 +1,52 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// TLS encrypts and authenticates the connections of https peer URLs.
+type TLS interface {
+	// Listen returns the connections of l that come from peers, after their
+	// handshake. If plain is set, it also returns those without TLS.
+	Listen(l net.Listener, plain bool) net.Listener
+	// Client runs the handshake with host on conn, and closes conn if it fails.
+	Client(ctx context.Context, conn net.Conn, host string) (net.Conn, error)
+}
+
+// ErrNoTLS refuses an https URL where no TLS was configured.
+var ErrNoTLS = errors.New("https needs TLS settings")
+
+// Dialer connects to peer ports. The zero Dialer reaches http URLs only.
+type Dialer struct{ TLS TLS }
+
+func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
+	secure := u.Scheme == "https"
+	if secure && d.TLS == nil {
+		return nil, ErrNoTLS
+	}
+	tcp := net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
+	conn, err := tcp.DialContext(ctx, "tcp", u.Host)
+	if err != nil || !secure {
+		return conn, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	return d.TLS.Client(ctx, conn, u.Hostname())
+}
+
+// do sends a request. With https it follows no redirect, which could lead to http.
+func (d Dialer) do(req *http.Request) (*http.Response, error) {
+	if req.URL.Scheme != "https" {
+		return http.DefaultClient.Do(req)
+	}
+	once := &http.Transport{
+		DisableKeepAlives: true,
+		DialTLSContext:    func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, req.URL) },
+	}
+	return once.RoundTrip(req)
+}
