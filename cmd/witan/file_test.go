@@ -152,6 +152,7 @@ func TestFileFaults(t *testing.T) {
 		{"blocks", "client-transport-security: on\npeer-transport-security:\n  certfile: x\n  client-cert-auth: maybe\n  name: a\n", []string{
 			`witan.yml:1: client-transport-security is a block of settings; write them below it, one a line`,
 			`witan.yml:3: no setting of peer-transport-security is called "certfile"; did you mean cert-file?`,
+			`witan.yml:4: client-cert-auth: "maybe" is not true or false`,
 			`witan.yml:5: no setting of peer-transport-security is called "name"`,
 		}},
 		{"not for files", "version: true\nhelp: true\nprint-config: true\nconfig-file: x\n", []string{

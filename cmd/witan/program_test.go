@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
@@ -98,4 +99,10 @@ func testConfig(t *testing.T) config {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// address returns the HOST:PORT that a member listens on for a valid URL.
+func address(raw string) string {
+	ports, _ := cluster.Ports([]string{raw})
+	return ports[0].Address
 }

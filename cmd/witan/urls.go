@@ -57,16 +57,6 @@ func checkReachable(u *url.URL, raw string) error {
 	return nil
 }
 
-// address returns the HOST:PORT of a URL that checkURL has accepted. Zones of
-// IPv6 addresses are written %25 in URLs and % elsewhere.
-func address(raw string) string {
-	u, err := url.Parse(raw)
-	if err != nil {
-		return strings.TrimPrefix(raw, "http://")
-	}
-	return u.Host
-}
-
 // parseCluster reads NAME=URL pairs; a name given several times has several
 // URLs. The members come in the order they are first named.
 func parseCluster(pairs []string) ([]cluster.Peer, error) {

@@ -35,7 +35,7 @@ func TestClientLeaves(t *testing.T) {
 					c.expect(chunkedHead)
 					s.waiting(t, 1)
 					_, _ = c.Write([]byte(text)) // fails when the server has had enough
-					leave(c.Conn.(*net.TCPConn))
+					leave(c.tcp)
 					eventually(t, fmt.Sprintf("nobody is there after %s and a %s", what, how), func() bool {
 						return s.hub.Watchers() == 0 && s.lot.Connections() == 0
 					})

@@ -3,7 +3,6 @@ package park_test
 import (
 	"fmt"
 	"io"
-	"net"
 	"runtime"
 	"strings"
 	"sync"
@@ -137,7 +136,7 @@ func TestConversations(t *testing.T) {
 						_, _ = fmt.Sscan(rest, &n)
 						s.waiting(t, n)
 					case "half":
-						_ = c.Conn.(*net.TCPConn).CloseWrite()
+						_ = c.tcp.CloseWrite()
 					case "end":
 						c.expectEnd()
 					}

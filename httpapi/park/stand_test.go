@@ -3,6 +3,7 @@ package park_test
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -27,10 +30,12 @@ const patience = time.Minute
 // stand is a server whose watches park: a real store, a real hub, and a
 // handler that answers everything else with what it was asked.
 type stand struct {
+	t       *testing.T
 	hub     *watch.Hub
 	lot     *park.Lot
 	http    *http.Server
 	address string
+	tls     *tls.Config // of clients, nil for plain HTTP
 
 	mu    sync.Mutex // held over Apply and Publish
 	st    *store.Store
@@ -42,12 +47,13 @@ type stand struct {
 type way string
 
 const (
-	admitted way = "admitted"   // at once
-	taken    way = "taken over" // from net/http
-	bare     way = "bare"       // at once, and it cannot see what they are made of
+	admitted  way = "admitted"   // at once
+	taken     way = "taken over" // from net/http
+	bare      way = "bare"       // at once, and it cannot see what they are made of
+	encrypted way = "encrypted"  // at once, over TLS
 )
 
-var ways = []way{admitted, taken, bare}
+var ways = []way{admitted, taken, bare, encrypted}
 
 // newStand starts a server that ends with the test.
 func newStand(t *testing.T, c park.Config, by way) *stand {
@@ -56,7 +62,7 @@ func newStand(t *testing.T, c park.Config, by way) *stand {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &stand{st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20)}
+	s := &stand{t: t, st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20)}
 	t.Cleanup(func() {
 		s.hub.Close()
 		if err := st.Close(); err != nil {
@@ -86,6 +92,9 @@ func newStand(t *testing.T, c park.Config, by way) *stand {
 		t.Fatal(err)
 	}
 	s.address = l.Addr().String()
+	if by == encrypted {
+		l = s.encrypt(t, l)
+	}
 	if by == bare {
 		l = bareListener{l}
 	}
@@ -121,6 +130,20 @@ func (s *stand) close(t *testing.T) {
 	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/park.(") })
 }
 
+// encrypt returns l with mutual TLS.
+func (s *stand) encrypt(t *testing.T, l net.Listener) net.Listener {
+	t.Helper()
+	ca := tlstest.NewCA(t)
+	cert := ca.Issue("a")
+	credentials, err := tlsconn.Load(tlsconn.Config{CertFile: cert.File, KeyFile: cert.KeyFile, CAFile: ca.File, HandshakeTimeout: patience})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.tls = ca.ClientConfig(cert)
+	s.tls.ServerName = "localhost"
+	return credentials.Listen(l, false)
+}
+
 // bareListener has connections that are nothing but a net.Conn.
 type bareListener struct{ net.Listener }
 
@@ -138,6 +161,8 @@ func (s *stand) handle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Date", "now")
 	q := r.URL.Query()
 	switch {
+	case s.tls != nil && (r.TLS == nil || len(r.TLS.VerifiedChains) == 0):
+		s.t.Errorf("%s has no verified certificate", r.URL)
 	case r.URL.Path == "/panic":
 		panic(http.ErrAbortHandler)
 	case r.URL.Path == "/refused":
@@ -192,7 +217,8 @@ func eventually(t *testing.T, what string, ok func() bool) {
 type client struct {
 	t *testing.T
 	net.Conn
-	r *bufio.Reader
+	r   *bufio.Reader
+	tcp *net.TCPConn // Conn, or what is below its TLS
 }
 
 func (s *stand) dial(t *testing.T) *client {
@@ -203,7 +229,11 @@ func (s *stand) dial(t *testing.T) *client {
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	_ = c.SetReadDeadline(time.Now().Add(patience))
-	return &client{t, c, bufio.NewReader(c)}
+	conn := c
+	if s.tls != nil {
+		conn = tls.Client(c, s.tls)
+	}
+	return &client{t, conn, bufio.NewReader(conn), c.(*net.TCPConn)}
 }
 
 func (c *client) send(text string) {

@@ -1,0 +1,162 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+)
+
+func freeHTTPS(t *testing.T) string {
+	t.Helper()
+	return "https://" + address(freeURL(t))
+}
+
+// certFlags are the flags for mutual TLS on one side; prefix is "" or "peer-".
+func certFlags(prefix string, ca *tlstest.CA, cert tlstest.Cert) []string {
+	p := "--" + prefix
+	return []string{p + "cert-file", cert.File, p + "key-file", cert.KeyFile, p + "trusted-ca-file", ca.File, p + "client-cert-auth"}
+}
+
+func urlFlags(name, client, peer string) []string {
+	return []string{
+		"--name", name, "--listen-client-urls", client, "--advertise-client-urls", client,
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+	}
+}
+
+// certClient is a client that trusts a CA and shows a certificate.
+type certClient struct {
+	*http.Client
+	t *testing.T
+}
+
+func newCertClient(t *testing.T, ca *tlstest.CA, cert tlstest.Cert) certClient {
+	c := &http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: ca.ClientConfig(cert)}}
+	t.Cleanup(c.CloseIdleConnections)
+	return certClient{c, t}
+}
+
+// try returns the status and the body of the answer, or "failed" and the error.
+func (c certClient) try(method, target, json string) string {
+	req, err := http.NewRequestWithContext(c.t.Context(), method, target, strings.NewReader(json))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if json != "" {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	resp, err := c.Do(req)
+	if err != nil {
+		return "failed: " + err.Error()
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(resp.Body) // what is missing fails the comparison
+	return fmt.Sprint(resp.Status, " ", string(body))
+}
+
+// await repeats a request until its answer contains want.
+func (c certClient) await(method, target, want string) {
+	c.t.Helper()
+	var got string
+	defer func() {
+		if c.t.Failed() {
+			c.t.Log("the last answer:", got)
+		}
+	}()
+	eventually(c.t, method+" "+target+": "+want, func() bool {
+		got = c.try(method, target, "")
+		return strings.Contains(got, want)
+	})
+}
+
+// TestTLSEverywhere has one CA for clients and another for peers: two members,
+// of which one joins, a gateway, and a metrics listener.
+func TestTLSEverywhere(t *testing.T) {
+	t.Parallel()
+	clientCA, peerCA := tlstest.NewCA(t), tlstest.NewCA(t)
+	alice, crl := clientCA.Issue("alice", tlstest.ClientOnly), clientCA.Revoke()
+	peerA, peerB, metrics := freeHTTPS(t), freeHTTPS(t), freeHTTPS(t)
+	start := func(name, peer string, more ...string) *process {
+		return startProcess(t, t.TempDir(), slices.Concat(urlFlags(name, freeHTTPS(t), peer), []string{"--client-crl-file", crl},
+			certFlags("", clientCA, clientCA.Issue(name)), certFlags("peer-", peerCA, peerCA.Issue(name)), more)...)
+	}
+	a := start("a", peerA, "--listen-metrics-urls", metrics)
+	c := newCertClient(t, clientCA, alice)
+	if got := c.try("POST", a.url+"/v2/members", `{"peerURLs":["`+peerB+`"]}`); !strings.HasPrefix(got, "201") {
+		t.Fatal(got)
+	}
+	b := start("b", peerB, "--initial-cluster", "a="+peerA+",b="+peerB, "--initial-cluster-state=existing")
+	outgoing := clientCA.Issue("gateway", tlstest.ClientOnly)
+	g := start("g", freeHTTPS(t), "--proxy=on", "--initial-cluster", "a="+peerA, "--client-cert-file", outgoing.File, "--client-key-file", outgoing.KeyFile)
+
+	stream, err := c.Get(b.url + "/v2/keys/k?wait=true&stream=true")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.await("PUT", g.url+"/v2/keys/k?value=v", `"value":"v"`)
+	if _, err := stream.Body.Read(make([]byte, 1)); err != nil {
+		t.Errorf("the watch: %v", err)
+	}
+	c.await("GET", b.url+"/v2/backup", "200 OK")
+	c.await("GET", metrics+"/health", "200 OK")
+	c.await("GET", peerA+"/members", "unknown authority")
+	newCertClient(t, peerCA, alice).await("GET", peerA+"/members", "remote error: tls")
+
+	if err := os.Rename(clientCA.Revoke(alice), crl); err != nil {
+		t.Fatal(err)
+	}
+	for _, u := range []string{a.url, b.url, g.url, metrics} {
+		c.await("GET", u+"/version", "bad certificate")
+	}
+	if _, err := io.ReadAll(stream.Body); os.IsTimeout(err) {
+		t.Error("the watch of a revoked certificate goes on")
+	}
+	if err := a.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "SIGHUP reloads unchanged files", func() bool { return strings.Contains(a.logged(), peerCA.File) })
+}
+
+func TestTLSFlagFaults(t *testing.T) {
+	const https = "--listen-client-urls https://h:1 "
+	for args, want := range map[string]string{
+		https:                                   "set --cert-file and --key-file, or --auto-tls",
+		"--listen-metrics-urls https://h:1":     "needs a certificate",
+		https + "--auto-tls --client-cert-auth": "set --trusted-ca-file",
+		"--peer-cert-file a":                    "--peer-cert-file and --peer-key-file belong together",
+		"--peer-auto-tls --peer-ca-file a":      "--peer-trusted-ca-file refuses",
+		"--tls-min-version TLS1.1":              `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
+		"--cipher-suites ROT13":                 `"ROT13" is not known`,
+
+		"--listen-peer-urls https://h:1 --peer-auto-tls --peer-cert-allowed-cn a": "set --peer-trusted-ca-file",
+	} {
+		c, _ := parse(t, strings.Fields(args), nil)
+		if err := c.validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", args, err, want)
+		}
+	}
+}
+
+func TestOpenPeerPortWarning(t *testing.T) {
+	for args, warns := range map[string]bool{
+		"http://localhost:1,http://127.0.0.2:1,http://[::1]:1": false,
+		"http://:1":                                       true,
+		"http://0.0.0.0:1 --peer-insecure":                false,
+		"https://h:1 --peer-auto-tls":                     true,
+		"https://h:1 --peer-trusted-ca-file a":            false,
+		"https://h:1,http://h:1 --peer-trusted-ca-file a": true,
+	} {
+		c, _ := parse(t, strings.Fields("--listen-peer-urls "+args), nil)
+		var log strings.Builder
+		if c.warnOfOpenPeerPort(newLogger(&log, "warn")); strings.Contains(log.String(), "NOT PROTECTED") != warns {
+			t.Errorf("%s: the log is %q", args, log.String())
+		}
+	}
+}
