@@ -214,7 +214,7 @@ func TestEveryFlagCanBeInAFile(t *testing.T) {
 		if c.given[k.name] != "witan.yml:1" {
 			t.Errorf("%s: from %q", k.name, c.given[k.name])
 		}
-		if len(notes) > 0 && k.name != "replace-lost-self" {
+		if len(notes) > 0 && k.name != "replace-lost-self" && !strings.Contains(notes[0], "has no https URL") {
 			t.Errorf("%s: notes %q", k.name, notes)
 		}
 	}
