@@ -58,6 +58,19 @@ func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter
 	}
 }
 
+// AwaitChange returns nil when something at or below key has changed after
+// index, or may have because the history was cleared. Pass the Index of a read,
+// and read again afterwards.
+func (c *Client) AwaitChange(ctx context.Context, key string, index uint64) (err error) {
+	for _, err = range c.Watch(ctx, key, &WatchOptions{Recursive: true, Since: index + 1}) {
+		break
+	}
+	if errors.Is(err, ErrHistoryCleared) {
+		return nil
+	}
+	return err
+}
+
 // errLoopLeft says that the caller has left its range loop.
 var errLoopLeft = errors.New("the loop was left")
 

@@ -1,0 +1,59 @@
+package recipe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// listing is the keys of a directory at one index, oldest first, without subdirectories.
+type listing struct {
+	nodes []*client.Node
+	index uint64
+}
+
+// list reads a directory by quorum. One that does not exist is empty.
+func list(ctx context.Context, c *client.Client, dir string) (listing, error) {
+	r, err := retry(ctx, func() (*client.Response, error) {
+		return c.Get(ctx, dir, &client.GetOptions{Quorum: true, Base64: true})
+	})
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.ErrKeyNotFound {
+		return listing{index: e.Index}, nil
+	}
+	if err != nil {
+		return listing{}, err
+	}
+	nodes := slices.DeleteFunc(r.Node.Nodes, func(n *client.Node) bool { return n.Dir })
+	slices.SortFunc(nodes, func(a, b *client.Node) int { return cmp.Compare(a.CreatedIndex, b.CreatedIndex) })
+	return listing{nodes, r.Index}, nil
+}
+
+// leases returns the keys that have a TTL.
+func (l listing) leases() []*client.Node {
+	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *client.Node) bool { return n.Expiration == nil })
+}
+
+// follow yields a view of a directory at first and whenever it differs from the last one.
+func follow[T any](ctx context.Context, c *client.Client, dir string, view func(listing) T, equal func(a, b T) bool) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		var last, none T
+		for first := true; ; first = false {
+			l, err := list(ctx, c, dir)
+			if err == nil {
+				if (first || !equal(last, view(l))) && !yield(view(l), nil) {
+					return
+				}
+				last = view(l) // not the one that the caller may have changed
+				err = c.AwaitChange(ctx, dir, l.index)
+			}
+			if err != nil {
+				yield(none, err)
+				return
+			}
+		}
+	}
+}
