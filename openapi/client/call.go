@@ -45,10 +45,13 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 		if errors.Is(err, ErrInvalidIndex) && isWrite(req) {
 			c.resetIndex() // the cluster was replaced by one with lower indexes
 		}
-		if !errors.Is(err, errIncomplete) || isWrite(req) || left == 0 {
+		broken := errors.Is(err, errIncomplete)
+		if broken {
+			c.demote(endpoint)
+		}
+		if !broken || isWrite(req) || left == 0 {
 			return resp.Header, err
 		}
-		c.demote(endpoint)
 	}
 }
 

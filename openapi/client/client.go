@@ -12,10 +12,14 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 const (
 	defaultEndpoint = "http://127.0.0.1:2379"
+	// anyEndpoint is the server of generated requests; the fail-over fills in a real one.
+	anyEndpoint = "/"
 	// defaultTimeout is longer than a member's own time-out, so that its error arrives.
 	defaultTimeout = 10 * time.Second
 	dialTimeout    = 3 * time.Second
@@ -70,6 +74,11 @@ func New(config Config) (*Client, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// API returns the generated calls, which are sent through [Client.Do].
+func (c *Client) API() *api.ClientWithResponses {
+	return &api.ClientWithResponses{ClientInterface: &api.Client{Server: anyEndpoint, Client: c}}
 }
 
 // Close closes idle connections. Requests and watches end with their contexts.
