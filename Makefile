@@ -66,7 +66,7 @@ fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	done
 
 .PHONY: check
-check: fmt vet lint imports spec conformance torture race e2e ## all that must pass before a change goes in
+check: fmt vet lint imports spec generated conformance torture race e2e ## all that must pass before a change goes in
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -92,6 +92,11 @@ imports: ## check which package imports which
 spec: ## validate the OpenAPI document, and fail if it breaks clients of the last tag (BASE=commit for another)
 	go test -count=1 -run '^TestDocument' ./httpapi
 	scripts/apidiff.sh $(BASE)
+
+.PHONY: generated
+generated: ## regenerate the Go client from openapi.yaml, and fail if that changes it
+	@before=$$(cksum openapi/client/api/*.gen.go); go generate ./openapi/client/...; \
+	if [ "$$before" != "$$(cksum openapi/client/api/*.gen.go)" ]; then echo "openapi/client/api was out of date; commit the new one"; exit 1; fi
 
 .PHONY: conformance
 conformance: build bin/conformance ## compare with etcd 3.4, scripted and random (SEEDS=2 REQUESTS=1500 KEYGROUPS="1 4")

@@ -2,7 +2,10 @@ package client
 
 import (
 	"context"
+	"encoding/base64"
+	"fmt"
 	"net/http"
+	"unicode/utf8"
 )
 
 // The values of [Op.Op].
@@ -33,11 +36,37 @@ type Op struct {
 
 // Batch applies all operations in order, or none. It returns one event for each
 // that is not a check. If one fails, [Error.Op] says which. With several groups,
-// keep all keys below one top-level directory. Witan only.
+// keep all keys below one top-level directory. Values are stored exactly, but
+// the returned events show bytes that are not UTF-8 as U+FFFD. Witan only.
 func (c *Client) Batch(ctx context.Context, ops ...Op) (*Events, error) {
+	encoded := make([]encodedOp, len(ops))
+	for i, op := range ops {
+		if !utf8.ValidString(op.Key) {
+			return nil, fmt.Errorf("key %q is not UTF-8, so it cannot be part of a batch", op.Key)
+		}
+		encoded[i] = encodeOp(op)
+	}
 	var result Events
-	if err := c.Call(ctx, http.MethodPost, "/v2/batch", map[string]any{"ops": ops}, &result); err != nil {
+	if err := c.Call(ctx, http.MethodPost, "/v2/batch", map[string]any{"ops": encoded}, &result); err != nil {
 		return nil, err
 	}
-	return &result, decodeEvents(result.Events)
+	return &result, nil
+}
+
+type encodedOp struct {
+	Op
+	Encoding string `json:"encoding,omitempty"`
+}
+
+// encodeOp uses base64 only where JSON would change a value, because the size of a batch is limited.
+func encodeOp(op Op) encodedOp {
+	op.Key = CleanKey(op.Key)
+	if utf8.ValidString(op.Value) && utf8.ValidString(orZero(op.PrevValue)) {
+		return encodedOp{Op: op}
+	}
+	op.Value = base64.StdEncoding.EncodeToString([]byte(op.Value))
+	if op.PrevValue != nil {
+		op.PrevValue = new(base64.StdEncoding.EncodeToString([]byte(*op.PrevValue)))
+	}
+	return encodedOp{Op: op, Encoding: "base64"}
 }

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
-	"net/url"
 )
 
 // Call sends in as JSON to target, an escaped path with an optional query, and
@@ -74,28 +74,37 @@ func decodeResponse(resp *http.Response, out any) error {
 	return err
 }
 
-// params are the parameters of a request. Zero values are not sent.
-type params map[string]any
-
-func (p params) encode() string {
-	q := url.Values{}
-	for name, value := range p {
-		switch value {
-		case "", false, 0, int64(0), uint64(0):
-		default:
-			q.Set(name, fmt.Sprint(value))
-		}
-	}
-	return q.Encode()
+// request is what a generated function returns: a request, or why there is none.
+type request struct {
+	*http.Request
+	err error
 }
 
-func target(path string, p params) string {
-	return (&url.URL{Path: path, RawQuery: p.encode()}).String()
+func generated(req *http.Request, err error) request { return request{req, err} }
+
+// call is exchange for a generated request.
+func (c *Client) call(ctx context.Context, req request, out any) (http.Header, error) {
+	if req.err != nil {
+		return nil, req.err
+	}
+	return c.exchange(req.WithContext(ctx), out)
 }
 
-func encoding(base64 bool) string {
-	if base64 {
-		return "base64"
+// when returns a parameter that is sent only on a condition.
+func when[T any](condition bool, value T) *T {
+	if !condition {
+		return nil
 	}
-	return ""
+	return &value
+}
+
+// optional returns a parameter that is sent unless it is zero.
+func optional[T comparable](value T) *T {
+	var zero T
+	return when(value != zero, value)
+}
+
+// optionalIndex is optional for an index; OpenAPI has no unsigned integers.
+func optionalIndex(index uint64) *int64 {
+	return optional(int64(min(index, math.MaxInt64))) //nolint:gosec // limited by min
 }

@@ -1,16 +1,20 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"iter"
-	"net/http"
+	"strconv"
 	"time"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 // EventsOptions are the options of [Client.Events]. Nil means the zero value.
 type EventsOptions struct {
-	Limit int           // at most so many events; 1,000 by default
-	Wait  time.Duration // how long to wait if there is no event yet
+	Limit  int           // at most so many events; 1,000 by default
+	Wait   time.Duration // how long to wait if there is no event yet
+	Hidden bool          // also report keys that begin with "_"
 }
 
 // Events is a run of changes in index order.
@@ -19,16 +23,21 @@ type Events struct {
 	Events []*Event `json:"events"`
 }
 
-// Events returns changes at and below prefix from index since on, or
+// Events returns changes at and below prefix from index since on (0: from now), or
 // [ErrHistoryCleared] if they are no longer kept. Witan only.
 func (c *Client) Events(ctx context.Context, prefix string, since uint64, opts *EventsOptions) (*Events, error) {
 	o := orZero(opts)
-	p := params{"prefix": CleanKey(prefix), "since": since, "limit": o.Limit, "encoding": "base64"}
-	if o.Wait > 0 {
-		p["wait"], p["timeout"] = true, o.Wait.String()
+	p := &api.GetEventsParams{
+		Prefix:   new(CleanKey(prefix)),
+		Since:    optionalIndex(since),
+		Limit:    optional(o.Limit),
+		Wait:     optional(o.Wait > 0),
+		Timeout:  when(o.Wait > 0, o.Wait.String()),
+		Hidden:   optional(o.Hidden),
+		Encoding: new(api.GetEventsParamsEncodingBase64),
 	}
 	var run Events
-	if err := c.Call(ctx, http.MethodGet, target("/v2/events", p), nil, &run); err != nil {
+	if _, err := c.call(ctx, generated(api.NewGetEventsRequest(anyEndpoint, p)), &run); err != nil {
 		return nil, err
 	}
 	return &run, decodeEvents(run.Events)
@@ -37,23 +46,15 @@ func (c *Client) Events(ctx context.Context, prefix string, since uint64, opts *
 // History yields the kept changes of one key, newest first. An error ends the sequence. Witan only.
 func (c *Client) History(ctx context.Context, key string) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
-		p := params{}
+		p := &api.GetHistoryParams{Encoding: new(api.GetHistoryParamsEncodingBase64)}
 		for {
 			var page Events
-			req, _ := http.NewRequestWithContext(ctx, http.MethodGet, target("/v2/history"+CleanKey(key), p), nil)
-			h, err := c.exchange(req, &page)
-			if err != nil {
-				yield(nil, err)
+			h, err := c.call(ctx, generated(api.NewGetHistoryRequest(anyEndpoint, keyParam(key), p)), &page)
+			after, _ := strconv.ParseInt(cursorOf(h), 10, 64)
+			if !yieldPage(yield, page.Events, cmp.Or(err, decodeEvents(page.Events))) || after == 0 {
 				return
 			}
-			for _, e := range page.Events {
-				if !yield(e, nil) {
-					return
-				}
-			}
-			if p["after"] = nextPage(h).Get("after"); p["after"] == "" {
-				return
-			}
+			p.After, p.MinIndex = &after, &after
 		}
 	}
 }

@@ -2,12 +2,10 @@ package client
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"path"
-	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 // GetOptions are the options of a read. Nil means the zero value.
@@ -29,11 +27,20 @@ type GetOptions struct {
 	Base64   bool   // transfer values as base64, which keeps bytes that are not UTF-8
 }
 
-func (o GetOptions) params() params {
-	return params{
-		"recursive": o.Recursive, "sorted": o.Sorted, "quorum": o.Quorum, "minIndex": o.MinIndex, "atIndex": o.AtIndex,
-		"limit": o.Limit, "maxBytes": o.MaxBytes, "after": o.After, "depth": o.Depth,
-		"keysOnly": o.KeysOnly, "hidden": o.Hidden, "encoding": encoding(o.Base64),
+func (o GetOptions) params() *api.GetKeyParams {
+	return &api.GetKeyParams{
+		Recursive: optional(o.Recursive),
+		Sorted:    optional(o.Sorted),
+		Quorum:    optional(o.Quorum),
+		MinIndex:  optionalIndex(o.MinIndex),
+		AtIndex:   optionalIndex(o.AtIndex),
+		Limit:     optional(o.Limit),
+		MaxBytes:  optional(o.MaxBytes),
+		After:     optional(o.After),
+		Depth:     optional(o.Depth),
+		KeysOnly:  optional(o.KeysOnly),
+		Hidden:    optional(o.Hidden),
+		Encoding:  when(o.Base64, api.GetKeyParamsEncodingBase64),
 	}
 }
 
@@ -59,62 +66,48 @@ type DeleteOptions struct {
 // "/". All methods do this to their keys; no character needs escaping.
 func CleanKey(key string) string { return path.Clean("/" + key) }
 
+// keyParam returns a key as the document wants it, without the first slash.
+func keyParam(key string) string { return CleanKey(key)[1:] }
+
 // Get reads a key or lists a directory. For large directories use [Client.List].
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
-	return c.keyCall(ctx, http.MethodGet, key, orZero(opts).params(), "")
+	return c.keyCall(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), orZero(opts).params())))
 }
 
 // Set writes a key, and creates the directories above it. A condition that is
 // not met gives [ErrCompareFailed], [ErrKeyExists] or [ErrKeyNotFound].
 func (c *Client) Set(ctx context.Context, key, value string, opts *SetOptions) (*Response, error) {
 	o := orZero(opts)
-	p := params{"dir": o.Dir, "prevIndex": o.PrevIndex, "prevValue": o.PrevValue}
-	if o.PrevExist != nil {
-		p["prevExist"] = fmt.Sprint(*o.PrevExist)
-	}
-	if o.Dir {
-		value = ""
-	}
-	return c.keyCall(ctx, http.MethodPut, key, p, params{"value": value, "ttl": seconds(o.TTL), "refresh": o.Refresh}.encode())
+	query := &api.SetKeyParams{Dir: optional(o.Dir), PrevExist: o.PrevExist, PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue)}
+	form := api.SetKeyFormdataRequestBody{Value: when(!o.Dir, value), TTL: optional(seconds(o.TTL)), Refresh: optional(o.Refresh)}
+	return c.keyCall(ctx, generated(api.NewSetKeyRequestWithFormdataBody(anyEndpoint, keyParam(key), query, form)))
 }
 
 // CreateInOrder creates a key in dir whose name sorts after those created
 // there before. A ttl of 0 makes it permanent.
 func (c *Client) CreateInOrder(ctx context.Context, dir, value string, ttl time.Duration) (*Response, error) {
-	return c.keyCall(ctx, http.MethodPost, dir, nil, params{"value": value, "ttl": seconds(ttl)}.encode())
+	form := api.CreateInOrderFormdataRequestBody{Value: &value, TTL: optional(seconds(ttl))}
+	return c.keyCall(ctx, generated(api.NewCreateInOrderRequestWithFormdataBody(anyEndpoint, keyParam(dir), nil, form)))
 }
 
 // Delete removes a key or a directory.
 func (c *Client) Delete(ctx context.Context, key string, opts *DeleteOptions) (*Response, error) {
 	o := orZero(opts)
-	return c.keyCall(ctx, http.MethodDelete, key, params{"dir": o.Dir, "recursive": o.Recursive, "prevIndex": o.PrevIndex, "prevValue": o.PrevValue}, "")
+	return c.keyCall(ctx, generated(api.NewDeleteKeyRequest(anyEndpoint, keyParam(key), &api.DeleteKeyParams{
+		Dir: optional(o.Dir), Recursive: optional(o.Recursive), PrevIndex: optionalIndex(o.PrevIndex), PrevValue: optional(o.PrevValue),
+	})))
 }
 
-func (c *Client) keyCall(ctx context.Context, method, key string, p params, form string) (*Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, target("/v2/keys"+CleanKey(key), p), strings.NewReader(form))
+func (c *Client) keyCall(ctx context.Context, req request) (*Response, error) {
+	var e Event
+	h, err := c.call(ctx, req, &e)
 	if err != nil {
 		return nil, err
 	}
-	if method == http.MethodPut || method == http.MethodPost {
-		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	}
-	var r Response
-	if r.Header, err = c.exchange(req, &r.Event); err != nil {
-		return nil, err
-	}
-	if r.Node == nil {
+	if e.Node == nil {
 		return nil, errNoNode
 	}
-	r.Index, r.After = indexOf(r.Header), nextPage(r.Header).Get("after")
-	return &r, decodeValues(r.Node, r.PrevNode)
-}
-
-// nextPage returns the parameters in the Link header, which are empty on the last page.
-func nextPage(h http.Header) url.Values {
-	link, _, _ := strings.Cut(h.Get("Link"), ">")
-	_, query, _ := strings.Cut(link, "?")
-	next, _ := url.ParseQuery(query)
-	return next
+	return &Response{Event: e, Index: indexOf(h), After: cursorOf(h), Header: h}, decodeValues(e.Node, e.PrevNode)
 }
 
 // seconds rounds away from 0, so that no TTL becomes "permanent".

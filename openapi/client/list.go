@@ -5,8 +5,10 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"strconv"
+	"net/url"
 	"strings"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 const defaultPageSize = 1000
@@ -24,22 +26,37 @@ func (c *Client) Pages(ctx context.Context, dir string, opts *GetOptions) iter.S
 			if !yield(page, err) || err != nil || page.After == "" {
 				return
 			}
-			o.After, o.AtIndex = page.After, snapshotIndex(page.Header)
+			o.After, o.AtIndex = page.After, cmp.Or(o.AtIndex, page.Index)
 			o.MinIndex, o.Quorum = o.AtIndex, false // the next page may come from a member that is behind
 		}
 	}
 }
 
-func snapshotIndex(h http.Header) uint64 {
-	index, _ := strconv.ParseUint(nextPage(h).Get("atIndex"), 10, 64)
-	return index
+// cursorOf returns where the next page begins, or "" on the last page.
+func cursorOf(h http.Header) string {
+	after, _ := url.PathUnescape(h.Get("X-Witan-After"))
+	return after
+}
+
+// yieldPage yields the items of a page or its error, and reports whether to go on.
+func yieldPage[T any](yield func(*T, error) bool, items []*T, err error) bool {
+	if err != nil {
+		yield(nil, err)
+		return false
+	}
+	for _, item := range items {
+		if !yield(item, nil) {
+			return false
+		}
+	}
+	return true
 }
 
 // List yields each node of [Client.Pages] once, parents first and without
 // their Nodes. It leaves out dir itself, unless that is a key with a value.
 func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
-		after := orZero(opts).After
+		after := CleanKey(orZero(opts).After)
 		for page, err := range c.Pages(ctx, dir, opts) {
 			if err != nil {
 				yield(nil, err)
@@ -64,9 +81,9 @@ func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Se
 // Count returns how many nodes are in a directory, or with opts.Recursive below it. Witan only.
 func (c *Client) Count(ctx context.Context, dir string, opts *GetOptions) (int64, error) {
 	p := orZero(opts).params()
-	p["count"] = true
+	p.Count = new(true)
 	var answer struct{ Count int64 }
-	err := c.Call(ctx, http.MethodGet, target("/v2/keys"+CleanKey(dir), p), nil, &answer)
+	_, err := c.call(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p)), &answer)
 	return answer.Count, err
 }
 
@@ -76,7 +93,8 @@ type SearchOptions struct {
 	In         string // "key", "value" or "both"
 	Glob       bool   // the text is a pattern for keys, with * and ?
 	IgnoreCase bool
-	Limit      int // nodes per request
+	Hidden     bool // also search keys that begin with "_"
+	Limit      int  // nodes per request
 }
 
 // Search yields the nodes whose key or value contains text, in key order. An
@@ -84,30 +102,24 @@ type SearchOptions struct {
 func (c *Client) Search(ctx context.Context, text string, opts *SearchOptions) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
 		o := orZero(opts)
-		p := params{"q": text, "prefix": o.Prefix, "in": o.In, "limit": o.Limit}
-		if o.Glob {
-			p["match"] = "glob"
-		}
-		if o.IgnoreCase {
-			p["case"] = "ignore"
+		p := &api.SearchParams{
+			Q:        text,
+			Prefix:   new(CleanKey(o.Prefix)),
+			In:       optional(api.SearchParamsIn(o.In)),
+			Match:    when(o.Glob, api.SearchParamsMatchGlob),
+			Case:     when(o.IgnoreCase, api.SearchParamsCaseIgnore),
+			Hidden:   optional(o.Hidden),
+			Limit:    optional(o.Limit),
+			Encoding: new(api.SearchParamsEncodingBase64),
 		}
 		for {
 			var page struct{ Nodes []*Node }
-			req, _ := http.NewRequestWithContext(ctx, http.MethodGet, target("/v2/search", p), nil)
-			h, err := c.exchange(req, &page)
-			if err != nil {
-				yield(nil, err)
+			h, err := c.call(ctx, generated(api.NewSearchRequest(anyEndpoint, p)), &page)
+			if !yieldPage(yield, page.Nodes, cmp.Or(err, decodeValues(page.Nodes...))) || cursorOf(h) == "" {
 				return
 			}
-			for _, n := range page.Nodes {
-				if !yield(n, nil) {
-					return
-				}
-			}
-			p["after"], p["atIndex"], p["minIndex"] = nextPage(h).Get("after"), snapshotIndex(h), snapshotIndex(h)
-			if p["after"] == "" {
-				return
-			}
+			p.After, p.AtIndex = new(cursorOf(h)), cmp.Or(p.AtIndex, optionalIndex(indexOf(h)))
+			p.MinIndex = p.AtIndex
 		}
 	}
 }

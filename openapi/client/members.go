@@ -3,10 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 // ErrNoClientURLs says that no member advertises a client URL that [Client.Sync] can use.
@@ -23,32 +23,34 @@ type Member struct {
 // Members lists the members.
 func (c *Client) Members(ctx context.Context) ([]Member, error) {
 	var list struct{ Members []Member }
-	err := c.Call(ctx, http.MethodGet, "/v2/members", nil, &list)
+	_, err := c.call(ctx, generated(api.NewListMembersRequest(anyEndpoint)), &list)
 	return list.Members, err
 }
 
 // Leader returns the leader.
 func (c *Client) Leader(ctx context.Context) (Member, error) {
 	var m Member
-	err := c.Call(ctx, http.MethodGet, "/v2/members/leader", nil, &m)
+	_, err := c.call(ctx, generated(api.NewGetLeaderRequest(anyEndpoint)), &m)
 	return m, err
 }
 
 // AddMember adds a member, which is to be started afterwards.
 func (c *Client) AddMember(ctx context.Context, peerURLs []string) (Member, error) {
 	var m Member
-	err := c.Call(ctx, http.MethodPost, "/v2/members", map[string]any{"peerURLs": peerURLs}, &m)
+	_, err := c.call(ctx, generated(api.NewAddMemberRequest(anyEndpoint, api.AddMemberJSONRequestBody{PeerURLs: peerURLs})), &m)
 	return m, err
 }
 
 // UpdateMember changes the peer URLs of a member.
 func (c *Client) UpdateMember(ctx context.Context, id string, peerURLs []string) error {
-	return c.Call(ctx, http.MethodPut, "/v2/members/"+url.PathEscape(id), map[string]any{"peerURLs": peerURLs}, nil)
+	_, err := c.call(ctx, generated(api.NewUpdateMemberRequest(anyEndpoint, id, api.UpdateMemberJSONRequestBody{PeerURLs: peerURLs})), nil)
+	return err
 }
 
 // RemoveMember removes a member. If it was removed before, [Error.Status] is 410.
 func (c *Client) RemoveMember(ctx context.Context, id string) error {
-	return c.Call(ctx, http.MethodDelete, "/v2/members/"+url.PathEscape(id), nil, nil)
+	_, err := c.call(ctx, generated(api.NewRemoveMemberRequest(anyEndpoint, id)), nil)
+	return err
 }
 
 // Sync replaces the endpoints by the client URLs that the members advertise.

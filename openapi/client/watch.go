@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/witan-kv/witan/openapi/client/api"
 )
 
 const (
@@ -33,8 +35,8 @@ type WatchOptions struct {
 	// Stream receives all changes over one request instead of one request each.
 	// Witan only: the streams of etcd lose changes.
 	Stream bool
-	// Base64 is as in [GetOptions].
-	Base64 bool
+	// Hidden and Base64 are as in [GetOptions].
+	Hidden, Base64 bool
 	// ProbeInterval is how often the health of the member is checked while the
 	// watch waits; 10 s by default. A member that hangs or has lost its quorum
 	// reports no changes, so the watch moves to another.
@@ -121,7 +123,7 @@ func (w *watcher) deliver(r *Response, index uint64) error {
 // snapshot yields the current state. It is a quorum read, so it is never older
 // than what was yielded before.
 func (w *watcher) snapshot(ctx context.Context) error {
-	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Base64: w.Base64})
+	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Hidden: w.Hidden, Base64: w.Base64})
 	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrKeyNotFound || e.Code == ErrNotDir) {
 		r, err = &Response{Event: Event{Action: ActionGet}, Index: e.Index}, nil
 	}
@@ -135,8 +137,9 @@ func (w *watcher) snapshot(ctx context.Context) error {
 func (w *watcher) receive(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	p := params{"wait": true, "waitIndex": w.Since, "recursive": w.Recursive, "stream": w.Stream, "encoding": encoding(w.Base64)}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target("/v2/keys"+CleanKey(w.key), p), nil)
+	p := GetOptions{Recursive: w.Recursive, Hidden: w.Hidden, Base64: w.Base64}.params()
+	p.Wait, p.WaitIndex, p.Stream = new(true), optionalIndex(w.Since), optional(w.Stream)
+	req, err := api.NewGetKeyRequest(anyEndpoint, keyParam(w.key), p)
 	if err != nil {
 		return err
 	}

@@ -2,8 +2,6 @@ package witantest
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -11,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // Member is one server process. Its methods are not safe for concurrent use.
@@ -163,28 +163,7 @@ func (m *Member) Log() string {
 }
 
 // FreeAddr returns a loopback HOST:PORT that is reserved until the test ends.
-// The port is below those that the kernel hands out, and the UDP port of the
-// same number is held as a lock against other tests.
-func FreeAddr(t testing.TB) string {
-	t.Helper()
-	const firstPort, ports = 10000, 10000
-	for range ports {
-		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+rand.N(ports)) //nolint:gosec // any port will do
-		lock, err := net.ListenPacket("udp", addr)
-		if err != nil {
-			continue
-		}
-		t.Cleanup(func() { _ = lock.Close() })
-		// A trial listener could live on in a child that is being forked; dialling cannot.
-		conn, err := net.Dial("tcp", addr)
-		if err != nil {
-			return addr
-		}
-		_ = conn.Close()
-	}
-	t.Fatal("no port is free")
-	return ""
-}
+func FreeAddr(t testing.TB) string { return freeport.Address(t) }
 
 // Eventually polls a condition, and fails the test if it is not true within a minute.
 func Eventually(t testing.TB, what string, condition func() bool) {
