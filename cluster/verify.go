@@ -32,24 +32,11 @@ type GroupReport struct {
 // stores, and the raft logs behind them. The error joins all that is wrong.
 // Nothing that counts is changed.
 func VerifyDir(c Config) (r DirReport, err error) {
-	if ok, err := HasData(c.DataDir); err != nil || !ok {
-		return r, errors.Join(err, refuseUnfinished(c.DataDir), fmt.Errorf("cluster: %s holds no member's data", c.DataDir))
-	}
-	lock, err := lockDataDir(c.DataDir)
+	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
-		return r, fmt.Errorf("%w; stop the member first", err)
+		return r, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := refuseUnfinished(c.DataDir); err != nil {
-		return r, err
-	}
-	if _, err := os.Stat(filepath.Join(c.DataDir, nextFile)); err == nil {
-		return r, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", c.DataDir)
-	}
-	id, err := loadIdentity(c.DataDir)
-	if err != nil {
-		return r, err
-	}
 	r.ClusterID, r.MemberID, r.Seed = id.ClusterID, id.MemberID, id.Seed
 	if err := r.verifyStores(&c, id); err != nil {
 		return r, err
@@ -59,6 +46,30 @@ func VerifyDir(c Config) (r DirReport, err error) {
 		return r, nil // no raft log yet
 	}
 	return r, r.verifyLog(&c, id)
+}
+
+// lockStopped locks the data directory of a member that does not run, and says whose it is.
+func lockStopped(dir string) (id *identity, _ *os.File, err error) {
+	if ok, err := HasData(dir); err != nil || !ok {
+		return nil, nil, errors.Join(err, refuseUnfinished(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
+	}
+	lock, err := lockDataDir(dir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w; stop the member first", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, lock.Close())
+		}
+	}()
+	if err := refuseUnfinished(dir); err != nil {
+		return nil, nil, err
+	}
+	if _, err := os.Stat(filepath.Join(dir, nextFile)); err == nil {
+		return nil, nil, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", dir)
+	}
+	id, err = loadIdentity(dir)
+	return id, lock, err
 }
 
 func (r *DirReport) verifyStores(c *Config, id *identity) error {

@@ -93,11 +93,11 @@ func TestScheduledBackups(t *testing.T) {
 	p = startProcess(t, data, flags...)
 	before := ownBackups(t, dir)
 	put(t, p.url, "/k", "v2")
-	b := backups{dir: dir, prefix: prefixOf(before[0]), interval: time.Hour}
-	if due := b.due(time.Now()); due < 50*time.Minute || due > time.Hour {
+	b := backups{target: backupDir{dir: dir}, prefix: prefixOf(before[0]), interval: time.Hour}
+	if due := b.due(t.Context(), time.Now()); due < 50*time.Minute || due > time.Hour {
 		t.Errorf("the next one is due in %v", due)
 	}
-	if due := b.due(time.Now().Add(24 * time.Hour)); due != 0 {
+	if due := b.due(t.Context(), time.Now().Add(24*time.Hour)); due != 0 {
 		t.Errorf("a day later one is due in %v", due)
 	}
 	p.stop(t, syscall.SIGTERM)

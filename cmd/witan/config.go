@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
@@ -54,7 +55,9 @@ type config struct {
 	AuditLog      string     `flag:"audit-log"` // "" = none, "-" = standard output
 	EnablePprof   bool       `flag:"enable-pprof"`
 
-	BackupDir      string        `flag:"backup-dir"`      // "" = no scheduled backups
+	BackupDir      string        `flag:"backup-dir"` // "" = no scheduled backups
+	BackupTo       string        `flag:"backup-to"`  // an S3 URL, in place of BackupDir
+	backupS3       *s3.Location  // BackupTo, parsed by validate
 	BackupInterval time.Duration `flag:"backup-interval"` // 0 = no scheduled backups
 	BackupKeep     int           `flag:"backup-keep" validate:"min=1"`
 

@@ -110,6 +110,7 @@ func (t *flagTable) defineOwn(c *config) {
 		s.StringVar(&c.MemoryLimit, "memory-limit", c.MemoryLimit, "memory the process may use, such as 512MiB (default what the cgroup or the machine allows)")
 		s.BoolVar(&c.ReplaceLostSelf, "replace-lost-self", c.ReplaceLostSelf, "with auto: a member that lost its data takes its own place again")
 		s.StringVar(&c.BackupDir, "backup-dir", c.BackupDir, "where to put scheduled backups (default none are made)")
+		s.StringVar(&c.BackupTo, "backup-to", c.BackupTo, "put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]")
 		s.DurationVar(&c.BackupInterval, "backup-interval", c.BackupInterval, "time between two backups, such as 6h30m, 0 for none")
 		s.IntVar(&c.BackupKeep, "backup-keep", c.BackupKeep, "how many backups are kept")
 	})

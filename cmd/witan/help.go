@@ -37,6 +37,7 @@ usage: witan [--name=value …]
        witan completion bash|zsh|fish                print a completion script
        witan man                                     print the manual page
        witan restore --from FILE [--name=value …]    a member's data of a backup
+       witan recover [--apply] DIR...                go on after a quorum is lost for good
        witan verify PATH                             check a backup or data directory
 
 Flags may have one dash or two. Each can also be set as WITAN_NAME or ETCD_NAME

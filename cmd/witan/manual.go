@@ -23,6 +23,7 @@ func subcommands() []subcommand {
 	return []subcommand{
 		{name: "health", help: healthHelp},
 		{name: "restore", help: restoreHelp, settings: true},
+		{name: "recover", help: recoverHelp},
 		{name: "verify", help: verifyHelp},
 		{name: "completion", help: completionHelp},
 		{name: "man", help: manHelp},

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -18,7 +17,7 @@ const restoreHelp = `witan restore makes the data directory of a member of a new
 
 usage: witan restore --from FILE [--index-bump N] [--name=value …]
 
-  --from                         the backup, - for standard input
+  --from                         the backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input
   --index-bump                   how far above the backup's index the new one begins (default 1000000000)
 
 The other settings are those the member will be started with, by flags, variables
@@ -69,15 +68,11 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 }
 
 func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Config, stdout io.Writer) (err error) {
-	in := io.Reader(os.Stdin)
-	if from != "-" {
-		f, err := os.Open(from)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = f.Close() }() // it was only read
-		in = f
+	in, err := openBackup(ctx, from)
+	if err != nil {
+		return err
 	}
+	defer func() { _ = in.Close() }() // it was only read
 	r, err := cluster.Restore(ctx, cfg, in, bump)
 	if err != nil {
 		return err

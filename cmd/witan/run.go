@@ -36,7 +36,9 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 		case "restore":
 			return runRestore(ctx, args[1:], env, stdout, stderr)
 		case "verify":
-			return runVerify(args[1:], stdout, stderr)
+			return runVerify(ctx, args[1:], stdout, stderr)
+		case "recover":
+			return runRecover(ctx, args[1:], stdout, stderr)
 		}
 	}
 	c, notes, err := parseConfig(args, env)

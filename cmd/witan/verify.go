@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,11 +16,11 @@ const verifyHelp = `witan verify checks a backup, or the data directory of a mem
 usage: witan verify PATH
 
 It reads everything there is, says what it found, and ends with status 1 if
-something is wrong. A backup can be - for standard input.
+something is wrong. A backup can be an s3:// URL, or - for standard input.
 `
 
 // runVerify is `witan verify`.
-func runVerify(args []string, stdout, stderr io.Writer) int {
+func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) != 1 {
 		return complain(stderr, &usageError{errors.New("verify needs the path of a backup or of a data directory")})
 	}
@@ -27,29 +28,25 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, verifyHelp)
 		return exitOK
 	}
-	if err := verify(args[0], stdout, stderr); err != nil {
+	if err := verify(ctx, args[0], stdout, stderr); err != nil {
 		return complain(stderr, err)
 	}
 	fmt.Fprintln(stdout, "nothing is wrong with it")
 	return exitOK
 }
 
-func verify(path string, stdout, stderr io.Writer) error {
-	if path == "-" {
-		return verifyBackup(os.Stdin, "standard input", stdout)
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	if info.IsDir() {
+func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return verifyDir(path, stdout, stderr)
 	}
-	f, err := os.Open(path)
+	f, err := openBackup(ctx, path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // it was only read
+	if path == "-" {
+		path = "standard input"
+	}
 	return verifyBackup(f, path, stdout)
 }
 

@@ -1,0 +1,43 @@
+package cluster_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/store"
+)
+
+// TestSurveyFindsUndecidedWrites leaves a write in the log of a leader that has lost its quorum.
+func TestSurveyFindsUndecidedWrites(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 2})
+	// A slow leader may step down before it takes the write; then all begins again.
+	clustertest.Eventually(t, "a write is found undecided", func() bool {
+		mustPut(t, c.Nodes[0], "/before", "v")
+		leader := 1
+		if s := c.Nodes[0].Status(); s.Groups[0].Leader == s.ID {
+			leader = 0
+		}
+		c.Stop(1 - leader)
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		if _, err := c.Nodes[leader].Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey("/undecided")}, 0); err == nil {
+			t.Fatal("a write was done without a quorum")
+		}
+		c.Stop(leader)
+		found, err := cluster.Survey(t.Context(), *c.Config(leader), []string{c.Config(leader).DataDir, t.TempDir()})
+		if err != nil || found[1].Err == nil {
+			t.Fatalf("%+v, %v", found, err)
+		}
+		if u := found[0].Undecided; u.Count == 1 && slices.Equal(u.Keys, []string{"/undecided"}) {
+			return true
+		}
+		t.Logf("found %+v", found[0])
+		c.Restart(0, 1)
+		return false
+	})
+}

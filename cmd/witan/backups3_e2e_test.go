@@ -1,0 +1,63 @@
+//go:build e2e
+
+package main
+
+import (
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+)
+
+// TestE2EBackupsToS3 follows backups from a bucket that is missing to a restored member.
+func TestE2EBackupsToS3(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	bucket := s3mem.New()
+	server := httptest.NewServer(gofakes3.New(bucket).Server())
+	t.Cleanup(server.Close)
+	data, to := t.TempDir(), "s3://bucket/prod?endpoint="+server.URL
+	p := startProcess(t, data, "--backup-to", to, "--backup-interval", "1s", "--backup-keep", "2")
+	mustSetKey(t, p, "/k")
+	clustertest.Eventually(t, "a failure is logged", func() bool { return strings.Contains(p.logged(), "bucket does not exist") })
+
+	const foreign = "prod/other-1-2-20200101T000000Z.wbk"
+	if err := bucket.CreateBucket("bucket"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := bucket.PutObject("bucket", foreign, map[string]string{}, strings.NewReader("x"), 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	clustertest.Eventually(t, "two backups are left beside another member's", func() bool {
+		made := strings.Count(p.logged(), "a scheduled backup was made")
+		list, err := bucket.ListBucket("bucket", nil, gofakes3.ListBucketPage{})
+		return made > 2 && err == nil && len(list.Contents) == 3 &&
+			slices.ContainsFunc(list.Contents, func(c *gofakes3.Content) bool { return c.Key == foreign })
+	})
+	p.stop(t, syscall.SIGTERM)
+
+	p = startProcess(t, data, "--backup-to", to)
+	clustertest.Eventually(t, "the age is read from the bucket", func() bool {
+		_, metrics := get(t, p.url+"/metrics")
+		return strings.Contains(metrics, "\nwitan_backup_age_seconds ") && !strings.Contains(metrics, "\nwitan_backup_age_seconds +Inf")
+	})
+	p.stop(t, syscall.SIGTERM)
+	if strings.Contains(p.logged(), "a scheduled backup was made") {
+		t.Error("a restart has brought a backup forward")
+	}
+
+	restored := t.TempDir()
+	_, urls, _ := strings.Cut(wantSubcommand(t, []string{"restore", "--from", to, "--data-dir", restored}, exitFailed, "newest are:"), "newest are:")
+	newest := strings.Fields(urls)[0]
+	wantSubcommand(t, []string{"verify", newest}, exitOK, "nothing is wrong")
+	wantSubcommand(t, []string{"restore", "--from", newest, "--data-dir", restored}, exitOK, "nodes restored: 1")
+	if code, body := get(t, startProcess(t, restored).url+"/v2/keys/k"); !strings.Contains(body, `"value":"v"`) {
+		t.Errorf("after the restore: %d %s", code, body)
+	}
+}

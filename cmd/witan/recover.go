@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster"
+)
+
+const recoverHelp = `witan recover goes on with one member when a majority is lost for good.
+
+usage: witan recover DIR...        dry run: compare the data directories that are left
+       witan recover --apply DIR   make the member of DIR the only member
+
+Stop all members first. The dry run says what each directory knows, what would be
+lost with it, and which one to keep. It changes nothing: it works on copies, for
+which $TMPDIR needs room. --apply cannot be undone; run it as the user that the
+member runs as.
+`
+
+// runRecover is `witan recover`.
+func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	flags := flag.NewFlagSet("recover", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	apply := flags.Bool("apply", false, "")
+	err := flags.Parse(args)
+	dirs := flags.Args()
+	cfg := cluster.DefaultConfig()
+	cfg.Logger = newLogger(stderr, "error")
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprint(stdout, recoverHelp)
+		return exitOK
+	case err != nil:
+		err = &usageError{err}
+	case len(dirs) == 0, *apply && len(dirs) > 1, slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
+		err = &usageError{errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
+	case *apply:
+		cfg.DataDir = dirs[0]
+		err = applyRecovery(ctx, cfg, stdout)
+	default:
+		err = planRecovery(ctx, cfg, dirs, stdout)
+	}
+	if err != nil {
+		return complain(stderr, err)
+	}
+	return exitOK
+}
+
+func applyRecovery(ctx context.Context, cfg cluster.Config, stdout io.Writer) error {
+	removed, err := cluster.Recover(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(stdout, "%s now holds the only member of its cluster; removed for good: %x\n", cfg.DataDir, removed)
+	fmt.Fprintln(stdout, "Start it as usual. Then add members, each with an empty data directory.")
+	return nil
+}
+
+// planRecovery is the dry run.
+func planRecovery(ctx context.Context, cfg cluster.Config, dirs []string, stdout io.Writer) error {
+	all, err := cluster.Survey(ctx, cfg, dirs)
+	if err != nil {
+		return err
+	}
+	var best *cluster.Survivor
+	for i := range all {
+		s := &all[i]
+		if s.Err != nil {
+			fmt.Fprintf(stdout, "%s: cannot be used: %v\n", s.Dir, s.Err)
+			continue
+		}
+		describeSurvivor(stdout, s)
+		if best == nil || s.Missing.Count < best.Missing.Count || s.Missing.Count == best.Missing.Count && best.MetaBehind {
+			best = s
+		}
+	}
+	if best == nil {
+		return errors.New("no directory can be used; if that cannot be mended, restore a backup with witan restore")
+	}
+	adviseRecovery(stdout, best, all)
+	return nil
+}
+
+func describeSurvivor(w io.Writer, s *cluster.Survivor) {
+	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %d\n", s.Dir, s.Self.Name, s.Self.ID, s.ClusterID, len(s.Members))
+	fmt.Fprintf(w, "  index of each group: %d\n", s.Indexes)
+	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
+	fmt.Fprintf(w, "  writes in its log that are not known to be committed: %s\n", describeChanges(s.Undecided))
+	if s.MetaBehind {
+		fmt.Fprintln(w, "  another directory has newer records of members or users")
+	}
+}
+
+func describeChanges(c cluster.Changes) string {
+	text := fmt.Sprint(c.Count)
+	if c.Estimate {
+		text = "up to " + text
+	}
+	if len(c.Keys) > 0 {
+		text += fmt.Sprintf(", first of %q", c.Keys)
+	}
+	return text
+}
+
+// adviseRecovery says what to do, given the directory that lacks least.
+func adviseRecovery(w io.Writer, best *cluster.Survivor, all []cluster.Survivor) {
+	var absent []string
+	present := 0
+	for _, m := range best.Members {
+		if slices.ContainsFunc(all, func(s cluster.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
+			present++
+		} else if m.Name != "" { // one that has never started counts for no quorum
+			absent = append(absent, m.Name)
+		}
+	}
+	fmt.Fprintln(w, "This was a dry run; nothing was changed.")
+	if present > len(absent) {
+		fmt.Fprintf(w, "No recovery is needed: %d of %d members are a quorum. Start them, and nothing is lost.\n", present, present+len(absent))
+		return
+	}
+	fmt.Fprintf(w, "Keep %s. Lost with it: what is listed under it, and whatever only %s had.\n", best.Dir, strings.Join(absent, ", "))
+	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", best.Dir)
+}
