@@ -7,42 +7,117 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+
+	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/store"
 )
 
 // Recover makes the stopped member of c.DataDir the only member of its cluster, as
 // a start with ForceNewCluster does, and returns the ids that can never come back.
 // If it is interrupted, either nothing has happened or the next start completes it.
-func Recover(ctx context.Context, c Config) (removed []uint64, err error) {
+//
+// With keepUncommitted the writes in its log that are not known to be committed
+// are applied too; otherwise, or after an interruption, they are dropped.
+func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uint64, err error) {
 	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := prepareRecovery(&c, id); err != nil {
-		return nil, err
-	}
-	n := &Node{cfg: c, id: id, log: c.Logger}
-	next, err := n.replay(ctx)
+	a, next, err := openForRecovery(ctx, c, id)
 	if err != nil {
+		return nil, fmt.Errorf("cluster: recover: %w", err)
+	}
+	var tails [][]loggedEntry
+	for g := 0; g < id.Groups && keepUncommitted; g++ {
+		tail, readErr := a.entriesFrom(g, a.groups[g].st.Applied()+1)
+		tails, err = append(tails, tail), errors.Join(err, readErr)
+	}
+	if err := errors.Join(err, a.close()); err != nil {
 		return nil, fmt.Errorf("cluster: recover: %w", err)
 	}
 	if err := next.saveAs(c.DataDir, nextFile); err != nil {
 		return nil, err
 	}
-	return next.Removed, n.completeAlone()
+	// Not earlier: a store with uncommitted entries must never meet the old members.
+	for g, tail := range tails {
+		if err := applyEntries(storeOptions(&a.cfg, id, g), tail); err != nil {
+			return nil, fmt.Errorf("cluster: recover: group %d: %w", g, err)
+		}
+	}
+	return next.Removed, a.completeAlone()
 }
 
-// prepareRecovery refuses a directory that a cluster cannot go on with, and
-// completes c for opening it without the member's own settings.
-func prepareRecovery(c *Config, id *identity) error {
-	c.EventHistory = math.MaxInt32 // so that none of the history is dropped
+// openForRecovery checks a locked data directory, applies what is committed, and
+// returns the open member with the identity that it would have alone.
+func openForRecovery(ctx context.Context, c Config, id *identity) (a *aside, next *identity, err error) {
+	c.EventHistory = math.MaxInt32 // the member's own setting is not known; drop none of the history
 	if !id.Started {
-		return errors.New("the member has not run since this directory was made, restored or recovered; start it")
+		return nil, nil, errors.New("the member has not run since this directory was made, restored or recovered; start it")
 	}
 	if _, err := os.Stat(filepath.Join(c.DataDir, raftDir)); err != nil {
-		return errors.New("the raft log is gone; use another member's directory, or restore a backup")
+		return nil, nil, errors.New("the raft log is gone; use another member's directory, or restore a backup")
 	}
-	return new(DirReport).verifyStores(c, id)
+	if err := new(DirReport).verifyStores(&c, id); err != nil {
+		return nil, nil, err
+	}
+	if a, err = openAside(&c, id); err != nil {
+		return nil, nil, err
+	}
+	if err = a.start(); err == nil {
+		err = a.applyCommitted(ctx)
+	}
+	if err == nil {
+		next, err = id.alone(&a.meta.table)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, a.close())
+	}
+	return a, next, nil
+}
+
+// loggedEntry is a decoded entry of a key group's log.
+type loggedEntry struct {
+	index    uint64
+	commands []store.Command
+}
+
+// entriesFrom reads the entries with commands from a position to the end of a key group's log.
+func (a *aside) entriesFrom(group int, from uint64) (all []loggedEntry, err error) {
+	log, err := a.nh.GetLogReader(keyShard(group))
+	if err != nil {
+		return nil, err
+	}
+	first, last := log.GetRange()
+	for i := max(from, first); i <= last; i++ {
+		entries, err := log.Entries(i, i+1, math.MaxUint64)
+		if err != nil {
+			return nil, fmt.Errorf("read the raft log at %d: %w", i, err)
+		}
+		if len(entries) == 0 || entries[0].Type != pb.EncodedEntry || len(entries[0].Cmd) == 0 {
+			continue
+		}
+		// The first byte is Dragonboat's. Replicas skip what they cannot read, too.
+		if commands, err := readEntry(entries[0].Cmd[1:], nil); err == nil {
+			all = append(all, loggedEntry{i, commands})
+		}
+	}
+	return all, nil
+}
+
+// applyEntries applies to a closed store those of the entries that it lacks.
+func applyEntries(o store.Options, entries []loggedEntry) error {
+	st, err := store.Open(o)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err == nil && e.index > st.Applied() {
+			_, err = st.ApplyEntry(e.index, e.commands, nil)
+		}
+	}
+	return errors.Join(err, st.Close())
 }
 
 // copyStopped copies the data of a stopped member, without what else may be
@@ -62,7 +137,7 @@ func copyStopped(from, to string) (_ *identity, err error) {
 	}
 	for _, name := range names {
 		if _, err := os.Stat(filepath.Join(from, name)); errors.Is(err, os.ErrNotExist) {
-			continue // prepareRecovery says what that means
+			continue // openForRecovery says what that means
 		}
 		if err := os.CopyFS(filepath.Join(to, name), os.DirFS(filepath.Join(from, name))); err != nil {
 			return nil, fmt.Errorf("%w: %w", errNoCopy, err)

@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-
-	pb "github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/store"
 )
@@ -29,7 +26,7 @@ type Survivor struct {
 	// Missing are the changes that another of the directories has and this one lacks.
 	Missing Changes
 	// Undecided are the writes in its log that none of the directories knows to be
-	// committed. Clients may have been told that they were done. Recover drops them.
+	// committed. Clients may have been told that they were done.
 	Undecided Changes
 	// MetaBehind says that another directory knows more of members and users.
 	MetaBehind bool
@@ -99,19 +96,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	if err := prepareRecovery(&c, id); err != nil {
-		return err
-	}
-	if s.open, err = openAside(&c, id); err != nil {
-		return err
-	}
-	if err := s.open.start(); err != nil {
-		return err
-	}
-	if err := s.open.applyCommitted(ctx); err != nil {
-		return err
-	}
-	if _, err := id.alone(&s.open.meta.table); err != nil {
+	if s.open, _, err = openForRecovery(ctx, c, id); err != nil {
 		return err
 	}
 	s.ClusterID, s.Self, s.Members = id.ClusterID, s.open.meta.table.Members[id.MemberID].Member, s.open.meta.members()
@@ -172,24 +157,14 @@ func (s *Survivor) findMissing(group int, best *Survivor) error {
 
 // findUndecided reads the writes in a group's log from a position on.
 func (s *Survivor) findUndecided(group int, from uint64) error {
-	log, err := s.open.nh.GetLogReader(keyShard(group))
+	entries, err := s.open.entriesFrom(group, from)
 	if err != nil {
 		return err
 	}
 	seen := map[[3]uint64]bool{} // a proposal without an answer is repeated
-	first, last := log.GetRange()
-	for i := max(from, first); i <= last; i++ {
-		entries, err := log.Entries(i, i+1, math.MaxUint64)
-		if err != nil {
-			return fmt.Errorf("read the raft log at %d: %w", i, err)
-		}
-		if len(entries) == 0 || entries[0].Type != pb.EncodedEntry || len(entries[0].Cmd) == 0 {
-			continue
-		}
-		// The first byte is Dragonboat's. What cannot be read would not be applied either.
-		commands, _ := readEntry(entries[0].Cmd[1:], nil)
-		for j := range commands {
-			c := &commands[j]
+	for _, e := range entries {
+		for i := range e.commands {
+			c := &e.commands[i]
 			if id := [3]uint64{c.Origin, c.Boot, c.Seq}; !seen[id] {
 				seen[id] = true
 				s.Undecided.addCommand(c)

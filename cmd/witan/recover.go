@@ -17,6 +17,8 @@ const recoverHelp = `witan recover goes on with one member when a majority is lo
 usage: witan recover DIR...        dry run: compare the data directories that are left
        witan recover --apply DIR   make the member of DIR the only member
 
+  --keep-uncommitted   with --apply: also do the writes that are not known to be committed
+
 Stop all members first. The dry run says what each directory knows, what would be
 lost with it, and which one to keep. It changes nothing: it works on copies, for
 which $TMPDIR needs room. --apply cannot be undone; run it as the user that the
@@ -28,6 +30,7 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	flags := flag.NewFlagSet("recover", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	apply := flags.Bool("apply", false, "")
+	keep := flags.Bool("keep-uncommitted", false, "")
 	err := flags.Parse(args)
 	dirs := flags.Args()
 	cfg := cluster.DefaultConfig()
@@ -38,11 +41,12 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		return exitOK
 	case err != nil:
 		err = &usageError{err}
-	case len(dirs) == 0, *apply && len(dirs) > 1, slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
+	case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1,
+		slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
 		err = &usageError{errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
 	case *apply:
 		cfg.DataDir = dirs[0]
-		err = applyRecovery(ctx, cfg, stdout)
+		err = applyRecovery(ctx, cfg, *keep, stdout)
 	default:
 		err = planRecovery(ctx, cfg, dirs, stdout)
 	}
@@ -52,8 +56,8 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	return exitOK
 }
 
-func applyRecovery(ctx context.Context, cfg cluster.Config, stdout io.Writer) error {
-	removed, err := cluster.Recover(ctx, cfg)
+func applyRecovery(ctx context.Context, cfg cluster.Config, keepUncommitted bool, stdout io.Writer) error {
+	removed, err := cluster.Recover(ctx, cfg, keepUncommitted)
 	if err != nil {
 		return err
 	}
@@ -124,6 +128,10 @@ func adviseRecovery(w io.Writer, best *cluster.Survivor, all []cluster.Survivor)
 		fmt.Fprintf(w, "No recovery is needed: %d of %d members are a quorum. Start them, and nothing is lost.\n", present, present+len(absent))
 		return
 	}
+	slices.Sort(absent)
 	fmt.Fprintf(w, "Keep %s. Lost with it: what is listed under it, and whatever only %s had.\n", best.Dir, strings.Join(absent, ", "))
+	if best.Undecided.Count > 0 {
+		fmt.Fprintln(w, "Clients may have been told that the writes in its log were done; --keep-uncommitted keeps them.")
+	}
 	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", best.Dir)
 }

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -11,21 +12,23 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestSurveyFindsUndecidedWrites leaves a write in the log of a leader that has lost its quorum.
-func TestSurveyFindsUndecidedWrites(t *testing.T) {
+// TestRecoverUndecidedWrites leaves a write in the log of a leader that has lost its quorum.
+func TestRecoverUndecidedWrites(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
+	var leader int
+	var key store.Key
 	// A slow leader may step down before it takes the write; then all begins again.
 	clustertest.Eventually(t, "a write is found undecided", func() bool {
-		mustPut(t, c.Nodes[0], "/before", "v")
-		leader := 1
+		key = store.ParseKey(fmt.Sprint("/after", mustPut(t, c.Nodes[0], "/before", "v").Index))
+		leader = 1
 		if s := c.Nodes[0].Status(); s.Groups[0].Leader == s.ID {
 			leader = 0
 		}
 		c.Stop(1 - leader)
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
-		if _, err := c.Nodes[leader].Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey("/undecided")}, 0); err == nil {
+		if _, err := c.Nodes[leader].Do(ctx, store.Command{Op: store.OpSet, Key: key}, 0); err == nil {
 			t.Fatal("a write was done without a quorum")
 		}
 		c.Stop(leader)
@@ -33,11 +36,25 @@ func TestSurveyFindsUndecidedWrites(t *testing.T) {
 		if err != nil || found[1].Err == nil {
 			t.Fatalf("%+v, %v", found, err)
 		}
-		if u := found[0].Undecided; u.Count == 1 && slices.Equal(u.Keys, []string{"/undecided"}) {
+		if u := found[0].Undecided; u.Count == 1 && slices.Equal(u.Keys, []string{key.String()}) {
 			return true
 		}
 		t.Logf("found %+v", found[0])
 		c.Restart(0, 1)
 		return false
 	})
+	saved := c.CopyData(leader)
+	for _, keep := range []bool{false, true} {
+		if keep {
+			c.PutData(leader, saved)
+		}
+		if removed, err := cluster.Recover(t.Context(), *c.Config(leader), keep); err != nil || len(removed) != 1 {
+			t.Fatalf("removed %x, %v", removed, err)
+		}
+		c.Restart(leader)
+		if _, err := c.Nodes[leader].Get(t.Context(), cluster.Read{Key: key}); (err == nil) != keep {
+			t.Errorf("keep %v: reading the key: %v", keep, err)
+		}
+		c.Stop(leader)
+	}
 }
