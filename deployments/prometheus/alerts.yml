@@ -1,0 +1,115 @@
+# Alert rules. They need recording.yml; docs/alerts.md explains each one.
+groups:
+  - name: witan-alerts
+    rules:
+      - alert: WitanMemberDown
+        expr: up{job=~".*witan.*"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} does not answer scrapes.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanmemberdown
+
+      - alert: WitanMemberNotStarted
+        expr: witan_build_info unless on (job, instance) (witan_member_info or witan_gateway_members)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} runs but has not joined its cluster.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanmembernotstarted
+
+      - alert: WitanNoLeader
+        expr: witan_has_leader == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} knows no leader and cannot write.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannoleader
+
+      - alert: WitanPeerUnreachable
+        expr: witan_peer_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not hear from member {{ $labels.peer_id }} {{ $labels.peer }}.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanpeerunreachable
+
+      - alert: WitanFrequentLeaderChanges
+        expr: increase(witan_group_leader_changes_total[15m]) > 8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} sees frequent elections in group {{ $labels.group }}.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanfrequentleaderchanges
+
+      - alert: WitanReplicaBehind
+        expr: witan_group_applied_index < on (job, group) group_left group:witan_group_applied_index:max offset 2m
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is more than two minutes behind in group {{ $labels.group }}.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanreplicabehind
+
+      - alert: WitanRequestsFailing
+        expr: instance:witan_http_errors:rate5m / instance:witan_http_requests:rate5m > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} fails more than 5 % of requests.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanrequestsfailing
+
+      - alert: WitanSlowWrites
+        expr: instance:witan_proposal_duration_seconds:p99_5m > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Writes through {{ $labels.instance }} are slow.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanslowwrites
+
+      - alert: WitanSlowDisk
+        expr: instance:witan_raft_log_fsync_duration_seconds:p99_5m > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is slow.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanslowdisk
+
+      - alert: WitanDiskLow
+        expr: witan_disk_free_bytes < 0.1 * witan_disk_size_bytes or witan_disk_free_bytes < 2 * witan_disk_required_bytes
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is filling up.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witandisklow
+
+      - alert: WitanReadOnly
+        expr: witan_read_only == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes because its disk is nearly full.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanreadonly
+
+      - alert: WitanNoRecentBackup
+        expr: witan_backup_age_seconds > 1.5 * witan_backup_interval_seconds
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has no recent backup.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannorecentbackup
+
+      - alert: WitanFileDescriptorsLow
+        expr: process_open_fds{job=~".*witan.*"} / process_max_fds > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses more than 80 % of its file descriptors.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanfiledescriptorslow
+
+      - alert: WitanGatewayWithoutMembers
+        expr: witan_gateway_members <= witan_gateway_members_unhealthy
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Gateway {{ $labels.instance }} has no healthy member.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witangatewaywithoutmembers

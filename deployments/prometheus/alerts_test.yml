@@ -1,0 +1,200 @@
+# promtool test rules alerts_test.yml
+#
+# In each test the instance "bad" causes the alert, and "good" stays just short
+# of it. Nothing fires a minute before the alert is due.
+rule_files: [recording.yml, alerts.yml]
+group_eval_order: [witan-recording, witan-alerts]
+evaluation_interval: 1m
+
+tests:
+  - name: WitanMemberDown
+    interval: 1m
+    input_series:
+      - { series: 'up{job="witan", instance="bad"}', values: 0x30 }
+      - { series: 'up{job="witan", instance="good"}', values: 1 0 1x28 }
+    promql_expr_test:
+      - expr: &fired count by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanMemberDown", instance="bad"}', value: 1 }]
+
+  - name: WitanMemberNotStarted
+    interval: 1m
+    input_series:
+      - { series: 'witan_build_info{job="witan", instance="bad"}', values: 1x30 }
+      - { series: 'witan_build_info{job="witan", instance="good"}', values: 1x30 }
+      - { series: 'witan_member_info{job="witan", instance="good"}', values: 1x30 }
+      - { series: 'witan_build_info{job="witan", instance="gateway"}', values: 1x30 }
+      - { series: 'witan_gateway_members{job="witan", instance="gateway"}', values: 3x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="WitanMemberNotStarted", instance="bad"}', value: 1 }]
+
+  - name: WitanNoLeader
+    interval: 1m
+    input_series:
+      - { series: 'witan_has_leader{job="witan", instance="bad"}', values: 0x30 }
+      - { series: 'witan_has_leader{job="witan", instance="good"}', values: 1 0 1x28 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanNoLeader", instance="bad"}', value: 1 }]
+
+  - name: WitanPeerUnreachable
+    interval: 1m
+    input_series:
+      - { series: 'witan_peer_up{job="witan", instance="bad"}', values: 0x30 }
+      - { series: 'witan_peer_up{job="witan", instance="good"}', values: 1 0 0 1x27 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m
+      - expr: *fired
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="WitanPeerUnreachable", instance="bad"}', value: 1 }]
+
+  - name: WitanFrequentLeaderChanges
+    interval: 1m
+    input_series:
+      - { series: 'witan_group_leader_changes_total{job="witan", instance="bad"}', values: 0+10x30 }
+      - { series: 'witan_group_leader_changes_total{job="witan", instance="good"}', values: 1+1x5 6x24 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 5m
+      - expr: *fired
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="WitanFrequentLeaderChanges", instance="bad"}', value: 1 }]
+
+  - name: WitanReplicaBehind
+    interval: 1m
+    input_series:
+      - { series: 'witan_group_applied_index{job="witan", instance="bad", group="0"}', values: 5x30 }
+      - { series: 'witan_group_applied_index{job="witan", instance="good", group="0"}', values: 100+100x30 }
+      - { series: 'witan_group_applied_index{job="witan", instance="leader", group="0"}', values: 150+100x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 6m
+      - expr: *fired
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="WitanReplicaBehind", instance="bad"}', value: 1 }]
+
+  - name: WitanRequestsFailing
+    interval: 1m
+    input_series:
+      - { series: 'witan_http_requests_total{job="witan", instance="bad", route="/v2/keys", code="500"}', values: 0+10x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="good", route="/v2/keys", code="500"}', values: 0+1x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="bad", route="/v2/keys", code="404"}', values: 0+90x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="good", route="/v2/keys", code="404"}', values: 0+90x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 5m
+      - expr: *fired
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="WitanRequestsFailing", instance="bad"}', value: 1 }]
+
+  - name: WitanSlowWrites
+    interval: 1m
+    input_series:
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="bad", le="0.256"}', values: 0x30 }
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="good", le="0.256"}', values: 0+60x30 }
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="bad", le="1.024"}', values: 0+60x30 }
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="good", le="1.024"}', values: 0+60x30 }
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="bad", le="+Inf"}', values: 0+60x30 }
+      - { series: 'witan_proposal_duration_seconds_bucket{job="witan", instance="good", le="+Inf"}', values: 0+60x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+      - expr: *fired
+        eval_time: 11m
+        exp_samples: [{ labels: '{alertname="WitanSlowWrites", instance="bad"}', value: 1 }]
+
+  - name: WitanSlowDisk
+    interval: 1m
+    input_series:
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="bad", le="0.064"}', values: 0x30 }
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="good", le="0.064"}', values: 0+60x30 }
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="bad", le="0.256"}', values: 0+60x30 }
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="good", le="0.256"}', values: 0+60x30 }
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="bad", le="+Inf"}', values: 0+60x30 }
+      - { series: 'witan_raft_log_fsync_duration_seconds_bucket{job="witan", instance="good", le="+Inf"}', values: 0+60x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+      - expr: *fired
+        eval_time: 11m
+        exp_samples: [{ labels: '{alertname="WitanSlowDisk", instance="bad"}', value: 1 }]
+
+  - name: WitanDiskLow
+    interval: 1m
+    input_series:
+      - { series: 'witan_disk_free_bytes{job="witan", instance="bad"}', values: 90x30 }
+      - { series: 'witan_disk_free_bytes{job="witan", instance="good"}', values: 110x30 }
+      - { series: 'witan_disk_size_bytes{job="witan", instance="bad"}', values: 1000x30 }
+      - { series: 'witan_disk_size_bytes{job="witan", instance="good"}', values: 1000x30 }
+      - { series: 'witan_disk_required_bytes{job="witan", instance="bad"}', values: 10x30 }
+      - { series: 'witan_disk_required_bytes{job="witan", instance="good"}', values: 10x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m
+      - expr: *fired
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="WitanDiskLow", instance="bad"}', value: 1 }]
+
+  - name: WitanReadOnly
+    interval: 1m
+    input_series:
+      - { series: 'witan_read_only{job="witan", instance="bad"}', values: 1x30 }
+      - { series: 'witan_read_only{job="witan", instance="good"}', values: 0x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanReadOnly", instance="bad"}', value: 1 }]
+
+  - name: WitanNoRecentBackup
+    interval: 1m
+    input_series:
+      - { series: 'witan_backup_age_seconds{job="witan", instance="bad"}', values: 5500+60x30 }
+      - { series: 'witan_backup_age_seconds{job="witan", instance="good"}', values: 3000+60x30 }
+      - { series: 'witan_backup_interval_seconds{job="witan", instance="bad"}', values: 3600x30 }
+      - { series: 'witan_backup_interval_seconds{job="witan", instance="good"}', values: 3600x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="WitanNoRecentBackup", instance="bad"}', value: 1 }]
+
+  - name: WitanFileDescriptorsLow
+    interval: 1m
+    input_series:
+      - { series: 'process_open_fds{job="witan", instance="bad"}', values: 900x30 }
+      - { series: 'process_open_fds{job="witan", instance="good"}', values: 700x30 }
+      - { series: 'process_max_fds{job="witan", instance="bad"}', values: 1024x30 }
+      - { series: 'process_max_fds{job="witan", instance="good"}', values: 1024x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="WitanFileDescriptorsLow", instance="bad"}', value: 1 }]
+
+  - name: WitanGatewayWithoutMembers
+    interval: 1m
+    input_series:
+      - { series: 'witan_gateway_members{job="witan", instance="bad"}', values: 3x30 }
+      - { series: 'witan_gateway_members{job="witan", instance="good"}', values: 3x30 }
+      - { series: 'witan_gateway_members_unhealthy{job="witan", instance="bad"}', values: 3x30 }
+      - { series: 'witan_gateway_members_unhealthy{job="witan", instance="good"}', values: 2x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanGatewayWithoutMembers", instance="bad"}', value: 1 }]
