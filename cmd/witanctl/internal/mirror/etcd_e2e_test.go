@@ -1,0 +1,119 @@
+//go:build e2e
+
+package mirror_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EMirrorWithEtcd(t *testing.T) {
+	for name, fromEtcd := range map[string]bool{"from etcd": true, "to etcd": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := pair{t, connect(t, witantest.Start(t)), connect(t, witantest.StartEtcd(t))}
+			if fromEtcd {
+				p.from, p.to = p.to, p.from
+			}
+			testOnce(p)
+			testFollow(p)
+			testRefresh(p)
+		})
+	}
+}
+
+// TestE2EMigrateUnderLoad moves 10,000 keys from etcd while it takes 200 writes a
+// second, and kills the command on the way. Every value is written to etcd once,
+// so the history of the destination shows whether one was copied twice.
+func TestE2EMigrateUnderLoad(t *testing.T) {
+	from, to := connect(t, witantest.StartEtcd(t)), connect(t, witantest.Start(t))
+	var writers sync.WaitGroup
+	for dir := range 50 {
+		writers.Go(func() {
+			for i := dir; i < 10_000; i += 50 {
+				from.set(loadKey(i), "first", nil)
+			}
+		})
+	}
+	writers.Wait()
+	witanctl, state := witantest.Binary(t, "witanctl"), filepath.Join(t.TempDir(), "state")
+	migrate := func() (*exec.Cmd, output) {
+		cmd, out := exec.CommandContext(t.Context(), witanctl, "migrate", "--from", from.url, "--to", to.url, "--follow", "--state-file", state), newOutput(t)
+		cmd.Stdout, cmd.Stderr = out.File, out.File
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		return cmd, out
+	}
+
+	first, out := migrate()
+	writeLoad(from, 0, 400)
+	out.await(t, "Copied")
+	writeLoad(from, 400, 600)
+	_ = first.Process.Kill()
+	_ = first.Wait()
+	writeLoad(from, 600, 800)
+	second, out := migrate()
+	writeLoad(from, 800, 1200)
+	last, err := from.Get(t.Context(), "/", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out.await(t, fmt.Sprintf("Safe to switch at source index %d,", last.Index))
+	_ = second.Process.Signal(os.Interrupt)
+	if err := second.Wait(); err != nil {
+		t.Error(err)
+	}
+	if want, got := from.tree("/"), to.tree("/"); len(want) != 10_051 || !cmp.Equal(want, got) {
+		t.Errorf("the source has %d nodes; differences:\n%s", len(want), cmp.Diff(want, got))
+	}
+	expectNoRepeats(to)
+}
+
+func loadKey(i int) string { return fmt.Sprintf("/app/%d/%d", i%50, i) }
+
+// writeLoad updates, removes and creates keys in turn, 200 a second.
+func writeLoad(s server, from, to int) {
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	start := time.Now()
+	for i := from; i < to; i++ {
+		time.Sleep(time.Until(start.Add(time.Duration(i-from) * time.Second / 200)))
+		writers.Go([]func(){
+			func() { s.set(loadKey(i), "second", nil) },
+			func() { s.remove(loadKey(i)) },
+			func() { s.set(loadKey(10_000+i), "first", nil) },
+		}[i%3])
+	}
+}
+
+func expectNoRepeats(s server) {
+	seen := map[string]bool{}
+	for since := uint64(1); ; {
+		page, err := s.Events(s.t.Context(), "/", since, nil)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		if len(page.Events) == 0 {
+			s.t.Logf("the destination has had %d different writes", len(seen))
+			return
+		}
+		for _, e := range page.Events {
+			write := e.Action + " " + e.Node.Key + " " + e.Node.Value
+			if seen[write] {
+				s.t.Errorf("twice: %s", write)
+			}
+			seen[write] = true
+		}
+		since = page.Index + 1
+	}
+}

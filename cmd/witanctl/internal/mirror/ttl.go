@@ -1,0 +1,105 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const (
+	// ttlWorkers is how many TTLs are copied at once.
+	ttlWorkers = 16
+	// ttlPolls is the most nodes polled in one tick, so that events get their turn.
+	ttlPolls = 1024
+)
+
+// expiring is a node with a TTL. Its owner may refresh it, which no watch shows,
+// so the source is polled whenever half of the time left has passed.
+type expiring struct {
+	key        string
+	due        time.Time // of the next poll
+	deadline   time.Time // when the destination's copy expires; zero if unknown
+	expiration time.Time // the source's, as last copied; zero if unknown
+	gone       bool      // the source no longer has it with a TTL; an event says why
+}
+
+func (e *expiring) copied(n *node) {
+	e.due, e.deadline, e.expiration = time.Now().Add(time.Until(n.deadline)/2), n.deadline, n.expiration
+}
+
+// trackChange notes the TTL that a change has written.
+func (m *mirror) trackChange(c change) {
+	if delete(m.expiring, c.key); c.node.expires() {
+		m.expiring[c.key] = &expiring{key: c.key}
+		m.expiring[c.key].copied(c.node)
+	}
+}
+
+// copyTTLs starts to track all TTLs of the source, and copies them once more.
+// equal says that the destination is known to have had all of those nodes.
+func (m *mirror) copyTTLs(ctx context.Context, source snapshot, equal bool) error {
+	m.expiring = map[string]*expiring{}
+	for key, n := range source.nodes {
+		if !n.expires() {
+			continue
+		}
+		m.expiring[key] = &expiring{key: key}
+		if equal {
+			m.expiring[key].deadline = n.deadline
+		}
+	}
+	return m.pollTTLs(ctx, len(m.expiring))
+}
+
+// pollTTLs polls at most limit of the nodes that are due.
+func (m *mirror) pollTTLs(ctx context.Context, limit int) error {
+	var due []*expiring
+	now := time.Now()
+	for key, e := range m.expiring {
+		if e.gone {
+			delete(m.expiring, key)
+		} else if e.due.Before(now) && len(due) < limit {
+			due = append(due, e)
+		}
+	}
+	var workers sync.WaitGroup
+	errs := make([]error, min(ttlWorkers, len(due)))
+	for w := range errs {
+		workers.Go(func() {
+			for i := w; i < len(due) && errs[w] == nil; i += len(errs) {
+				errs[w] = m.pollTTL(ctx, due[i])
+			}
+		})
+	}
+	workers.Wait()
+	return cmp.Or(errs...)
+}
+
+// pollTTL refreshes the destination's node if that of the source was refreshed.
+func (m *mirror) pollTTL(ctx context.Context, e *expiring) error {
+	r, err := m.source.client.Get(ctx, m.source.absolute(e.key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true})
+	if e.gone = isMissing(err) || err == nil && r.Node.Expiration == nil; e.gone {
+		return nil
+	}
+	if err != nil {
+		return m.source.wrap(err)
+	}
+	n, key := newNode(r.Node), m.destination.absolute(e.key)
+	if n.expiration.Equal(e.expiration) {
+		e.due = time.Now().Add(time.Until(e.deadline) / 2)
+		return nil
+	}
+	_, err = m.destination.client.Set(ctx, key, "", &client.SetOptions{Dir: n.dir, TTL: n.ttl(), Refresh: true, PrevExist: new(true)})
+	switch {
+	case n.dir && (isMissing(err) || time.Now().After(e.deadline)):
+		return fmt.Errorf("%w: the directory %q may have expired there", errDiverged, key)
+	case isMissing(err):
+		err = m.destination.write(ctx, change{key: e.key, node: n})
+	}
+	e.copied(n)
+	return m.destination.wrap(err)
+}
