@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/keys"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/members"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/mirror"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/users"
 )
 
@@ -35,6 +36,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	addGroup(root, "Keys", keys.Commands(app))
 
 	addGroup(root, "Cluster", members.Commands(app))
+	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))
 	addGroup(root, "Other", []*cobra.Command{versionCommand(app), completionCommand(app)}, manual.Commands())
 	root.SetHelpCommandGroupID("Other")

@@ -14,7 +14,8 @@ import (
 const inOrderDigits = 20
 
 // checkSwitch compares both sides and reports whether clients can switch. It
-// repairs nothing but TTLs: a difference may be the write of a client that has
+// repairs only what makes no event: refreshed TTLs, and directories that were made
+// for hidden keys. Another difference may be the write of a client that has
 // switched already.
 func (m *mirror) checkSwitch(ctx context.Context) error {
 	source, diffs, err := m.compareSides(ctx)
@@ -22,10 +23,13 @@ func (m *mirror) checkSwitch(ctx context.Context) error {
 		return err
 	}
 	diffs = slices.DeleteFunc(diffs, func(d difference) bool { return d.Kind == diffTTL && source.nodes[d.Key].expires() })
-	if len(diffs) > 0 {
+	if i := slices.IndexFunc(diffs, func(d difference) bool { return d.Kind != diffMissing || !source.nodes[d.Key].dir }); i >= 0 {
 		m.warnf("Not safe to switch: %s at source index %d, such as %q (%s).",
-			cli.Count(len(diffs), "difference"), source.index, m.destination.absolute(diffs[0].Key), diffs[0].Kind)
+			cli.Count(len(diffs), "difference"), source.index, m.destination.absolute(diffs[i].Key), diffs[i].Kind)
 		return nil
+	}
+	if err := m.destination.apply(ctx, plan(source, diffs)); err != nil {
+		return err
 	}
 	if err := m.copyTTLs(ctx, source, true); err != nil {
 		return err

@@ -89,7 +89,7 @@ func (s *side) write(ctx context.Context, c change) error {
 
 // has reports whether the side already shows the value that a change writes.
 func (s *side) has(ctx context.Context, c change) (bool, error) {
-	if c.node == nil {
+	if c.node == nil || c.node.expires() { // TTLs cannot be compared exactly
 		return false, nil
 	}
 	r, err := s.client.Get(ctx, s.absolute(c.key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true})
