@@ -18,6 +18,7 @@ linters:
     - errcheck
     - errorlint
     - fatcontext
+    - gosec
     - govet
     - ineffassign
     - staticcheck
@@ -150,6 +151,9 @@ linters:
       # Tests are tables and stories: they may be long.
       - path: _test\.go
         linters: [bodyclose, funlen, unparam]
+      # gosec is for what is shipped. Tests and tools run programs and open files as they like.
+      - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/freeport/)
+        linters: [gosec]
       # It reads answers off raw connections, whose bodies it has to see in any state.
       - path: scripts/conformance/
         linters: [bodyclose]

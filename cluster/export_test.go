@@ -18,3 +18,9 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 
 // SkippedMeta returns how many entries of the meta group could not be read.
 func (n *Node) SkippedMeta() uint64 { return n.meta.unread.count.Load() }
+
+// FreezeMeta keeps this member from applying the meta group's log until thaw is called.
+func (n *Node) FreezeMeta() (thaw func()) {
+	n.meta.mu.Lock()
+	return n.meta.mu.Unlock
+}

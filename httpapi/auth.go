@@ -98,7 +98,7 @@ func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err erro
 	switch {
 	case errors.As(err, &refused):
 		writeMessage(w, authStatus[refused.Kind], refused.Error())
-	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrTooLong):
+	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrUnusable):
 		writeMessage(w, http.StatusBadRequest, err.Error())
 	default:
 		status, e := s.explain(r, err)

@@ -20,7 +20,7 @@ import (
 var (
 	ErrWrong     = errors.New("wrong user or password")
 	ErrThrottled = errors.New("too many attempts to authenticate; try again in a few seconds")
-	ErrTooLong   = errors.New("a password cannot be longer than 72 bytes")
+	ErrUnusable  = errors.New("a password cannot be longer than 72 bytes or contain a zero byte")
 )
 
 const (
@@ -83,10 +83,16 @@ func NewChecker(cost int) *Checker {
 	return c
 }
 
-// Hash returns the hash to store for a password. The error is ErrTooLong or ctx's.
+// usable reports whether bcrypt tells a password from all others. It repeats
+// short ones with a zero byte between, so "a" and "a\x00a" have the same hash.
+func usable(password string) bool {
+	return len(password) <= maxPasswordBytes && strings.IndexByte(password, 0) < 0
+}
+
+// Hash returns the hash to store for a password. The error is ErrUnusable or ctx's.
 func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
-	if len(password) > maxPasswordBytes {
-		return "", ErrTooLong
+	if !usable(password) {
+		return "", ErrUnusable
 	}
 	if err := acquire(ctx, c.processors); err != nil {
 		return "", err
@@ -99,7 +105,7 @@ func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 // Check returns nil if the password is right, and otherwise ErrWrong,
 // ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
 func (c *Checker) Check(ctx context.Context, a Attempt) error {
-	if len(a.Password) > maxPasswordBytes {
+	if !usable(a.Password) {
 		return ErrWrong
 	}
 	if a.Hash == "" {
@@ -131,7 +137,7 @@ func (c *Checker) checkThrottled(ctx context.Context, a *Attempt, d digest, clie
 		c.mu.Unlock()
 		return ErrThrottled
 	}
-	charged := !c.pending[d]
+	charged := !c.pending[d] && !c.wrong[d]
 	if charged {
 		c.pending[d] = true
 		c.throttle.charge(bucket)

@@ -1,0 +1,97 @@
+package cluster_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/clustertest"
+)
+
+func changeAuth(t *testing.T, n *cluster.Node, op auth.Op, name string) *auth.Table {
+	t.Helper()
+	_, after, err := n.ChangeAuth(t.Context(), &auth.Command{Op: op, Name: name, Hash: strings.Repeat("h", 600)}) // more than a block of a backup
+	if err != nil {
+		t.Fatal(err)
+	}
+	return after
+}
+
+func expectAuth(t *testing.T, n *cluster.Node, want *auth.Table) {
+	t.Helper()
+	if got, err := n.Auth(t.Context()); err != nil || got.Encode() != want.Encode() {
+		t.Fatalf("users and roles are %s, %v; want %s", got.Encode(), err, want.Encode())
+	}
+}
+
+func TestAuthChangesHoldEverywhere(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3})
+	var rivals sync.WaitGroup
+	for i, n := range c.Nodes {
+		rivals.Go(func() {
+			if _, _, err := n.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	rivals.Wait()
+	changeAuth(t, c.Nodes[0], auth.OpCreateUser, auth.Root)
+	enabled := changeAuth(t, c.Nodes[1], auth.OpEnable, "")
+	if len(enabled.Roles) != 4 {
+		t.Errorf("a concurrent change is lost: %v", enabled.RoleNames())
+	}
+	for _, n := range c.Nodes {
+		expectAuth(t, n, enabled)
+	}
+
+	// A member that does not hear of a change has stopped granting when it is answered.
+	deaf, other := c.Nodes[0], c.Nodes[1]
+	if s := deaf.Status(); s.Meta.Leader == s.ID {
+		deaf, other = other, deaf
+	}
+	thaw := deaf.FreezeMeta()
+	_, revoked, err := other.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "role0"})
+	_, current := deaf.LocalAuth()
+	thaw()
+	if err != nil || current {
+		t.Fatalf("the change: %v; the member without it trusts its table: %v", err, current)
+	}
+	expectAuth(t, deaf, revoked)
+
+	// Neither a proposal that comes late nor a second seed brings the role back.
+	for _, entry := range []string{
+		`{"op":"authChange","nonce":"1","authVersion":1,"auth":{"op":"createRole","name":"role0"}}`,
+		`{"op":"authSeed","authSeed":` + enabled.Encode() + `}`,
+	} {
+		if err := other.ProposeRaw(-1, []byte(entry)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expectAuth(t, other, revoked)
+}
+
+func TestAuthSurvivesRestoreAndForce(t *testing.T) {
+	t.Parallel()
+	old := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
+	changeAuth(t, old.Nodes[0], auth.OpCreateUser, auth.Root)
+	want := changeAuth(t, old.Nodes[0], auth.OpEnable, "")
+	old.Stop(0)
+	old.Restart(0)
+	file, _ := backupOf(t, old.Nodes[0])
+
+	c := clustertest.Restore(t, clustertest.Options{}, file)
+	expectAuth(t, c.Nodes[0], want)
+	want = changeAuth(t, c.Nodes[0], auth.OpCreateUser, "later")
+	joined := c.Join(0)
+	expectAuth(t, c.Nodes[joined], want)
+
+	c.Stop(joined)
+	c.Stop(0)
+	c.Config(0).ForceNewCluster = true
+	c.Restart(0)
+	expectAuth(t, c.Nodes[0], want)
+}

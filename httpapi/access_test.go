@@ -1,0 +1,257 @@
+package httpapi_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi"
+)
+
+// basic returns the header line for "user:password".
+func basic(credentials string) string {
+	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(credentials))
+}
+
+func changeAuth(tb testing.TB, b httpapi.Users, commands ...auth.Command) {
+	tb.Helper()
+	for _, c := range commands {
+		if _, _, err := b.ChangeAuth(tb.Context(), &c); err != nil {
+			tb.Fatal(err)
+		}
+	}
+}
+
+// addUser adds a user with the password "pw" and a role of the same name. Patterns
+// are separated by spaces.
+func addUser(tb testing.TB, b httpapi.Users, name, read, write string) {
+	tb.Helper()
+	hash, err := bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	changeAuth(tb, b, auth.Command{Op: auth.OpCreateUser, Name: name, Hash: string(hash), GrantRoles: []string{name}})
+	if name != auth.Root {
+		changeAuth(tb, b, auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: strings.Fields(read), Write: strings.Fields(write)}})
+	}
+}
+
+// enableAuth adds root and enables auth. Guests may read /pub/* and the key /dir.
+func enableAuth(tb testing.TB, b httpapi.Users) {
+	tb.Helper()
+	addUser(tb, b, auth.Root, "", "")
+	changeAuth(tb, b, auth.Command{Op: auth.OpEnable, Grant: auth.Permissions{Read: []string{"/pub/*", "/dir"}}})
+}
+
+// direct serves a request without a connection. Beside real header lines,
+// "CN: name" stands for a verified client certificate and "Host: name" for the host.
+func direct(h http.Handler, method, target, body string, headers ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, target, strings.NewReader(body))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	for _, line := range headers {
+		name, value, _ := strings.Cut(line, ": ")
+		chain := []*x509.Certificate{{Subject: pkix.Name{CommonName: value}}, {Subject: pkix.Name{CommonName: "root"}}}
+		switch name {
+		case "CN":
+			r.TLS = &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}
+		case "Unverified-CN":
+			r.TLS = &tls.ConnectionState{PeerCertificates: chain}
+		case "Host":
+			r.Host = value
+		default:
+			r.Header.Add(name, value)
+		}
+	}
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	return w
+}
+
+// rank orders callers by what they may do.
+type rank int
+
+const (
+	rankAnybody rank = iota // also with wrong credentials
+	rankGuest               // or a user without permissions
+	rankReader              // of /app/*
+	rankWriter
+	rankRoot
+)
+
+var rankedCallers = map[string]struct {
+	rank    rank
+	headers []string
+}{
+	"wrong password":              {rankAnybody, []string{basic("root:no")}},
+	"unknown user":                {rankAnybody, []string{basic("eve:pw")}},
+	"empty user":                  {rankAnybody, []string{basic(":")}},
+	"bad base64":                  {rankAnybody, []string{"Authorization: Basic !"}},
+	"bearer":                      {rankAnybody, []string{"Authorization: Bearer cm9vdDpwdw=="}},
+	"two headers":                 {rankAnybody, []string{basic("root:pw"), basic("root:pw")}},
+	"certificate, wrong password": {rankAnybody, []string{"CN: root", basic("root:no")}},
+	"guest":                       {rankGuest, nil},
+	"empty header":                {rankGuest, []string{"Authorization: "}},
+	"user without permissions":    {rankGuest, []string{basic("idle:pw")}},
+	"certificate of no user":      {rankGuest, []string{"CN: root\x00"}},
+	"certificate without a name":  {rankGuest, []string{"CN: "}},
+	"unverified certificate":      {rankGuest, []string{"Unverified-CN: root"}},
+	"certificate of a gateway":    {rankGuest, []string{"CN: root", "Via: 1.1 witan"}},
+	"certificate of a proxy":      {rankGuest, []string{"CN: root", "X-Forwarded-For: 10.0.0.1"}},
+	"reader":                      {rankReader, []string{basic("reader:pw"), "X-HTTP-Method-Override: GET"}},
+	"certificate, other user":     {rankReader, []string{"CN: root", basic("reader:pw")}},
+	"writer":                      {rankWriter, []string{basic("writer:pw")}},
+	"writer by certificate":       {rankWriter, []string{"CN: writer"}},
+	"root":                        {rankRoot, []string{basic("root:pw")}},
+	"root by certificate":         {rankRoot, []string{"CN: root"}},
+}
+
+// accessRow says who may use a route. A row without a target uses the pattern.
+type accessRow struct {
+	read, write  rank // the lowest that may GET and HEAD; that may use other methods
+	target, body string
+}
+
+var accessRows = map[string]accessRow{
+	"/v2/keys":      {rankReader, rankWriter, "/v2/keys/app/a", ""},
+	"/v2/batch":     {rankWriter, rankWriter, "", `{"ops":[{"op":"set","key":"/app/a","value":"1"}]}`},
+	"/v2/events":    {rankReader, rankRoot, "/v2/events?prefix=/app", ""},
+	"/v2/search":    {rankReader, rankRoot, "/v2/search?prefix=/app&q=a", ""},
+	"/v2/history/*": {rankReader, rankRoot, "/v2/history/app/a", ""},
+
+	"/v2/auth/whoami":   {read: rankGuest, write: rankRoot},
+	"/v2/auth/enable":   {write: rankRoot},
+	"/v2/members":       {write: rankRoot},
+	"/v2/members/*":     {write: rankRoot},
+	"/v2/auth/users":    {read: rankRoot, write: rankRoot},
+	"/v2/auth/users/*":  {read: rankRoot, write: rankRoot},
+	"/v2/auth/roles":    {read: rankRoot, write: rankRoot},
+	"/v2/auth/roles/*":  {read: rankRoot, write: rankRoot},
+	"/v2/backup":        {read: rankRoot, write: rankRoot},
+	"/config/local/log": {read: rankRoot, write: rankRoot},
+	"/debug/pprof/*":    {read: rankRoot, write: rankRoot},
+
+	"/v2/machines": {}, "/v2/stats/store": {}, "/v2/stats/self": {}, "/v2/stats/leader": {}, "/v2/stats/groups": {},
+	"/version": {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
+	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
+	"/v3/*": {}, "/v3beta/*": {}, "/v3alpha/*": {},
+}
+
+// TestAccessTable sends every method to every route as every kind of caller.
+func TestAccessTable(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	addUser(t, m, "idle", "", "")
+	addUser(t, m, "reader", "/app/*", "")
+	addUser(t, m, "writer", "/*", "/*") // all keys, which is not root
+	enableAuth(t, m)
+	users := m.users.Load()
+	server := httpapi.NewServer(m, httpapi.Config{CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost})
+	routes := server.Routes().Routes()
+	if len(routes) != len(accessRows) {
+		t.Errorf("%d routes and %d rows", len(routes), len(accessRows))
+	}
+	for _, route := range routes {
+		row, ok := accessRows[route.Pattern]
+		if !ok {
+			t.Errorf("%s has no row: decide who may use it, here and in access.go", route.Pattern)
+			continue
+		}
+		if row.target == "" {
+			row.target = route.Pattern
+		}
+		for _, method := range []string{"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "TRACE", "OPTIONS"} {
+			checkAccess(t, row, method, func(headers ...string) int {
+				defer m.users.Store(users) // root may have disabled auth
+				return direct(server.Handler(), method, row.target, row.body, headers...).Code
+			})
+		}
+	}
+}
+
+func checkAccess(t *testing.T, row accessRow, method string, send func(headers ...string) int) {
+	t.Helper()
+	need := row.write
+	switch method {
+	case http.MethodGet, http.MethodHead:
+		need = row.read
+	case http.MethodOptions:
+		need = rankAnybody
+	}
+	served := send(basic("root:pw")) != http.StatusMethodNotAllowed
+	for name, c := range rankedCallers {
+		status := send(c.headers...)
+		ok := (status == http.StatusUnauthorized) == (c.rank < need) && status < http.StatusInternalServerError
+		if !served {
+			ok = slices.Contains([]int{http.StatusUnauthorized, http.StatusMethodNotAllowed}, status)
+		}
+		if !ok && (status != http.StatusNotImplemented || need != rankAnybody) { // the answer to v3 clients
+			t.Errorf("%s %s as %s: %d", method, row.target, name, status)
+		}
+	}
+}
+
+func TestAccessSettings(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	enableAuth(t, m)
+	const page = "Origin: https://page.example"
+	root, listed, all := basic("root:pw"), httpapi.Config{CORS: []string{"https://page.example"}}, httpapi.Config{CORS: []string{"*"}}
+	hosts := httpapi.Config{Hosts: []string{"kv.example", "::1"}}
+	for name, tt := range map[string]struct {
+		config  httpapi.Config
+		request string
+		headers []string
+		want    int
+	}{
+		"certificates are no users by default": {httpapi.Config{}, "GET /v2/auth/users", []string{"CN: root"}, 401},
+		"no pprof by default":                  {httpapi.Config{}, "GET /debug/pprof/heap", []string{root}, 404},
+		"pprof":                                {httpapi.Config{Pprof: true}, "GET /debug/pprof/heap", []string{root}, 200},
+		"no command line":                      {httpapi.Config{Pprof: true}, "GET /debug/pprof/cmdline", []string{root}, 404},
+
+		"foreign origin":      {httpapi.Config{}, "POST /v2/keys/q", []string{root, page}, 403},
+		"null origin":         {listed, "POST /v2/keys/q", []string{root, "Origin: null"}, 403},
+		"foreign site":        {httpapi.Config{}, "POST /v2/batch", []string{root, "Sec-Fetch-Site: cross-site"}, 403},
+		"neighbouring site":   {httpapi.Config{}, "POST /v2/members", []string{root, "Sec-Fetch-Site: same-site"}, 403},
+		"foreign read":        {httpapi.Config{}, "GET /v2/keys", []string{root, page}, 200},
+		"own origin":          {httpapi.Config{}, "POST /v2/keys/q", []string{root, page, "Host: page.example"}, 201},
+		"listed origin":       {listed, "POST /v2/keys/q", []string{root, page, "Sec-Fetch-Site: cross-site"}, 201},
+		"any origin, POST":    {all, "POST /v2/keys/q", []string{root, page}, 403},
+		"any origin, PUT":     {all, "PUT /v2/keys/new", []string{root, page}, 201},
+		"listed host":         {hosts, "GET /version", []string{"Host: KV.example:2379"}, 200},
+		"listed IPv6 address": {hosts, "GET /version", []string{"Host: [::1]:2379"}, 200},
+		"other host":          {hosts, "GET /version", []string{"Host: kv.example.evil.example"}, 421},
+		"other host over TLS": {hosts, "GET /version", []string{"Host: other.example", "CN: "}, 200},
+	} {
+		method, target, _ := strings.Cut(tt.request, " ")
+		if w := direct(httpapi.NewServer(m, tt.config).Handler(), method, target, "", tt.headers...); w.Code != tt.want {
+			t.Errorf("%s: %d %.200s, want %d", name, w.Code, w.Body, tt.want)
+		}
+	}
+	if w := direct(httpapi.NewServer(m, hosts).Checks(), "GET", "/livez", "", "Host: 10.0.0.1"); w.Code != http.StatusOK {
+		t.Errorf("a probe by IP address: %d", w.Code)
+	}
+}
+
+func TestAuthGuestSetting(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	addUser(t, m, auth.Root, "", "")
+	disabled := m.users.Load()
+	for setting, want := range map[string][2]int{"none": {401, 401}, "read": {200, 401}, "all": {200, 201}} {
+		m.users.Store(disabled)
+		h := httpapi.NewServer(m, httpapi.Config{AuthGuest: setting}).Handler()
+		direct(h, "PUT", "/v2/auth/enable", "")
+		if got := [2]int{direct(h, "GET", "/v2/keys", "").Code, direct(h, "POST", "/v2/keys/q", "").Code}; got != want {
+			t.Errorf("%s: a read and a write get %v, want %v", setting, got, want)
+		}
+	}
+}

@@ -1,0 +1,211 @@
+package httpapi_test
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/store"
+)
+
+// grantCases are lines of "user status method target [body]"; "-" is a guest.
+// No answer may show the word SECRET, which is in all that the user may not read.
+const grantCases = `
+app 200 GET /v2/keys/app/a
+app 200 GET /v2/keys/app/?recursive=true&hidden=true
+app 200 GET /v2/keys/app?limit=1
+app 200 GET /v2/keys/app?count=true
+app 200 GET /v2/search?prefix=/app&q=E
+app 200 GET /v2/events?prefix=/app&since=4
+app 200 GET /v2/history/app/a
+app 201 POST /v2/keys/app
+app 401 GET /v2/keys/apple
+app 401 GET /v2/keys/apple?raw=true
+app 401 HEAD /v2/keys/apple
+app 401 GET /v2/keys/missing
+app 401 GET /v2/keys/apple?minIndex=999999
+app 401 GET /v2/keys
+app 401 GET /v2/keys/?wait=true&recursive=true&waitIndex=4
+app 401 GET /v2/keys/?count=true
+app 401 GET /v2/search?q=E
+app 401 GET /v2/search?q=E&prefix=/app/..
+app 400 GET /v2/search?q=E&prefix=/app&after=/apple
+app 401 GET /v2/events?since=4
+app 401 GET /v2/history/app/../apple
+app 401 DELETE /v2/keys/app/?recursive=true
+app 401 POST /v2/batch {"ops":[{"op":"set","key":"/app/never","value":"1"},{"op":"delete","key":"/app/../apple"}]}
+app 404 GET /v2/keys/app/never
+app 401 POST /v2/batch {"ops":[{"op":"check","key":"/apple","prevValue":"x"}]}
+
+below 401 GET /v2/keys/apple
+below 401 GET /v2/keys/apple/?recursive=true
+below 401 GET /v2/history/apple
+below 401 GET /v2/search?prefix=/apple&q=E
+below 200 GET /v2/events?prefix=/apple&since=4
+below 200 GET /v2/keys/apple?wait=true&waitIndex=4
+below 401 PUT /v2/keys/apple/ value=x
+
+exact 401 GET /v2/keys/
+exact 401 GET /v2/keys/dir
+exact 401 GET /v2/keys/dir?count=true
+exact 401 GET /v2/keys/dir?limit=1&keysOnly=true
+exact 401 GET /v2/keys/dir?wait=true&recursive=true
+exact 200 GET /v2/history/dir
+exact 401 DELETE /v2/keys/dir?recursive=true
+exact 401 POST /v2/batch {"ops":[{"op":"delete","key":"/dir","recursive":true}]}
+exact 401 PUT /v2/keys/dir ttl=1&prevExist=true
+exact 401 PUT /v2/keys/lock dir=true&ttl=1
+exact 201 PUT /v2/keys/lock value=me&ttl=9999
+exact 200 PUT /v2/keys/lock refresh=true&ttl=9999&prevExist=true
+exact 201 POST /v2/keys/dir
+
+- 401 GET /v2/keys/dir?recursive=true
+- 401 GET /v2/events?prefix=/dir&since=4
+- 404 GET /v2/keys/pub/a
+- 401 PUT /v2/keys/pub/a
+
+blind 401 GET /v2/keys/drop/1
+blind 401 PUT /v2/keys/drop/1 value=x&prevValue=guess
+blind 412 PUT /v2/keys/drop/1 value=x&prevIndex=1
+blind 200 PUT /v2/keys/drop/1 refresh=true&ttl=9999
+blind 200 PUT /v2/keys/drop/1 value=x
+blind 200 DELETE /v2/keys/drop/2
+blind 401 POST /v2/batch {"ops":[{"op":"check","key":"/drop/3","prevValue":""}]}
+blind 200 POST /v2/batch {"ops":[{"op":"set","key":"/drop/3","value":"x"}]}
+`
+
+func TestPermissionsOnKeys(t *testing.T) {
+	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+		for _, key := range []string{"/apple", "/SECRET", "/dir/SECRET", "/dir/_SECRET", "/drop/1", "/drop/2", "/drop/3"} {
+			setKey(t, b, key, "SECRET")
+		}
+		setKey(t, b, "/app/a", "open")
+		early := openStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
+		addUser(t, b, "app", "/app/*", "/app/*")
+		addUser(t, b, "below", "/apple/*", "/apple/*")
+		addUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
+		addUser(t, b, "blind", "", "/drop/*")
+		enableAuth(t, b)
+		expectEnd(t, early)
+
+		checkGrantCases(t, address)
+		if _, body := request(t, address, "GET", "/v2/history/drop/3", "", basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
+			t.Errorf("the history does not name the user: %s", body)
+		}
+		checkRevocations(t, b, address)
+	})
+}
+
+func checkGrantCases(t *testing.T, address string) {
+	t.Helper()
+	for line := range strings.Lines(grantCases) {
+		f := append(strings.Fields(line), "")
+		if len(f) == 1 {
+			continue
+		}
+		var headers []string
+		if f[0] != "-" {
+			headers = append(headers, basic(f[0]+":pw"))
+		}
+		resp, body := request(t, address, f[2], f[3], f[4], headers...)
+		if fmt.Sprint(resp.StatusCode) != f[1] || strings.Contains(fmt.Sprint(resp.Header, body), "SECRET") {
+			t.Errorf("%sgot %s %s", line, resp.Status, body)
+		}
+	}
+}
+
+// checkRevocations takes a permission away in every possible way. Watches of all
+// kinds end without an event having to come, and those of others go on.
+func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
+	t.Helper()
+	bystander := openStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", basic("app:pw"))
+	for _, revocation := range []auth.Command{
+		{Op: auth.OpDeleteUser, Name: "u1"},
+		{Op: auth.OpPutUser, Name: "u2", Hash: "another"},
+		{Op: auth.OpUpdateUser, Name: "u3", RevokeRoles: []string{"u3"}},
+		{Op: auth.OpDeleteRole, Name: "u4"},
+		{Op: auth.OpUpdateRole, Name: "u5", Revoke: auth.Everything()},
+	} {
+		addUser(t, b, revocation.Name, "/*", "")
+		user := basic(revocation.Name + ":pw")
+		watches := []*bufio.Reader{
+			openStream(t, address, "/v2/keys/app/a?wait=true", user),
+			openStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true", user),
+			openStream(t, address, "/v2/keys/app/a?wait=true", user, "Accept: text/event-stream"),
+		}
+		changeAuth(t, b, revocation)
+		for _, w := range watches {
+			expectEnd(t, w)
+		}
+		if resp, _ := request(t, address, "GET", "/v2/keys/app/a", "", user); resp.StatusCode != http.StatusUnauthorized {
+			t.Errorf("after %s: %s", revocation.Op, resp.Status)
+		}
+	}
+	setKey(t, b, "/app/a", "still watched")
+	readThrough(t, bystander, "still watched")
+}
+
+func expectEnd(t *testing.T, watch io.Reader) {
+	t.Helper()
+	if rest, err := io.ReadAll(watch); err != nil || strings.Contains(string(rest), "action") {
+		t.Errorf("a watch without permission: %q, %v", rest, err)
+	}
+}
+
+// trickyPath draws the rest of a path, as it is sent.
+func trickyPath() *rapid.Generator[string] {
+	pieces := rapid.SampledFrom(strings.Fields(`/ // /. /.. /%2e%2e /%2E /..%2f %2f /app /app /app/a /%61pp /APP /secret /a le ;x
+		%00 /%c0%ae%c0%ae %ff %3f %23 * /* %5c.. /%252e%252e /v2/auth/users /v2/keys /_x`))
+	return rapid.Map(rapid.SliceOfN(pieces, 0, 7), func(p []string) string { return strings.Join(p, "") })
+}
+
+// However a key is spelled, authorization, the choice of the group and the store
+// agree on it: a write is allowed exactly if its cleaned key is, and lands there.
+func TestPathTricks(t *testing.T) {
+	onGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
+		setKey(t, b, "/secret", "SECRET")
+		setKey(t, b, "/app/seed", "open")
+		addUser(t, b, "app", "/app/*", "/app/*")
+		enableAuth(t, b)
+		h, user, writes := httpapi.NewServer(b, httpapi.Config{}).Handler(), basic("app:pw"), 0
+		rapid.Check(t, func(rt *rapid.T) {
+			rest := rapid.SampledFrom([]string{"/", "/app/"}).Draw(rt, "start") + trickyPath().Draw(rt, "rest")
+			prefix := rapid.SampledFrom([]string{"/v2/keys", "//v2/./keys", "/version/../v2/keys", "/v2%2fkeys", "http://evil/v2/keys"}).Draw(rt, "prefix")
+			decoded, _ := url.PathUnescape(rest)
+			key := path.Clean(decoded)
+			inside := strings.HasPrefix(key, "/app/")
+
+			writes++
+			value := fmt.Sprint(writes)
+			w := direct(h, "PUT", prefix+rest, "value="+value, user)
+			a, err := b.Get(t.Context(), cluster.Read{Key: store.ParseKey(key)})
+			if a.Tree != nil {
+				a.Tree.Close()
+			}
+			if stored := err == nil && a.Event.Node.Value == value; inside == (w.Code == 401) || stored != (w.Code < 300) {
+				rt.Fatalf("PUT of %q: %d %s, stored: %v", key, w.Code, w.Body, stored)
+			}
+			for _, route := range []string{prefix, "/v2/events?since=4&prefix=", "/v2/search?q=E&prefix="} {
+				w := direct(h, "GET", route+rest, "", user)
+				if (inside || key == "/app") == (w.Code == 401) || strings.Contains(w.Body.String(), "SECRET") {
+					rt.Fatalf("GET %s of %q: %d %s", route, key, w.Code, w.Body)
+				}
+			}
+			for _, route := range []string{"/v2/history", "/v2/members", "/docs", "/v2/auth/enable"} { // ".." leaves these
+				if body := direct(h, "GET", route+rest, "", user).Body.String(); strings.Contains(body, "SECRET") || strings.Contains(body, `{"users"`) {
+					rt.Fatalf("GET %s: %s", route+rest, body)
+				}
+			}
+		})
+	})
+}
