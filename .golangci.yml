@@ -50,6 +50,14 @@ linters:
       lines: 80
       statements: -1
       ignore-comments: true
+    gosec:
+      excludes:
+        - G104 # unchecked errors: errcheck reports them, with the exceptions above
+        - G115 # flags every conversion between integer types, such as those of lengths, hashes and varints; the decoders are fuzzed
+        - G304 # file names in variables: they come from flags and the data directory, never from a request
+        - G703 # the same, found by following the command line
+        - G704 # addresses in variables: operators choose them (flags, peer URLs), clients without the role root do not
+        - G705 # request data in answers: these are JSON, or raw values with nosniff and a sandbox policy, never HTML
     misspell:
       ignore-rules: [witn] # first bytes of a snapshot
     nolintlint:
@@ -154,6 +162,16 @@ linters:
       # gosec is for what is shipped. Tests and tools run programs and open files as they like.
       - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/freeport/)
         linters: [gosec]
+      # A reason beside the code may repeat what is excluded here.
+      - {linters: [nolintlint], text: unused for linter "gosec"}
+      # Member and cluster ids are SHA-1 because etcd's are. They prove nothing.
+      - {linters: [gosec], path: ^cluster/ids\.go, text: "G(401|505)"}
+      # Nonces that tell repeats apart, and the order in which members are tried, are no secrets.
+      - {linters: [gosec], path: ^(cluster/(authchange|membership|node)|httpapi/gateway/(gateway|line))\.go, text: G404}
+      # Strings over bytes that do not change while they are in use, which saves a copy on every read.
+      - {linters: [gosec], path: ^store/(pack|recent)\.go, text: G103}
+      # What is unpacked here is embedded in the program.
+      - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
       # It reads answers off raw connections, whose bodies it has to see in any state.
       - path: scripts/conformance/
         linters: [bodyclose]

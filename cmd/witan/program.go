@@ -219,6 +219,7 @@ func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 		Hosts:         c.HostWhitelist,
 		AuthGuest:     c.AuthGuest,
 		BcryptCost:    c.BcryptCost,
+		CertUsers:     c.TLS.Client.CertAuth,
 		Pprof:         c.EnablePprof,
 	}
 }
