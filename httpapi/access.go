@@ -160,5 +160,9 @@ func (s *Server) refuseCaller(w http.ResponseWriter, r *http.Request, need acces
 		return
 	}
 	w.Header()[headerClusterID] = s.clusterID
+	if status >= http.StatusTooManyRequests && httpserver.AcceptsEventStream(r) {
+		httpserver.RetryEventStream(w, e.Cause)
+		return
+	}
 	httpserver.WriteError(w, status, e)
 }

@@ -27,7 +27,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	key := store.ParseKey(strings.TrimPrefix(routePath(r.URL.Path), historyPrefix))
 	f := parseForm(r)
 	o := readOptions{
-		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, 1, maxLimit), defaultLimit),
+		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, maxLimit), defaultLimit),
 		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout),
 	}
 	read := cluster.Read{

@@ -49,10 +49,10 @@ func (f *form) readOptions() readOptions {
 		keysOnly:  f.bool(paramKeysOnly),
 		hidden:    f.bool(paramHidden),
 		count:     f.bool(paramCountNodes),
-		depth:     f.number(paramDepth, 1, math.MaxInt32),
+		depth:     f.number(paramDepth, math.MaxInt32),
 		paged:     f.given[paramLimit] || f.given[paramMaxBytes] || f.given[paramAfter],
-		limit:     f.number(paramLimit, 1, maxLimit),
-		maxBytes:  f.number(paramMaxBytes, 1, math.MaxInt32),
+		limit:     f.number(paramLimit, maxLimit),
+		maxBytes:  f.number(paramMaxBytes, math.MaxInt32),
 		atIndex:   f.uint(paramAtIndex),
 		minIndex:  f.uint(paramMinIndex),
 		heartbeat: f.duration(paramHeartbeat),
@@ -101,14 +101,14 @@ func (o *readOptions) selection() store.Selection {
 	return store.Selection{After: o.after, Depth: o.depth, Hidden: o.hidden, Progress: o.paged || o.count}
 }
 
-// number returns an integer from low to high, 0 if it is not given.
-func (f *form) number(p param, low, high int) int {
+// number returns an integer from 1 to high, 0 if it is not given.
+func (f *form) number(p param, high int) int {
 	if !f.given[p] {
 		return 0
 	}
 	n, err := strconv.Atoi(f.values[p])
-	if err != nil || n < low || n > high {
-		f.fail(store.CodeInvalidField, fmt.Sprintf("invalid value for %s: use a number from %d to %d", p.quoted(), low, high))
+	if err != nil || n < 1 || n > high {
+		f.fail(store.CodeInvalidField, fmt.Sprintf("invalid value for %s: use a number from 1 to %d", p.quoted(), high))
 	}
 	return n
 }

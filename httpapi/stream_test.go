@@ -18,7 +18,7 @@ const acceptEvents = "Accept: text/event-stream"
 // openStream sends a GET and returns its body, which ends with the test.
 func openStream(t *testing.T, address, target string, headers ...string) *bufio.Reader {
 	t.Helper()
-	resp, err := openConn(t, address).do("GET", target, "", headers) //nolint:bodyclose // its connection is closed
+	resp, err := openConn(t, address).do("GET", target, "", headers)
 	if err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("%s: %v, %v", target, resp, err)
 	}
