@@ -6,10 +6,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/coordinate"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/keys"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/members"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/mirror"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/render"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/users"
 )
 
@@ -35,6 +37,8 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 
 	addGroup(root, "Keys", keys.Commands(app))
 
+	addGroup(root, "Coordination", coordinate.Commands(app))
+	addGroup(root, "Configuration", render.Commands(app))
 	addGroup(root, "Cluster", members.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))

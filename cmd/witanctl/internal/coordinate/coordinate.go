@@ -1,0 +1,77 @@
+package coordinate
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// Exit codes that a supervised command is unlikely to use.
+const (
+	exitNotAcquired = 75
+	exitLost        = 76
+)
+
+// Commands returns lock, elect, queue, register and discover.
+func Commands(app *cli.App) []*cobra.Command {
+	return []*cobra.Command{lockCommand(app), electCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app)}
+}
+
+// directory returns where the keys of a name are: below parent, unless the name begins with a slash.
+func directory(parent, name string) string {
+	if strings.HasPrefix(name, "/") {
+		parent = ""
+	}
+	return parent + client.CleanKey(name)
+}
+
+// nameAnd accepts a name and between least and most further arguments.
+func nameAnd(least, most int) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) == 0 || client.CleanKey(args[0]) == "/":
+			return errors.New("a name is required")
+		case len(args)-1 < least:
+			return errors.New("an argument is missing")
+		case len(args)-1 > most:
+			return errors.New("too many arguments")
+		}
+		return nil
+	}
+}
+
+// ttlFlag is a duration that may also be given in seconds, like the --ttl of set.
+type ttlFlag struct{ time.Duration }
+
+func (*ttlFlag) Type() string { return "duration" }
+
+func (f *ttlFlag) Set(text string) (err error) {
+	if _, err := strconv.Atoi(text); err == nil {
+		text += "s"
+	}
+	if f.Duration, err = time.ParseDuration(text); err != nil || f.Duration < time.Second {
+		return errors.New("give at least one second, such as 15, 15s or 2m")
+	}
+	return nil
+}
+
+// printEach prints a sequence until it fails or the user interrupts it.
+func printEach[T any](ctx context.Context, all iter.Seq2[T, error], show func(T) error) error {
+	for item, err := range all {
+		if err == nil {
+			err = show(item)
+		}
+		if err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	return nil
+}

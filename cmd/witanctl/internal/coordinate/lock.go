@@ -1,0 +1,109 @@
+package coordinate
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+func lockCommand(app *cli.App) *cobra.Command {
+	h := &holder{app: app}
+	cmd := &cobra.Command{
+		Use:   "lock NAME [-- COMMAND [ARG...]]",
+		Short: "Hold a lock while a command runs",
+		Long: `Wait for the lock /locks/NAME, run the command, release the lock, and exit as
+the command did. Without a command, print the fencing token and hold the lock
+until interrupted. A NAME that begins with a slash is the directory itself.
+
+The command gets WITAN_FENCING_TOKEN, which is higher for every later holder.
+If the lock is lost, the command is stopped and the exit code is 76.`,
+		Example: `  witanctl lock migration -- ./migrate.sh
+  witanctl lock --wait 0 nightly -- ./report.sh`,
+		Args: nameAnd(0, 0),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			host, _ := os.Hostname()
+			return h.lock(cmd, directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()))
+		},
+	}
+	h.bind(cmd)
+	return cmd
+}
+
+// lock holds a lock, or the leadership of an election, which has the same keys.
+func (h *holder) lock(cmd *cobra.Command, dir, value string) error {
+	ctx := cmd.Context()
+	c, err := h.app.Client(ctx)
+	if err != nil {
+		return err
+	}
+	lock := recipe.Lock{Client: c, Dir: dir, TTL: h.ttl.Duration, Value: value}
+	lease, err := acquire(cmd, h, lock.Acquire, lock.TryAcquire)
+	if err != nil {
+		return err
+	}
+	defer h.release(ctx, lease)
+	if h.command.Given() {
+		return h.run(ctx, lease, h.app.Stdin)
+	}
+	if err := h.app.Result(map[string]any{"key": lease.Key(), "token": lease.Token()}, "%d", lease.Token()); err != nil {
+		return err
+	}
+	select {
+	case <-ctx.Done():
+	case <-lease.Context().Done():
+	}
+	return lost(lease.Err())
+}
+
+func electCommand(app *cli.App) *cobra.Command {
+	h := &holder{app: app}
+	var watch bool
+	cmd := &cobra.Command{
+		Use:   "elect NAME [VALUE [-- COMMAND [ARG...]]]",
+		Short: "Become the leader of an election, or show the leader",
+		Long: `With a VALUE, such as an address, wait to become the leader of /elections/NAME,
+and then behave like lock. Without one, print the value of the leader.`,
+		Example: `  witanctl elect scheduler 10.0.0.5:8080 -- ./scheduler
+  witanctl elect scheduler --watch`,
+		Args: nameAnd(0, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir, hasValue := directory("/elections", args[0]), len(args)-len(h.command.Argv) == 2
+			switch {
+			case hasValue && watch:
+				return cli.Usagef("--watch only observes; leave out the value")
+			case hasValue:
+				return h.lock(cmd, dir, args[1])
+			case h.command.Given():
+				return cli.Usagef("a candidate needs a value: elect NAME VALUE -- COMMAND")
+			}
+			return showLeader(cmd.Context(), app, dir, watch)
+		},
+	}
+	h.bind(cmd)
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "print each new leader, and an empty line when there is none")
+	return cmd
+}
+
+func showLeader(ctx context.Context, app *cli.App, dir string, watch bool) error {
+	show := func(l recipe.Leader) error { return app.Result(l, "%s", cli.Printable(l.Value)) }
+	return app.Do(ctx, func(bounded context.Context, c *client.Client) error {
+		election := recipe.Election{Client: c, Dir: dir}
+		if watch {
+			return printEach(ctx, election.Observe(ctx), show)
+		}
+		leader, err := election.Leader(bounded)
+		if err != nil {
+			return err
+		}
+		if leader.Token == 0 {
+			return fmt.Errorf("%s has no leader; --watch waits for one", dir)
+		}
+		return show(leader)
+	})
+}

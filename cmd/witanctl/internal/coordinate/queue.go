@@ -1,0 +1,121 @@
+package coordinate
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+func queueCommand(app *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "queue",
+		Short: "Hand out jobs to workers",
+		Long: `A queue in /queues/NAME hands out jobs, oldest first. A job that is not
+acknowledged is handed out again, so each is done at least once.`,
+	}
+	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app))
+	return cmd
+}
+
+func newQueue(c *client.Client, name string) recipe.Queue {
+	return recipe.Queue{Client: c, Dir: directory("/queues", name)}
+}
+
+func pushCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "push NAME [VALUE]",
+		Short: "Add a job and print its id",
+		Example: `  witanctl queue push mail ann@example.com
+  witanctl queue push mail < message.json`,
+		Args:        nameAnd(0, 1),
+		Annotations: map[string]string{cli.TakesValue: ""},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := app.Client(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if len(args) == 1 {
+				input, err := app.ReadInput(cmd.Context(), "-")
+				if err != nil || len(input) == 0 {
+					return cmp.Or(err, cli.Usagef("a value is required, as an argument or on standard input"))
+				}
+				args = append(args, string(input))
+			}
+			ctx, cancel := app.Bounded(cmd.Context())
+			defer cancel()
+			id, err := newQueue(c, args[0]).Push(ctx, args[1])
+			if err != nil {
+				return err
+			}
+			return app.Result(map[string]string{"id": id}, "%s", id)
+		},
+	}
+}
+
+func popCommand(app *cli.App) *cobra.Command {
+	h := &holder{app: app}
+	cmd := &cobra.Command{
+		Use:   "pop NAME [-- COMMAND [ARG...]]",
+		Short: "Wait for a job and claim it",
+		Long: `With a command, run it with the job on standard input. The job is acknowledged
+if the command succeeds, and goes back to the queue otherwise.
+
+Without one, print a receipt on the first line and then the job. Pass the
+receipt to 'queue ack' within --ttl.`,
+		Example: `  while witanctl queue pop mail -- ./send.sh; do :; done
+  witanctl queue pop mail --ttl 5m --wait 0`,
+		Args: nameAnd(0, 0),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := app.Client(cmd.Context())
+			if err != nil {
+				return err
+			}
+			q := newQueue(c, args[0])
+			q.TTL = h.ttl.Duration
+			job, err := acquire(cmd, h, q.Pop, q.TryPop)
+			if err != nil {
+				return err
+			}
+			if h.command.Given() {
+				return h.work(cmd.Context(), job)
+			}
+			job.Detach()
+			result := map[string]any{"id": job.ID, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
+			return app.Result(result, "%s\n%s", job.Receipt(), job.Value)
+		},
+	}
+	h.bind(cmd)
+	return cmd
+}
+
+func (h *holder) work(ctx context.Context, job *recipe.Job) error {
+	// A command that was told to stop may exit with 0 before its job is done.
+	if err := cmp.Or(h.run(ctx, job.Lease, strings.NewReader(job.Value), "WITAN_JOB_ID="+job.ID), ctx.Err()); err != nil {
+		h.release(ctx, job.Lease)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), h.ttl.Duration)
+	defer cancel()
+	return lost(job.Ack(ctx))
+}
+
+func ackCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "ack NAME RECEIPT",
+		Short:   "Remove a job that is done",
+		Long:    "Remove a job that is done. If its claim has expired, the job stays and the exit code is 76.",
+		Example: `  witanctl queue ack mail "$receipt"`,
+		Args:    nameAnd(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				return lost(newQueue(c, args[0]).Ack(ctx, args[1]))
+			})
+		},
+	}
+}

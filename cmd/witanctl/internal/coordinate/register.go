@@ -1,0 +1,144 @@
+package coordinate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+// instance is one run of register.
+type instance struct {
+	app      *cli.App
+	command  child.Command
+	registry recipe.Registry
+	address  string
+
+	check                       string
+	checkInterval, checkTimeout time.Duration
+}
+
+func registerCommand(app *cli.App) *cobra.Command {
+	in, ttl := &instance{app: app}, ttlFlag{recipe.DefaultTTL}
+	cmd := &cobra.Command{
+		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
+		Short: "List an instance of a service while it lives",
+		Long: `Keep ADDRESS in /services/NAME while the command runs, or until interrupted.
+With --check it is listed only while the check passes. After an interrupt the
+address is removed first, and then the command is stopped.`,
+		Example: `  witanctl register web 10.0.0.5:8080 --check http://localhost:8080/health -- ./web
+  witanctl register db 10.0.0.6:5432 --check pg_isready`,
+		Args: nameAnd(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
+				return cli.Usagef("--check-interval and --check-timeout must be above 0")
+			}
+			c, err := app.Client(cmd.Context())
+			if err != nil {
+				return err
+			}
+			in.registry, in.address = newRegistry(c, args[0]), args[1]
+			in.registry.TTL = ttl.Duration
+			return in.run(cmd.Context())
+		},
+	}
+	in.command.Bind(cmd)
+	cmd.Flags().Var(&ttl, "ttl", "time after which a dead instance leaves the list")
+	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
+	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
+	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "time after which a health check has failed")
+	return cmd
+}
+
+func (in *instance) run(ctx context.Context) error {
+	if !in.command.Given() {
+		return in.keepListed(ctx)
+	}
+	p, err := in.command.Start(in.app, in.app.Stdin, os.Environ())
+	if err != nil {
+		return err
+	}
+	alive, cancel := context.WithCancel(ctx)
+	go func() {
+		<-p.Done()
+		cancel()
+	}()
+	err = in.keepListed(alive)
+	p.Stop(in.command.KillTimeout)
+	return cmp.Or(err, p.Wait())
+}
+
+// keepListed registers the address whenever it is healthy, until ctx ends.
+func (in *instance) keepListed(ctx context.Context) error {
+	if in.check == "" {
+		return in.registry.Register(ctx, in.address)
+	}
+	for failure := in.probe(ctx); ctx.Err() == nil; {
+		if failure != nil {
+			in.app.Warnf("%s is not listed, its check fails: %v", in.address, failure)
+			failure = in.awaitHealth(ctx, true)
+			continue
+		}
+		in.app.Warnf("%s passes its check", in.address)
+		healthy, cancel := context.WithCancelCause(ctx)
+		go func() { cancel(in.awaitHealth(healthy, false)) }()
+		err := in.registry.Register(healthy, in.address)
+		cancel(nil)
+		if err != nil {
+			return err
+		}
+		failure = context.Cause(healthy)
+	}
+	return nil
+}
+
+// awaitHealth repeats the check until it passes or fails as wanted, and returns its result.
+func (in *instance) awaitHealth(ctx context.Context, passing bool) error {
+	for cli.Sleep(ctx, in.checkInterval) {
+		if err := in.probe(ctx); (err == nil) == passing {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (in *instance) probe(ctx context.Context) error {
+	switch scheme, address, _ := strings.Cut(in.check, "://"); scheme {
+	case "tcp":
+		conn, err := (&net.Dialer{Timeout: in.checkTimeout}).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	case "http", "https":
+		return in.probeHTTP(ctx)
+	}
+	return child.Shell(ctx, in.check, in.checkTimeout, nil)
+}
+
+// probeHTTP uses a new connection and no proxy, so that it tests the instance itself.
+func (in *instance) probeHTTP(ctx context.Context) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, in.check, nil)
+	if err != nil {
+		return err
+	}
+	resp, err := (&http.Client{Timeout: in.checkTimeout, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("status %s", resp.Status)
+	}
+	return nil
+}

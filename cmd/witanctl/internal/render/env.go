@@ -1,0 +1,147 @@
+package render
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// envRun is one run of the command env.
+type envRun struct {
+	app     *cli.App
+	command child.Command
+
+	dir, namePrefix string
+	once, pristine  bool
+	signal          syscall.Signal // 0 to restart
+	delay           time.Duration
+}
+
+func envCommand(app *cli.App) *cobra.Command {
+	e := &envRun{app: app}
+	var signal string
+	cmd := &cobra.Command{
+		Use:   "env PREFIX [-- COMMAND [ARG...]]",
+		Short: "Run a command with keys as environment variables",
+		Long: `Run a command with a variable for each key below PREFIX: PREFIX/db/host becomes
+DB_HOST. Restart it when the variables change, and exit as it does. Without a
+command, print the variables for a shell.`,
+		Example: `  witanctl env /app -- ./server
+  eval "$(witanctl env /app --name-prefix APP_)"`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e.dir, e.signal = args[0], unix.SignalNum("SIG"+strings.TrimPrefix(strings.ToUpper(signal), "SIG"))
+			if signal != "" && e.signal == 0 {
+				return cli.Usagef("--signal: %q is not the name of a signal, such as HUP or USR1", signal)
+			}
+			return e.run(cmd.Context())
+		},
+	}
+	e.command.Bind(cmd)
+	f := cmd.Flags()
+	f.StringVar(&e.namePrefix, "name-prefix", "", "text before each name, so that no key can set PATH or LD_PRELOAD")
+	f.BoolVar(&e.pristine, "pristine", false, "pass on none of witanctl's own variables")
+	f.BoolVar(&e.once, "once", false, "ignore changes")
+	f.StringVar(&signal, "signal", "", "send this signal instead of restarting; the command keeps its old variables")
+	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
+	cmd.MarkFlagsMutuallyExclusive("once", "signal")
+	return cmd
+}
+
+func (e *envRun) run(ctx context.Context) error {
+	c, err := e.app.BulkClient(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := readSnapshot(ctx, c, e.dir, "/")
+	if err != nil {
+		return err
+	}
+	vars, err := newVariables(e.namePrefix, s.values)
+	if err != nil {
+		return fmt.Errorf("%s: %w", e.dir, err)
+	}
+	if len(vars) == 0 {
+		e.app.Warnf("there are no keys below %s", e.dir)
+	}
+	if !e.command.Given() {
+		return e.app.Result(vars, "%s", vars.script())
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	changes := make(chan variables)
+	if !e.once {
+		go e.follow(ctx, c, vars, changes)
+	}
+	return e.supervise(ctx, vars, changes)
+}
+
+// follow sends the variables whenever they differ from the last ones.
+func (e *envRun) follow(ctx context.Context, c *client.Client, last variables, changes chan<- variables) {
+	f := follower{
+		read: func(ctx context.Context) (*snapshot, error) { return readSnapshot(ctx, c, e.dir, "/") },
+		use: func(ctx context.Context, s *snapshot) error {
+			vars, err := newVariables(e.namePrefix, s.values)
+			if err != nil || maps.Equal(vars, last) {
+				return err
+			}
+			select {
+			case changes <- vars:
+				last = vars
+			case <-ctx.Done():
+			}
+			return nil
+		},
+		warn:  func(err error) { e.app.Warnf("%s: %v; the command keeps its variables", e.dir, err) },
+		delay: e.delay,
+	}
+	f.run(ctx)
+}
+
+// supervise runs the command until it exits by itself or ctx ends.
+func (e *envRun) supervise(ctx context.Context, vars variables, changes <-chan variables) error {
+	p, err := e.start(ctx, vars)
+	for err == nil {
+		select {
+		case <-p.Done():
+			return p.Wait()
+		case <-ctx.Done():
+			p.Stop(e.command.KillTimeout)
+			return p.Wait()
+		case vars := <-changes:
+			if e.signal != 0 {
+				p.Signal(e.signal)
+				continue
+			}
+			e.app.Warnf("%s has changed; restarting %s", e.dir, e.command.Argv[0])
+			p.Stop(e.command.KillTimeout)
+			p, err = e.start(ctx, vars)
+		}
+	}
+	return err
+}
+
+func (e *envRun) start(ctx context.Context, vars variables) (*child.Process, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	var env []string
+	if !e.pristine {
+		env = os.Environ()
+	}
+	for _, name := range vars.names() {
+		env = append(env, name+"="+vars[name])
+	}
+	return e.command.Start(e.app, e.app.Stdin, env)
+}

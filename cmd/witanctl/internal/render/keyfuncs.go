@@ -1,0 +1,118 @@
+package render
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// pair is a key with its value, as templates see it.
+type pair struct{ Key, Value string }
+
+// keySet is the pairs of a snapshot, sorted by key.
+type keySet []pair
+
+// keyFuncs returns the template functions that read keys.
+func keyFuncs(values map[string]string) template.FuncMap {
+	var s keySet
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		s = append(s, pair{key, values[key]})
+	}
+	return template.FuncMap{
+		"exists":    s.exists,
+		"get":       s.get,
+		"getv":      s.getv,
+		"gets":      s.gets,
+		"getvs":     s.getvs,
+		"getallkvs": func() []pair { return s },
+		"ls":        s.ls,
+		"lsdir":     s.lsdir,
+	}
+}
+
+func (s keySet) search(key string) (int, bool) {
+	return slices.BinarySearchFunc(s, key, func(p pair, key string) int { return strings.Compare(p.Key, key) })
+}
+
+// withPrefix keeps a lookup inside a loop from scanning all keys.
+func (s keySet) withPrefix(prefix string) keySet {
+	start, _ := s.search(prefix)
+	end := start
+	for end < len(s) && strings.HasPrefix(s[end].Key, prefix) {
+		end++
+	}
+	return s[start:end]
+}
+
+func (s keySet) exists(key string) bool {
+	_, found := s.search(client.CleanKey(key))
+	return found
+}
+
+func (s keySet) get(key string) (pair, error) {
+	i, found := s.search(client.CleanKey(key))
+	if !found {
+		return pair{}, fmt.Errorf("key %s does not exist, or is outside the template's prefix and keys", key)
+	}
+	return s[i], nil
+}
+
+func (s keySet) getv(key string, fallback ...string) (string, error) {
+	p, err := s.get(key)
+	if err != nil && len(fallback) > 0 {
+		return fallback[0], nil
+	}
+	return p.Value, err
+}
+
+func (s keySet) gets(pattern string) ([]pair, error) {
+	pattern = client.CleanKey(pattern)
+	if _, err := path.Match(pattern, ""); err != nil {
+		return nil, fmt.Errorf("%s: %w", pattern, err)
+	}
+	literal := pattern[:strings.IndexAny(pattern+"*", `*?[\`)]
+	matches := []pair{}
+	for _, p := range s.withPrefix(literal) {
+		if ok, _ := path.Match(pattern, p.Key); ok {
+			matches = append(matches, p)
+		}
+	}
+	return matches, nil
+}
+
+// getvs sorts by value, as confd does.
+func (s keySet) getvs(pattern string) ([]string, error) {
+	matches, err := s.gets(pattern)
+	values := make([]string, len(matches))
+	for i, p := range matches {
+		values[i] = p.Value
+	}
+	slices.Sort(values)
+	return values, err
+}
+
+func (s keySet) ls(dir string) []string {
+	if s.exists(dir) {
+		return []string{path.Base(dir)}
+	}
+	return s.children(dir, false)
+}
+
+func (s keySet) lsdir(dir string) []string { return s.children(dir, true) }
+
+func (s keySet) children(dir string, onlyDirs bool) []string {
+	prefix := strings.TrimSuffix(client.CleanKey(dir), "/") + "/"
+	names := []string{}
+	for _, p := range s.withPrefix(prefix) {
+		if name, _, isDir := strings.Cut(p.Key[len(prefix):], "/"); isDir || !onlyDirs {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

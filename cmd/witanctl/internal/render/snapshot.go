@@ -1,0 +1,93 @@
+package render
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// snapshot is the values at and below some keys, its roots.
+type snapshot struct {
+	client  *client.Client
+	values  map[string]string // by key, without the prefix
+	indexes map[string]uint64 // by root: every change up to this index is in values
+}
+
+// readSnapshot reads keys, which are relative to prefix. On witan all are read
+// at one index, so a batch is seen as a whole.
+func readSnapshot(ctx context.Context, c *client.Client, prefix string, keys ...string) (*snapshot, error) {
+	s := &snapshot{client: c, values: map[string]string{}, indexes: map[string]uint64{}}
+	prefix = strings.TrimSuffix(client.CleanKey(prefix), "/")
+	for _, key := range keys {
+		root := path.Join(prefix, client.CleanKey(key))
+		index, err := s.read(ctx, prefix, root, client.GetOptions{Quorum: true})
+		if err != nil {
+			return nil, err
+		}
+		s.indexes[root] = index
+	}
+	indexes := slices.Sorted(maps.Values(s.indexes))
+	newest := indexes[len(indexes)-1]
+	if indexes[0] == newest {
+		return s, nil
+	}
+	clear(s.values)
+	for root := range s.indexes {
+		// etcd ignores the indexes; Quorum keeps its answer from being older than the first.
+		if _, err := s.read(ctx, prefix, root, client.GetOptions{Quorum: true, MinIndex: newest, AtIndex: newest}); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// read adds the values of one root, which need not exist, and returns their index.
+func (s *snapshot) read(ctx context.Context, prefix, root string, opts client.GetOptions) (index uint64, _ error) {
+	opts.Recursive, opts.Base64 = true, true
+	for page, err := range s.client.Pages(ctx, root, &opts) {
+		if e, ok := errors.AsType[*client.Error](err); ok && (e.Code == client.ErrKeyNotFound || e.Code == client.ErrNotDir) {
+			return e.Index, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		index = cmp.Or(index, page.Index)
+		for n := range page.Node.All() {
+			if !n.Dir {
+				s.values[client.CleanKey(strings.TrimPrefix(n.Key, prefix))] = n.Value
+			}
+		}
+	}
+	return index, nil
+}
+
+// awaitChange returns nil when the snapshot may be out of date, or after limit unless that is 0.
+func (s *snapshot) awaitChange(ctx context.Context, limit time.Duration) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	first := make(chan error, len(s.indexes)+1)
+	for root, index := range s.indexes {
+		go func() { first <- s.awaitRoot(ctx, root, index) }()
+	}
+	if limit > 0 {
+		defer time.AfterFunc(limit, func() { first <- nil }).Stop()
+	}
+	return <-first
+}
+
+// awaitRoot differs from Client.AwaitChange in that it fails when no endpoint
+// answers, so that the user hears of it.
+func (s *snapshot) awaitRoot(ctx context.Context, root string, index uint64) (err error) {
+	reachable := func(err error) bool { return !errors.As(err, new(*client.UnavailableError)) }
+	for _, err = range s.client.Watch(ctx, root, &client.WatchOptions{Recursive: true, Since: index + 1, Snapshot: true, Retry: reachable}) {
+		break
+	}
+	return err
+}

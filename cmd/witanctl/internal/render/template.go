@@ -1,0 +1,175 @@
+package render
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// Commands returns template and env.
+func Commands(app *cli.App) []*cobra.Command {
+	return []*cobra.Command{templateCommand(app), envCommand(app)}
+}
+
+// templateRun is one run of the command template.
+type templateRun struct {
+	app       *cli.App
+	installer installer
+
+	given           resource // on the command line
+	config, confdir string
+	once, dryRun    bool
+	delay, interval time.Duration
+}
+
+func templateCommand(app *cli.App) *cobra.Command {
+	t := &templateRun{app: app, installer: installer{output: app.Stderr}}
+	cmd := &cobra.Command{
+		Use:   "template {SOURCE [DEST] | --config FILE | --confdir DIR}",
+		Short: "Keep files rendered from keys",
+		Long: `Render a Go template with confd's functions (getv, getvs, gets, ls, json and
+more), and again after each change of its keys. DEST is checked, replaced
+atomically and reloaded only if it differs. Without DEST, print the result once.
+docs/templates.md lists the functions and the fields of the files.`,
+		Example: `  witanctl template app.conf.tmpl --prefix /app
+  witanctl template nginx.tmpl /etc/nginx/nginx.conf --keys /services/web \
+    --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
+  witanctl template --confdir /etc/confd --once`,
+		Args: cobra.MaximumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd.Context(), args) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&t.config, "config", "", "TOML or YAML file with a list of templates")
+	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with conf.d and templates in it")
+	f.StringVar(&t.given.Prefix, "prefix", "", "directory that all keys are relative to")
+	f.StringSliceVar(&t.given.Keys, "keys", nil, "keys and directories to read and watch (default: all below the prefix)")
+	f.StringVar(&t.given.Mode, "mode", "", "mode of DEST (default: unchanged, or 0644)")
+	f.StringVar(&t.given.Owner, "owner", "", "user that owns DEST, by name or number")
+	f.StringVar(&t.given.Group, "group", "", "group of DEST, by name or number")
+	f.StringVar(&t.given.Check, "check", "", "shell command that must accept the new file, which is {{.src}}")
+	f.StringVar(&t.given.Reload, "reload", "", "shell command to run after DEST has changed")
+	f.BoolVar(&t.once, "once", false, "render once and exit")
+	f.BoolVar(&t.dryRun, "dry-run", false, "print the results once; write and run nothing")
+	f.DurationVar(&t.delay, "delay", defaultDelay, "time to collect further changes before rendering")
+	f.DurationVar(&t.interval, "interval", 0, "also render this often without a change, as DNS lookups need")
+	f.DurationVar(&t.installer.timeout, "command-timeout", time.Minute, "time after which a check or a reload has failed")
+	for _, name := range []string{"keys", "mode", "owner", "group", "check", "reload"} {
+		cmd.MarkFlagsMutuallyExclusive("config", "confdir", name)
+	}
+	return cmd
+}
+
+func (t *templateRun) run(ctx context.Context, args []string) error {
+	resources, err := t.load(args)
+	if err == nil {
+		err = t.prepare(ctx, resources)
+	}
+	if err != nil {
+		return err
+	}
+	c, err := t.app.BulkClient(ctx)
+	if err != nil {
+		return err
+	}
+	if t.once || t.dryRun {
+		return t.renderOnce(ctx, c, resources)
+	}
+	var running sync.WaitGroup
+	for _, r := range resources {
+		f := follower{
+			read:  func(ctx context.Context) (*snapshot, error) { return readSnapshot(ctx, c, r.Prefix, r.Keys...) },
+			use:   func(ctx context.Context, s *snapshot) error { return t.update(ctx, r, s) },
+			warn:  func(err error) { t.app.Warnf("%s: %v; trying again", r.Dest, err) },
+			delay: t.delay, interval: t.interval,
+		}
+		running.Go(func() { f.run(ctx) })
+	}
+	running.Wait()
+	return nil
+}
+
+func (t *templateRun) load(args []string) ([]resource, error) {
+	switch fromFiles := t.config != "" || t.confdir != ""; {
+	case fromFiles == (len(args) > 0):
+		return nil, cli.Usagef("give one of a template file, --config and --confdir")
+	case t.config != "":
+		return loadConfig(t.config)
+	case t.confdir != "":
+		return loadConfdir(t.confdir, t.app.Warnf)
+	case len(args) == 2:
+		t.given.Dest = args[1]
+	default:
+		t.dryRun = true
+	}
+	t.given.Src = args[0]
+	return []resource{t.given}, nil
+}
+
+// prepare fills in defaults, and finds the mistakes that no change of keys can cure.
+func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
+	if len(resources) == 0 {
+		return cli.Usagef("%s has no templates", cmp.Or(t.config, t.confdir))
+	}
+	taken := make(map[string]bool)
+	for i := range resources {
+		r := &resources[i]
+		r.Prefix = cmp.Or(t.given.Prefix, r.Prefix)
+		if len(r.Keys) == 0 {
+			r.Keys = []string{"/"}
+		}
+		if taken[r.Dest] {
+			return cli.Usagef("%s is the dest of two templates", r.Dest)
+		}
+		taken[r.Dest] = true
+		if _, err := r.parse(ctx, nil); err != nil {
+			return err
+		}
+		if _, err := r.permissions(nil); err != nil && !t.dryRun {
+			return fmt.Errorf("%s: %w", r.Dest, err)
+		}
+	}
+	return nil
+}
+
+// renderOnce tries every resource, also after one has failed.
+func (t *templateRun) renderOnce(ctx context.Context, c *client.Client, resources []resource) error {
+	var failures []error
+	for _, r := range resources {
+		if t.dryRun && len(resources) > 1 && !t.app.JSON() {
+			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", r.Dest)
+		}
+		s, err := readSnapshot(ctx, c, r.Prefix, r.Keys...)
+		if err == nil {
+			err = t.update(ctx, r, s)
+		}
+		if err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(r.Dest, r.Src), err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error {
+	content, err := r.render(ctx, s.values)
+	switch {
+	case err != nil:
+		return err
+	case t.dryRun && t.app.JSON():
+		return t.app.PrintJSON(map[string]string{"dest": r.Dest, "content": string(content)})
+	case t.dryRun:
+		_, err := t.app.Stdout.Write(content)
+		return err
+	}
+	if changed, err := t.installer.install(ctx, r, content); err != nil || !changed {
+		return err
+	}
+	return t.app.Result(map[string]string{"updated": r.Dest}, "updated %s", r.Dest)
+}

@@ -1,0 +1,53 @@
+package render
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// maxVariableBytes is Linux's limit for "NAME=value" with its final NUL.
+const maxVariableBytes = 128 << 10
+
+// notInName matches what a shell does not accept in the name of a variable.
+var notInName = regexp.MustCompile(`[^A-Z0-9_]`)
+
+// variables are environment variables by name.
+type variables map[string]string
+
+// newVariables converts the values of a snapshot. It refuses values that no
+// process can start with, so that a running one is not stopped for them.
+func newVariables(namePrefix string, values map[string]string) (variables, error) {
+	vars, keys := variables{}, map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if key == "/" {
+			return nil, errors.New("not a directory; give the directory above it")
+		}
+		name, value := notInName.ReplaceAllString(strings.ToUpper(namePrefix+key[1:]), "_"), values[key]
+		if '0' <= name[0] && name[0] <= '9' {
+			name = "_" + name
+		}
+		if other, taken := keys[name]; taken {
+			return nil, fmt.Errorf("both %q and %q become %s; rename one", other, key, name)
+		}
+		if strings.Contains(value, "\x00") || len(name+"=")+len(value) >= maxVariableBytes {
+			return nil, fmt.Errorf("%q has a NUL byte or more than 128 KiB; write it to a file with 'witanctl template'", key)
+		}
+		vars[name], keys[name] = value, key
+	}
+	return vars, nil
+}
+
+func (v variables) names() []string { return slices.Sorted(maps.Keys(v)) }
+
+// script returns shell commands that set the variables.
+func (v variables) script() string {
+	var lines []string
+	for _, name := range v.names() {
+		lines = append(lines, "export "+name+"='"+strings.ReplaceAll(v[name], "'", `'\''`)+"'")
+	}
+	return strings.Join(lines, "\n")
+}
