@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"time"
 )
 
 // Call sends in as JSON to target, an escaped path with an optional query, and
@@ -40,6 +41,7 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 		if err != nil {
 			return nil, err
 		}
+		resp.Body = timedBody{resp.Body.(cancelOnClose), c.config.Timeout}
 		err = decodeResponse(resp, out)
 		_ = resp.Body.Close()
 		if errors.Is(err, ErrInvalidIndex) && isWrite(req) {
@@ -53,6 +55,21 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 			return resp.Header, err
 		}
 	}
+}
+
+// timedBody gives up on a member that hangs in the middle of an answer.
+type timedBody struct {
+	cancelOnClose
+	limit time.Duration // for each read
+}
+
+func (b timedBody) Read(p []byte) (int, error) {
+	timer := time.AfterFunc(b.limit, b.cancel)
+	n, err := b.ReadCloser.Read(p)
+	if !timer.Stop() && !errors.Is(err, io.EOF) {
+		err = fmt.Errorf("nothing has arrived for %s", b.limit)
+	}
+	return n, err
 }
 
 func decodeResponse(resp *http.Response, out any) error {

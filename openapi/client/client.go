@@ -39,7 +39,7 @@ type Config struct {
 	TLS *tls.Config
 	// Transport sends the requests. It must not repeat writes by itself.
 	Transport http.RoundTripper
-	// Timeout is how long one endpoint may take to begin its answer; 10 s by
+	// Timeout is how long one endpoint may be silent before or in its answer; 10 s by
 	// default. It does not limit how long a watch waits.
 	Timeout time.Duration
 }

@@ -19,3 +19,5 @@
 // To read your own writes after a fail-over or through a gateway, set
 // [GetOptions.MinIndex] to [Client.Index], or set [GetOptions.Quorum].
 package client
+
+//go:generate go run -C api github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../../openapi.yaml

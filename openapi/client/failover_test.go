@@ -73,6 +73,16 @@ func TestEndpointsThatHang(t *testing.T) {
 	wantEqual(t, ok && len(e.Errors) == 2, true)
 }
 
+func TestAnswerThatHangs(t *testing.T) {
+	hanging := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		w.(http.Flusher).Flush()
+		<-r.Context().Done()
+	})
+	c, ctx := must(client.New(client.Config{Endpoints: []string{hanging}, Timeout: 50 * time.Millisecond})), testContext(t)
+	wantEqual(t, client.IsTemporary(errorOf(c.Get(ctx, "k", nil))), true)
+	wantError(t, ctx.Err(), nil)
+}
+
 func TestSyncKeepsThePasswordEncrypted(t *testing.T) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user == "ann" && password == "secret" {

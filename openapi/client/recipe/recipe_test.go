@@ -16,11 +16,15 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-func TestRecipes(t *testing.T) { testRecipes(t, witantest.Start(t, "--groups", "4").URL) }
+func TestRecipes(t *testing.T) {
+	endpoint := witantest.Start(t, "--groups", "4").URL
+	testRecipes(t, endpoint)
+	t.Run("guard", func(t *testing.T) { testGuard(newFixture(t, endpoint)) })
+}
 
 func testRecipes(t *testing.T, endpoint string) {
 	for name, test := range map[string]func(fixture){
-		"exclusion": testExclusion, "lost place": testLostPlace, "partition": testPartition,
+		"exclusion": testExclusion, "lost place": testLostPlace, "partition": testPartition, "renewal": testRenewal,
 		"cancellation": testCancellation, "lost answers": testLostAnswers, "election": testElection,
 		"claims": testClaims, "workers": testWorkers, "barrier": testBarrier, "registry": testRegistry,
 	} {
@@ -46,6 +50,27 @@ func testExclusion(f fixture) {
 	}
 	contenders.Wait()
 	f.wantEqual(len(f.leaseKeys()), 0)
+}
+
+func testGuard(f fixture) {
+	write := client.Op{Op: client.OpSet, Key: f.dir + "/data"}
+	old := must(f.lock().Acquire(f.ctx))
+	f.wantError(errorOf(f.client.Batch(f.ctx, old.Guard(), write)), nil)
+	must(f.client.Delete(f.ctx, old.Key(), nil))
+	defer must(f.lock().Acquire(f.ctx)).Detach()
+	f.wantError(errorOf(f.client.Batch(f.ctx, old.Guard(), write)), client.ErrKeyNotFound)
+}
+
+// A lease outlives its TTL. A busy machine may need several attempts, with longer TTLs.
+func testRenewal(f fixture) {
+	lock := f.lock()
+	lock.TTL = 0
+	witantest.Eventually(f, "a lease is renewed", func() bool {
+		lock.TTL += time.Second
+		lease := must(lock.Acquire(f.ctx))
+		defer lease.abort(f.ctx)
+		return sleep(lease.Context(), lock.TTL*3/2)
+	})
 }
 
 // Deleting a key stands for its expiry while the owner is paused.
