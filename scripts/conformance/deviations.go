@@ -300,9 +300,9 @@ func answerDeviations() []deviation {
 		},
 	}, {
 		name: "metrics-format", where: "docs/monitoring.md",
-		why: "the Content-Type of /metrics has the parameters of a newer Prometheus library",
+		why: "/metrics has the Content-Type and Vary of a newer Prometheus library",
 		explains: func(x *exchange, d difference) bool {
-			return x.reqs[left].path() == "/metrics" && d.class == "header:Content-Type"
+			return x.reqs[left].path() == "/metrics" && (d.class == "header:Content-Type" || d.class == "header:Vary")
 		},
 	}, {
 		name: "no-expvar", where: "docs/monitoring.md",
