@@ -255,3 +255,25 @@ func TestAuthGuestSetting(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkAuth shows what a verified password and a permission add to a GET.
+func BenchmarkAuth(b *testing.B) {
+	for _, state := range []string{"off", "on"} {
+		b.Run(state, func(b *testing.B) {
+			m := newMember(b)
+			set(m, "/app/a", "value")
+			addUser(b, m, "app", "/app/*", "")
+			if state == "on" {
+				enableAuth(b, m)
+			}
+			h, w := httpapi.NewServer(m, httpapi.Config{}).Handler(), discard{http.Header{}}
+			r := httptest.NewRequest(http.MethodGet, "/v2/keys/app/a", nil)
+			r.SetBasicAuth("app", "pw")
+			b.ReportAllocs()
+			for b.Loop() {
+				clear(w.h)
+				h.ServeHTTP(w, r)
+			}
+		})
+	}
+}
