@@ -189,6 +189,9 @@ func (n *Node) Healthy(ctx context.Context) error {
 // Caught reports whether the member has caught up with its cluster since it started.
 func (n *Node) Caught() bool { return n.caught.Load() }
 
+// ReadOnly reports whether writes are refused with ErrReadOnly.
+func (n *Node) ReadOnly() bool { return n.readOnly.Load() }
+
 // readIndex returns when this replica has applied everything that was
 // committed when it was called (Raft §6.4). It does not touch the log.
 func (g *raftGroup) readIndex(ctx context.Context) error {

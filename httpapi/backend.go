@@ -40,6 +40,8 @@ type Backend interface {
 	Healthy(ctx context.Context) error
 	// Caught reports whether the member has caught up with its cluster since it started.
 	Caught() bool
+	// ReadOnly reports whether writes are refused because the disk is nearly full.
+	ReadOnly() bool
 }
 
 // Users is the cluster's table of users and roles.

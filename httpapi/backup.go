@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -48,7 +47,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	begun := time.Now()
-	out := &backupWriter{w: w, client: http.NewResponseController(w)}
+	out := &backupWriter{w: w}
 	if err := b.WriteTo(out, r.Context().Done()); err != nil {
 		if out.written == 0 {
 			h.Del("Content-Disposition")
@@ -68,17 +67,15 @@ func backupName(info store.BackupInfo) string {
 	return fmt.Sprintf("witan-%x-%d.wbk", info.ClusterID, info.Index)
 }
 
-// backupWriter writes in pieces, and gives up a client that does not take one.
+// backupWriter writes in pieces, each of which has the connection's write timeout.
 type backupWriter struct {
 	w       io.Writer
-	client  *http.ResponseController
 	written int64
 }
 
 func (b *backupWriter) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		n := min(len(rest), writeChunk)
-		_ = b.client.SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 		n, err := b.w.Write(rest[:n])
 		b.written += int64(n)
 		if err != nil {

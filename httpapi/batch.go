@@ -3,7 +3,6 @@ package httpapi
 import (
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
@@ -104,6 +103,5 @@ func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields 
 		writeAnswer(w, http.StatusOK, a, buf.b)
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(s.writeTimeout)) // a writer without a connection has none
 	writeBody(w, buf.b)
 }

@@ -59,9 +59,8 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 
 // explain turns an error into a status and what the client is told.
 //
-// Everything that is not the client's mistake is 500 with code 300, as in
-// etcd, a full disk included: v2 clients go to another member on any 5xx and
-// repeat on 300, and another member may well have room.
+// Everything that is not the client's mistake has code 300, as in etcd: v2 clients
+// go to another member on any 5xx. The status is 503 if nothing was done.
 func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
 	var refused *store.Error
 	var large *tooLargeError
@@ -79,6 +78,8 @@ func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
 		return http.StatusGatewayTimeout, &store.Error{Code: store.CodeRaftInternal, Cause: err.Error()}
 	case errors.Is(err, budget.ErrExhausted):
 		return http.StatusServiceUnavailable, &store.Error{Code: store.CodeRaftInternal, Cause: budget.ErrExhausted.Error()}
+	case errors.Is(err, cluster.ErrReadOnly):
+		return http.StatusServiceUnavailable, &store.Error{Code: store.CodeRaftInternal, Cause: cluster.ErrReadOnly.Error()}
 	case errors.Is(err, context.Canceled): // the client is gone
 	default:
 		s.failures.Warn().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Str("client", r.RemoteAddr).Msg("a request failed")
@@ -89,7 +90,7 @@ func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
 // causeOf returns the text clients know for an error of the cluster, without
 // what was wrapped around it for the log.
 func causeOf(err error) string {
-	for _, known := range []error{cluster.ErrTimeoutLeader, cluster.ErrTimeout, cluster.ErrStopped, cluster.ErrReadOnly} {
+	for _, known := range []error{cluster.ErrTimeoutLeader, cluster.ErrTimeout, cluster.ErrStopped} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

@@ -42,7 +42,7 @@ func TestExplain(t *testing.T) {
 		{wrap(cluster.ErrTimeout), 500, store.Error{Code: 300, Cause: "etcdserver: request timed out"}},
 		{wrap(cluster.ErrTimeoutLeader), 500, store.Error{Code: 300, Cause: "etcdserver: request timed out, possibly due to previous leader failure"}},
 		{wrap(cluster.ErrStopped), 500, store.Error{Code: 300, Cause: "etcdserver: server stopped"}},
-		{wrap(cluster.ErrReadOnly), 500, store.Error{Code: 300, Cause: cluster.ErrReadOnly.Error()}},
+		{wrap(cluster.ErrReadOnly), 503, store.Error{Code: 300, Cause: cluster.ErrReadOnly.Error()}},
 		{wrap(cluster.ErrIndexTooHigh), 400, store.Error{Code: 203, Cause: cluster.ErrIndexTooHigh.Error()}},
 		{context.Canceled, 500, store.Error{Code: 300, Cause: "context canceled"}},
 		{errors.New("disk on fire"), 500, store.Error{Code: 300, Cause: "disk on fire"}},

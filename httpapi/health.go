@@ -15,15 +15,21 @@ import (
 // healthTimeout is how long a quorum may take to answer (contract §4.5).
 const healthTimeout = time.Second
 
+const lowDisk = "the disk is nearly full, so writes are refused"
+
 func (s *Server) healthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	return s.backend.Healthy(ctx)
 }
 
-// handleHealth says whether a quorum answers, in the form of etcd 3.4.
+// handleHealth says whether a quorum answers and writes are taken, in the form of etcd 3.4.
 func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(headerContentType, "text/plain; charset=utf-8")
+	if s.backend.ReadOnly() {
+		http.Error(w, `{"health":"false","reason":"`+lowDisk+`"}`, http.StatusServiceUnavailable)
+		return
+	}
 	if s.healthy(r.Context()) != nil {
 		http.Error(w, `{"health":"false"}`, http.StatusServiceUnavailable)
 		return
@@ -43,6 +49,7 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 		httpserver.Require("started", s.backend.Caught(), "the member has not caught up with its cluster since it started"),
 		httpserver.Require("leader", hasLeader, "the cluster has no leader"),
 		quorum,
+		httpserver.Require("disk", !s.backend.ReadOnly(), lowDisk),
 	)
 }
 

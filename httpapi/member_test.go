@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -254,5 +255,7 @@ func (m *member) OpenBackup(context.Context) (*store.Backup, error) {
 }
 
 func (m *member) Healthy(context.Context) error { return m.failing() }
+
+func (m *member) ReadOnly() bool { return errors.Is(m.failing(), cluster.ErrReadOnly) }
 
 func (m *member) Caught() bool { return m.failing() == nil }

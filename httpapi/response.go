@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -79,17 +78,15 @@ func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
 	w.WriteHeader(status)
 }
 
-// writeBody sends body. A client that is gone is of no interest, so errors
-// are not either.
+// writeBody sends body in pieces, each of which has the connection's write timeout.
+// A client that is gone is of no interest, so errors are not either.
 func writeBody(w http.ResponseWriter, body []byte) {
 	if len(body) <= writeChunk {
 		_, _ = w.Write(body)
 		return
 	}
-	client := http.NewResponseController(w)
 	for len(body) > 0 {
 		n := min(len(body), writeChunk)
-		_ = client.SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 		if _, err := w.Write(body[:n]); err != nil {
 			return
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-playground/validator/v10"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -79,6 +80,14 @@ type Config struct {
 	// Pprof serves /debug/pprof/.
 	Pprof bool
 
+	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. 0 means the
+	// constants of these names.
+	MaxKeyBytes, MaxKeyDepth int
+
+	// Limits and Admission bound what clients may use (docs/limits.md).
+	Limits    httpserver.Limits
+	Admission admission.Limits
+
 	// BodyGrace is how long the body of a request may take in any case; 0
 	// means 30 s (see httpserver.Receiver).
 	BodyGrace time.Duration
@@ -97,7 +106,8 @@ type Server struct {
 	http         *http.Server
 	versions     []byte // the answer to /version
 	bodies       httpserver.Receiver
-	writeTimeout time.Duration       // httpserver.WriteTimeout, but in tests
+	writeTimeout time.Duration // of config.Limits
+	limiter      *admission.Limiter
 	validator    *validator.Validate // of bodies in JSON
 
 	passwords *password.Checker
@@ -154,13 +164,14 @@ func newServer(c Config) *Server {
 		c.Observer = observe.New(observe.Config{Logger: c.Logger})
 		c.Logger = c.Observer.Logger()
 	}
-	memory := budget.ForProcess(c.MemoryLimit)
+	c.Limits = c.Limits.WithDefaults()
+	memory := c.Limits.NewBudget(c.MemoryLimit)
 	s := &Server{
 		config:       c,
 		log:          c.Logger.With().Str("component", "httpapi").Logger(),
 		versions:     encodeVersions(c.Version),
-		bodies:       httpserver.Receiver{Grace: c.BodyGrace, Memory: memory},
-		writeTimeout: httpserver.WriteTimeout,
+		bodies:       httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
+		writeTimeout: c.Limits.WriteTimeout,
 		memory:       memory,
 		turns:        make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		backups:      make(chan struct{}, maxBackups),
@@ -176,13 +187,14 @@ func newServer(c Config) *Server {
 		Handler:       handler,
 		Context:       base,
 		Encode:        encodeEvent,
-		WriteTimeout:  httpserver.WriteTimeout,
+		WriteTimeout:  c.Limits.WriteTimeout,
 		MaxStalled:    min(memory.Limit()/4, maxStalled),
-		HeaderTimeout: httpserver.HeaderTimeout,
-		IdleTimeout:   httpserver.IdleTimeout,
+		HeaderTimeout: c.Limits.HeaderTimeout,
+		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,
 	})
-	s.http = httpserver.New(handler, base, s.log)
+	s.limiter = admission.New(c.Admission, s.parked.Watches)
+	s.http = httpserver.New(handler, base, c.Limits, s.log)
 	return s
 }
 

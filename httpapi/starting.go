@@ -24,7 +24,7 @@ func NewStartingServer(c Config) *Server {
 // Start makes a Server serve b, which must know its cluster's id already. Connections
 // that were accepted before go on. It is called once.
 func (s *Server) Start(b Backend) {
-	b = traced(b, s.config.Observer.Tracer())
+	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
 	s.guest = &caller{users: b}
 	s.backend = &guardedBackend{Backend: b, guest: s.guest}
 	users, _ := b.LocalAuth()

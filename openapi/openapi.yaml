@@ -28,6 +28,7 @@ info:
     | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
     | 201, 202, 203, 209, 210, 211, 212, 213 | 400 | a parameter, a form or a key cannot be used; `cause` says which |
     | 300 | 500, 503, 504 | no quorum, a member that starts or is short of something; try again or another member |
+    | 300 | 429 | too many requests per second; nothing was done, wait for `Retry-After` |
     | 400, 401 | 400 | a watch was ended, or asks for changes that are no longer kept |
   license:
     name: Apache-2.0
@@ -1049,7 +1050,7 @@ paths:
       summary: Whether a quorum answers
       responses:
         '200': &health
-          description: '`{"health":"true"}`, or `"false"` with status 503.'
+          description: '`{"health":"true"}`, or `"false"` with status 503: without a quorum or, with a `reason`, when the disk is nearly full.'
           content:
             text/plain:
               schema: { type: string }
@@ -1059,6 +1060,7 @@ paths:
                 type: object
                 properties:
                   health: { type: string, enum: ['true', 'false'] }
+                  reason: { type: string }
         '503': *health
     head:
       tags: [health]

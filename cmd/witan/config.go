@@ -82,6 +82,7 @@ type config struct {
 	Version     bool   `flag:"version"`
 	Help        bool   `flag:"help"`
 
+	Limits      limitFlags
 	TLS         tlsFlags
 	credentials *credentials // loaded from TLS by openTLS
 
@@ -118,7 +119,8 @@ func defaultConfig() config {
 		LogLevel:        "info",
 		StrictReconfig:  true,
 
-		TLS: tlsFlags{MinVersion: "TLS1.2", AutoYears: 1},
+		Limits: defaultLimits(),
+		TLS:    tlsFlags{MinVersion: "TLS1.2", AutoYears: 1},
 
 		DiscoveryFallback: "proxy",
 		Proxy:             "off",

@@ -46,6 +46,7 @@ func newFlagTable(c *config) *flagTable {
 	t.defineAccess(c)
 	t.defineTLS(&c.TLS)
 	t.defineOwn(c)
+	t.defineLimits(&c.Limits)
 	t.defineMonitoring(c)
 	t.defineOther(c)
 	t.defineOlder(c)

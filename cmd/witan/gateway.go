@@ -40,7 +40,7 @@ func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
 	// Clients are answered from the beginning, if only that no member is known.
 	var serving sync.WaitGroup
 	ended := make(chan error, len(clients))
-	limit := make(slots, (files-reservedFiles)/2) // every client may need a connection to a member
+	limit := c.Limits.slots((files-reservedFiles)/2, clients) // every client may need a connection to a member
 	for _, l := range clients {
 		serving.Go(func() { ended <- g.Serve(l.withTLS(limit.limit(l), c.credentials)) })
 	}
@@ -142,5 +142,7 @@ func (c *config) gateway(m memory, log zerolog.Logger) gateway.Config {
 		DialTimeout:  ms(c.ProxyDialTimeout),
 		WriteTimeout: ms(c.ProxyWriteTimeout),
 		ReadTimeout:  ms(c.ProxyReadTimeout),
+
+		Limits: c.Limits.server(), Admission: c.Limits.admission(), BodyGrace: c.Limits.BodyTimeout,
 	}
 }

@@ -34,6 +34,7 @@ usage: witan health [--endpoints URL,URL] [--wait TIME] [--name=value …]
 It prints one line for each endpoint, and ends with status 1 unless all are healthy.
 The local member is found by the WITAN_* and ETCD_* variables and the configuration
 file they name: the first of its listen-metrics-urls, or else of its listen-client-urls.
+If that is https, the member's own certificate files are used.
 `
 
 const (
@@ -47,6 +48,7 @@ type healthOptions struct {
 	live                      bool
 	timeout, wait             time.Duration
 	caFile, certFile, keyFile string
+	serverName                string // to verify, "" = the endpoint's host
 }
 
 // runHealth is `witan health`.
@@ -112,6 +114,9 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	}
 	local, err := localEndpoint(env)
 	o.endpoints = stringList{local}
+	if isHTTPS(local) {
+		err = o.useLocalTLS(env)
+	}
 	return o, err
 }
 
@@ -138,7 +143,7 @@ func localEndpoint(env []string) (string, error) {
 
 // client returns a client that ignores HTTP_PROXY: a proxy's health is not the question.
 func (o *healthOptions) client() (*http.Client, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
 	if o.caFile != "" {
 		pem, err := os.ReadFile(o.caFile)
 		if err != nil {

@@ -27,7 +27,7 @@ func families() []family {
 		{"metric-", "--listen-metrics-urls uses the TLS settings for clients"},
 		{"wal-dir", "the log is kept inside --data-dir"},
 		{"max-snapshots max-wals snapshot-catchup-", noDisk},
-		{"max-request-bytes", "--max-value-bytes limits values"},
+		{"max-request-bytes", "--max-value-bytes limits values, and --max-body-bytes bodies"},
 		{"auto-compaction-", "--event-history limits the history"},
 		{"pre-vote", "it is always on"},
 		{"v2-", "the v2 API is always on"},

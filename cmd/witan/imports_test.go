@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"cmd/witan/internal/s3", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn"},
+			ours:   []string{"cmd/witan/internal/s3", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -47,7 +47,7 @@ func rooms() map[string]room {
 		},
 		"cmd/witan/internal/s3": {reason: "it stores files and need not know what is in them"},
 		"httpapi": {
-			ours:   []string{"cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
+			ours:   []string{"httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
@@ -67,8 +67,12 @@ func rooms() map[string]room {
 		},
 		"httpapi/observe": {ours: []string{"httpapi/httpserver"}, reason: "it observes members and gateways alike"},
 		"httpapi/tracing": {reason: "it sends spans and need not know of what"},
+		"httpapi/admission": {
+			ours:   []string{"httpapi/httpserver", "store"},
+			reason: "it counts requests for members and gateways alike; of store it knows Error",
+		},
 		"httpapi/gateway": {
-			ours:   []string{"httpapi/budget", "httpapi/httpserver", "httpapi/observe", "store", "httpapi/tlsconn"},
+			ours:   []string{"httpapi/admission", "httpapi/budget", "httpapi/httpserver", "httpapi/observe", "store", "httpapi/tlsconn"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},

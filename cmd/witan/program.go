@@ -96,6 +96,7 @@ func open(ctx context.Context, c config, log zerolog.Logger) (p *program, err er
 
 // serve answers clients on all listeners.
 func (p *program) serve(files *descriptors) {
+	files.slots = p.config.Limits.slots(cap(files.slots), p.clients)
 	p.ended = make(chan error, len(p.clients))
 	for _, l := range p.clients {
 		p.serving.Go(func() { p.ended <- p.server.Serve(l.withTLS(files.share(l), p.config.credentials)) })
@@ -221,5 +222,9 @@ func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 		BcryptCost:    c.BcryptCost,
 		CertUsers:     c.TLS.Client.CertAuth,
 		Pprof:         c.EnablePprof,
+		CertUsers:     c.TLS.Client.CertAuth,
+
+		Limits: c.Limits.server(), Admission: c.Limits.admission(), BodyGrace: c.Limits.BodyTimeout,
+		MaxKeyBytes: c.Limits.KeyBytes, MaxKeyDepth: c.Limits.KeyDepth,
 	}
 }

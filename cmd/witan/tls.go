@@ -46,6 +46,7 @@ func (c *config) openTLS(m memory, log zerolog.Logger) (err error) {
 	f := &c.TLS
 	clients := c.tlsConfig(&f.Client, "client", slices.Concat(c.ListenClient, c.ListenMetrics), c.AdvertiseClient, log)
 	clients.MaxHandshakes = int(min(m.limit/memoryPerHandshake, maxHandshakes))
+	clients.HandshakeTimeout = c.Limits.HandshakeTimeout
 	peers := c.tlsConfig(&f.Peer, "peer", c.ListenPeer, c.AdvertisePeer, log)
 	peers.Peers = true
 

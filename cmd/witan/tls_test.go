@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
@@ -157,6 +158,25 @@ func TestOpenPeerPortWarning(t *testing.T) {
 		var log strings.Builder
 		if c.warnOfOpenPeerPort(newLogger(&log, "warn")); strings.Contains(log.String(), "NOT PROTECTED") != warns {
 			t.Errorf("%s: the log is %q", args, log.String())
+		}
+	}
+}
+
+func TestHealthOfLocalMemberWithTLS(t *testing.T) {
+	t.Parallel()
+	ca := tlstest.NewCA(t)
+	cert := ca.Issue("a", tlstest.WrongHost)
+	for _, env := range [][]string{
+		{"ETCD_AUTO_TLS=true"},
+		{"ETCD_CERT_FILE=" + cert.File, "ETCD_KEY_FILE=" + cert.KeyFile, "ETCD_TRUSTED_CA_FILE=" + ca.File},
+	} {
+		u := freeHTTPS(t)
+		cmd := exec.Command("witan", "--listen-peer-urls=http://127.0.0.1:0", "--advertise-client-urls", u)
+		cmd.Env = append(append(os.Environ(), env...), "ETCD_DATA_DIR="+t.TempDir(), "ETCD_LISTEN_CLIENT_URLS="+u)
+		launchCommand(t, cmd).await(t)
+		var out strings.Builder
+		if run(t.Context(), []string{"health", "--wait=1m"}, cmd.Env, &out, &out) != exitOK {
+			t.Errorf("%v: %s", env, &out)
 		}
 	}
 }

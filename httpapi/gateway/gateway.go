@@ -14,7 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
@@ -49,6 +49,10 @@ type Config struct {
 
 	// Hosts lists the host names that requests without TLS may name. Empty means all.
 	Hosts []string
+
+	// Limits and Admission bound what clients may use (docs/limits.md).
+	Limits    httpserver.Limits
+	Admission admission.Limits
 
 	// BodyGrace is how long the body of a request may take in any case; 0
 	// means 30 s (see httpserver.Receiver).
@@ -113,11 +117,12 @@ func Open(c Config) *Gateway {
 		c.Observer = observe.New(observe.Config{Logger: c.Logger})
 		c.Logger = c.Observer.Logger()
 	}
+	c.Limits = c.Limits.WithDefaults()
 	g := &Gateway{
 		config:    c,
 		log:       c.Logger.With().Str("component", "gateway").Logger(),
 		name:      fmt.Sprintf("witan-%016x", rand.Uint64()),
-		bodies:    httpserver.Receiver{Grace: c.BodyGrace, Memory: budget.ForProcess(c.MemoryLimit)},
+		bodies:    httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: c.Limits.NewBudget(c.MemoryLimit)},
 		line:      &line{wait: c.FailureWait},
 		inflight:  newInflight(),
 		unsure:    make(chan struct{}, 1),
@@ -129,7 +134,7 @@ func Open(c Config) *Gateway {
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cut = context.WithCancel(context.Background())
-	g.http = httpserver.New(c.Observer.Wrap(httpserver.Hosts(c.Hosts).Allow(g.handler())), g.base, g.log)
+	g.http = httpserver.New(c.Observer.Wrap(httpserver.Hosts(c.Hosts).Allow(g.handler())), g.base, c.Limits, g.log)
 	g.work.Go(func() { g.keepHealthy(g.closing) })
 	return g
 }

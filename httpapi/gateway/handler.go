@@ -17,6 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/store"
@@ -32,6 +33,8 @@ func (g *Gateway) handler() http.Handler {
 		"/metrics":               onlyGet(http.HandlerFunc(g.config.Observer.ServeMetrics)),
 		"/config/local/log":      httpserver.Allow(http.MethodPut)(http.HandlerFunc(g.setLogLevel)),
 	}
+	limiter := admission.New(g.config.Admission, func() int { return 0 }) // a gateway parks no watches
+	forward := limiter.Concurrency(http.HandlerFunc(g.forward))
 	received := g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case len(g.config.CORS) > 0 && r.Method == http.MethodOptions:
@@ -42,8 +45,8 @@ func (g *Gateway) handler() http.Handler {
 			httpserver.WriteError(w, http.StatusNotImplemented, &store.Error{
 				Code: store.CodeInvalidField, Cause: "this gateway is for reading only (--proxy readonly): send a " + r.Method + " to a member",
 			})
-		default:
-			g.forward(w, r)
+		case limiter.AllowRate(w, r, ""): // only members can verify a user
+			forward.ServeHTTP(w, r)
 		}
 	}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -78,7 +81,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 			"a member tells the gateway's address as its own; correct its --advertise-client-urls")
 		return
 	}
-	if isWatch(r) {
+	if httpserver.IsWatch(r) {
 		observe.SetMethod(w, observe.Watch)
 		g.watchers.Add(1)
 		defer g.watchers.Add(-1)
@@ -91,7 +94,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	if len(body) > 0 {
 		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
-	g.proxy.ServeHTTP(clientWriter{w}, out)
+	g.proxy.ServeHTTP(clientWriter{w, g.config.Limits.WriteTimeout}, out)
 }
 
 // outlive returns a context that does not end with r's. net/http ends that one
@@ -103,7 +106,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 // and when the gateway closes.
 func (g *Gateway) outlive(r *http.Request) (ctx context.Context, done func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
-	if !isWatch(r) {
+	if !httpserver.IsWatch(r) {
 		stop := context.AfterFunc(g.base, cancel)
 		return ctx, func() { stop(); cancel() }
 	}

@@ -13,27 +13,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// isWatch reports whether a request waits for events, without limit.
-func isWatch(r *http.Request) bool {
-	return r.Method == http.MethodGet && r.URL.RawQuery != "" && isOn(r, "wait") && !isOn(r, "quorum")
-}
-
 // isOpenWatch reports whether resp is the answer to a watch whose events are still
 // to come. One that has a length, such as a page of /v2/events, is complete.
 func isOpenWatch(req *http.Request, resp *http.Response) bool {
-	return resp.StatusCode == http.StatusOK && resp.ContentLength < 0 && isWatch(req)
+	return resp.StatusCode == http.StatusOK && resp.ContentLength < 0 && httpserver.IsWatch(req)
 }
 
 func isEventStream(resp *http.Response) bool {
 	return resp.Header.Get("Content-Type") == httpserver.EventStreamType
-}
-
-// isOn reports whether a switch is on. What is wrong with it is for the member
-// to say.
-func isOn(r *http.Request, name string) bool {
-	value, _ := httpserver.Parameter(r.URL.RawQuery, name)
-	on, err := strconv.ParseBool(value)
-	return err == nil && on
 }
 
 // maxMoves is how often a watch goes on elsewhere without an event between.
@@ -58,7 +45,7 @@ type watchBody struct {
 }
 
 func newWatchBody(f *forwarder, req *http.Request, resp *http.Response, member url.URL) *watchBody {
-	b := &watchBody{ReadCloser: resp.Body, forwarder: f, req: req, member: member, stream: isOn(req, "stream")}
+	b := &watchBody{ReadCloser: resp.Body, forwarder: f, req: req, member: member, stream: httpserver.IsOn(req, "stream")}
 	given, _ := httpserver.Parameter(req.URL.RawQuery, "waitIndex")
 	if b.next, _ = strconv.ParseUint(given, 10, 64); b.next == 0 {
 		at, _ := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)

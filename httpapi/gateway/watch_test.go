@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
 // TestWatch reads a watch through the gateway while its member sends.
@@ -109,7 +111,7 @@ func TestIsWatch(t *testing.T) {
 		"GET /v2/keys/a?y=%zz&wait=true":    true,
 		"PUT /v2/keys/a?wait=true":          false,
 	} {
-		if got := isWatch(newRequest(t, target[:3], "http://x"+target[4:], "")); got != want {
+		if got := httpserver.IsWatch(newRequest(t, target[:3], "http://x"+target[4:], "")); got != want {
 			t.Errorf("%s: %t", target, got)
 		}
 	}
@@ -121,7 +123,7 @@ func stopped(t *testing.T, events string) *backend {
 	t.Helper()
 	return startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		if isWatch(r) {
+		if httpserver.IsWatch(r) {
 			w.Header().Set("X-Etcd-Index", "5")
 			fmt.Fprint(w, events)
 			_ = http.NewResponseController(w).Flush()

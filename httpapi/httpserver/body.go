@@ -1,6 +1,7 @@
 package httpserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// MaxBodyBytes is the longest body that is taken (contract §1.3).
+// MaxBodyBytes is the longest body that is taken by default (contract §1.3).
 const MaxBodyBytes = 10 << 20
 
 const (
@@ -29,6 +30,9 @@ type Receiver struct {
 	// Grace is the time that every body has; 0 means 30 s. What has come
 	// already earns it more.
 	Grace time.Duration
+
+	// MaxBytes is the longest body; 0 means MaxBodyBytes.
+	MaxBytes int
 
 	// Memory is what long bodies are counted in, from their arrival until they are
 	// served; nil if they are not.
@@ -86,7 +90,8 @@ var (
 // on is the silence of a client that waits for its answer. Otherwise it stays,
 // because after the answer net/http reads what is left.
 func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) error {
-	if r.ContentLength > MaxBodyBytes && r.Header["Expect"] != nil {
+	limit := cmp.Or(rc.MaxBytes, MaxBodyBytes)
+	if r.ContentLength > int64(limit) && r.Header["Expect"] != nil {
 		return errTooLarge // the client has not begun to send
 	}
 	grace := rc.Grace
@@ -102,7 +107,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 		n, err := b.readSome(r.Body)
 		total += n
 		switch {
-		case total > MaxBodyBytes:
+		case total > limit:
 			return errTooLarge
 		case errors.Is(err, io.EOF):
 			_ = client.SetReadDeadline(time.Time{})
@@ -114,7 +119,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 			return errTooSlow
 		case err != nil:
 			return err
-		case r.ContentLength > MaxBodyBytes || b.refused:
+		case r.ContentLength > int64(limit) || b.refused:
 			b.text = b.text[:0] // read all the same: a client that still sends would not see the answer
 		}
 		earned := time.Duration(total) * time.Second / leastRate

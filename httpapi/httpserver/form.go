@@ -1,7 +1,9 @@
 package httpserver
 
 import (
+	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 )
 
@@ -33,4 +35,17 @@ func Parameter(text, name string) (value string, given bool) {
 		text = rest
 	}
 	return "", false
+}
+
+// IsWatch reports whether a request waits for events, without limit.
+func IsWatch(r *http.Request) bool {
+	return r.Method == http.MethodGet && r.URL.RawQuery != "" && IsOn(r, "wait") && !IsOn(r, "quorum")
+}
+
+// IsOn reports whether a switch is on. What is wrong with it is for the member
+// to say.
+func IsOn(r *http.Request, name string) bool {
+	value, _ := Parameter(r.URL.RawQuery, name)
+	on, err := strconv.ParseBool(value)
+	return err == nil && on
 }

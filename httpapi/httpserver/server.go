@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// Limits of a connection. How many there are is bounded by the listener.
+// The defaults of Limits. How many connections there are is bounded by the listener.
 const (
 	// HeaderTimeout is how long a new connection may stay without a request,
 	// and how long the head of a request may take from its first byte.
@@ -32,12 +32,13 @@ const (
 	// last.
 	WriteTimeout = 10 * time.Second
 
-	maxHeaderBytes = 1 << 20 // contract §1.3
+	// MaxHeaderBytes is the longest request line with its headers (contract §1.3).
+	MaxHeaderBytes = 1 << 20
 )
 
 // New returns a server for h whose requests have contexts below base. What it serves
-// must count lengths, as the connections of CountLengths do.
-func New(h http.Handler, base context.Context, logger zerolog.Logger) *http.Server { //nolint:revive // base is no context of this call
+// must count lengths, as the connections of CountLengths do. limits must have its defaults.
+func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base is no context of this call
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
@@ -45,12 +46,12 @@ func New(h http.Handler, base context.Context, logger zerolog.Logger) *http.Serv
 		Handler:   v3compat.Wrap(refuseTwoLengths(h)),
 		Protocols: protocols,
 		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: WriteTimeout,
+			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: limits.WriteTimeout,
 		},
 
-		ReadHeaderTimeout: HeaderTimeout,
-		IdleTimeout:       IdleTimeout,
-		MaxHeaderBytes:    maxHeaderBytes,
+		ReadHeaderTimeout: limits.HeaderTimeout,
+		IdleTimeout:       limits.IdleTimeout,
+		MaxHeaderBytes:    limits.MaxHeaderBytes,
 		BaseContext:       func(net.Listener) context.Context { return base },
 		ConnContext:       keepLengths,
 		ConnState:         clearWriteDeadline,

@@ -110,6 +110,7 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	}
 	defer head.release()
 	c.watcher, c.stream = watcher, stream
+	c.lot.watches.Add(1)
 	if c.lot.closing.Load() { // end may have been here before
 		watcher.Close()
 	}
@@ -295,6 +296,7 @@ func isClosed(c <-chan struct{}) bool {
 // answeredLocked is called when the answer is complete: it is the client's turn.
 func (c *conn) answeredLocked() {
 	c.watcher = nil
+	c.lot.watches.Add(-1)
 	switch {
 	case !c.keep || c.gone || c.lot.closing.Load():
 		c.close()
@@ -310,6 +312,7 @@ func (c *conn) abandonLocked() {
 	if c.watcher != nil {
 		c.watcher.Close()
 		c.watcher = nil
+		c.lot.watches.Add(-1)
 	}
 	c.close()
 }

@@ -39,8 +39,9 @@ func (h *handover) Addr() net.Addr { return &net.UnixAddr{Name: "parked", Net: "
 func (c *conn) handOver(read []byte) {
 	c.lot.remove(c)
 	_ = c.net.SetReadDeadline(time.Time{}) // a replay begins without
+	re := &replay{Conn: c.net, early: append([]byte(nil), read...), writeTimeout: c.lot.config.WriteTimeout}
 	select {
-	case c.lot.handover.conns <- httpserver.WithTLSState(&replay{Conn: c.net, early: append([]byte(nil), read...)}, c.net):
+	case c.lot.handover.conns <- httpserver.WithTLSState(re, c.net):
 	case <-c.lot.handover.done:
 		_ = c.net.Close()
 	}

@@ -29,7 +29,8 @@ type Config struct {
 	Encode func(*store.Event) []byte
 
 	// WriteTimeout is how long a client may take over one event or, if they
-	// are small, over 64 KiB of them.
+	// are small, over 64 KiB of them. On the connections of Listener it
+	// limits every write that has no deadline.
 	WriteTimeout time.Duration
 
 	// MaxStalled is how many bytes may be kept for clients that do not take what
@@ -48,7 +49,8 @@ type Config struct {
 type Lot struct {
 	config   Config
 	handover *handover
-	closing  atomic.Bool // set under mu
+	closing  atomic.Bool  // set under mu
+	watches  atomic.Int64 // connections that have a watcher
 
 	// running counts the connections and the goroutines that serve them. Only
 	// who is counted already adds to it, but for enter.
@@ -74,6 +76,9 @@ func New(c Config) *Lot {
 		workers:  newWorkers(),
 	}
 }
+
+// Watches returns how many watches are open in the lot.
+func (l *Lot) Watches() int { return int(l.watches.Load()) }
 
 // Listener returns the connections whose next request is not for the lot.
 func (l *Lot) Listener() net.Listener { return l.handover }

@@ -29,13 +29,16 @@ type replay struct {
 	net.Conn
 	early   []byte
 	asked   atomic.Bool // for a single byte at last
-	limited bool        // writes have a deadline
 	lengths httpserver.Lengths
+
+	writeTimeout time.Duration // of writes without a deadline; 0 means none
 
 	mu       sync.Mutex
 	deadline time.Time // of reads, or zero
 	timer    time.Time // when the runtime ends them, or zero
 	reading  bool      // Invariant: then the timer is not set to later than the deadline
+	limited  bool      // writes have a deadline
+	writeBy  time.Time // if not, when the runtime ends them; or zero
 }
 
 // Lengths is for httpserver, which refuses requests that tell their length twice.
@@ -112,15 +115,29 @@ func (r *replay) SetReadDeadline(t time.Time) error {
 
 func (r *replay) Write(p []byte) (int, error) {
 	r.asked.Store(false)
+	r.limitWrite()
 	return r.Conn.Write(p)
+}
+
+// limitWrite gives a write at least writeTimeout, so that a client that asks and
+// never reads is cut off. The timer is set an eighth later and so moved seldom.
+func (r *replay) limitWrite() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.limited && r.writeTimeout > 0 && time.Until(r.writeBy) < r.writeTimeout {
+		r.writeBy = time.Now().Add(r.writeTimeout + r.writeTimeout/8)
+		_ = r.Conn.SetWriteDeadline(r.writeBy) // the write meets the same error
+	}
 }
 
 // SetWriteDeadline implements net.Conn.
 func (r *replay) SetWriteDeadline(t time.Time) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if t.IsZero() && !r.limited {
 		return nil
 	}
-	r.limited = !t.IsZero()
+	r.limited, r.writeBy = !t.IsZero(), time.Time{}
 	return r.Conn.SetWriteDeadline(t)
 }
 
@@ -128,7 +145,7 @@ func (r *replay) SetWriteDeadline(t time.Time) error {
 func (r *replay) SetDeadline(t time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.deadline, r.timer, r.limited = t, t, !t.IsZero()
+	r.deadline, r.timer, r.limited, r.writeBy = t, t, !t.IsZero(), time.Time{}
 	return r.Conn.SetDeadline(t)
 }
 

@@ -32,7 +32,7 @@ func (c *conn) serve(b *buffer) {
 // request that may be a watch, and nothing else. What could be understood in
 // two ways, or is only rarely seen, is left to net/http.
 func (l *Lot) parseWatch(text []byte) *http.Request {
-	if !isPlainWatch(text) {
+	if len(text) > requestBytes || !isPlainWatch(text) {
 		return nil
 	}
 	p := parsers.Get().(*parser)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -115,4 +116,16 @@ func TestManyDoNotRead(t *testing.T) {
 		}
 	}
 	eventually(t, "most are cut off", func() bool { return s.hub.Watchers() <= 2 })
+}
+
+// Answers that are too small for a deadline of their own fill the socket, too.
+func TestAsksAndNeverReads(t *testing.T) {
+	c := newStand(t, park.Config{WriteTimeout: 100 * time.Millisecond}, admitted).dial(t)
+	err := c.SetWriteDeadline(time.Now().Add(patience))
+	for err == nil {
+		_, err = io.WriteString(c, get("/"+value[:16<<10]))
+	}
+	if os.IsTimeout(err) {
+		t.Error("the client was not cut off")
+	}
 }

@@ -127,6 +127,9 @@ func (s *stand) close(t *testing.T) {
 	if err := s.lot.Close(ctx); err != nil {
 		t.Errorf("close the lot: %v", err)
 	}
+	if n := s.lot.Watches(); n != 0 {
+		t.Errorf("%d watches are still counted", n)
+	}
 	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/park.(") })
 }
 

@@ -56,9 +56,8 @@ func (s *socket) Write(p []byte) (int, error) {
 	}
 	n := 0
 	if len(s.pending) == 0 {
-		err := s.raw.Write(func(fd uintptr) bool {
+		err := s.raw.Control(func(fd uintptr) { // no deadline applies, since nothing waits
 			n, _ = syscall.Write(int(fd), p) // flush meets a lasting error again
-			return true
 		})
 		if err != nil {
 			return 0, err

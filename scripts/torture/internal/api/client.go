@@ -38,7 +38,7 @@ type Answer struct {
 	Code     int    `json:"errorCode"`
 	Message  string `json:"message"`
 	Cause    string `json:"cause"`
-	Declined bool   `json:"-"` // the member has begun nothing and says when to come again: it starts, or is short of memory
+	Declined bool   `json:"-"` // the member has begun nothing and says when to come again: it starts, or is short of memory or disk
 
 	Events []Answer `json:"events"` // of a batch
 }

@@ -1,0 +1,134 @@
+package admission
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-chi/httprate"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/store"
+)
+
+// Limits are the bounds of one server. 0 means no bound.
+type Limits struct {
+	InFlight           int // requests being served, without watches
+	InFlightPerAddress int // those of one IP address
+	Watches            int // open watches
+	Rate               int // requests per second of one user, or without a user of one IP address
+}
+
+// Limiter applies Limits. It is safe for concurrent use.
+type Limiter struct {
+	limits  Limits
+	rate    *httprate.RateLimiter
+	parked  func() int
+	watches atomic.Int64 // whose handlers have not returned
+
+	mu        sync.Mutex
+	inFlight  int
+	byAddress map[string]int // Invariant: no entry is 0.
+}
+
+// New returns a Limiter. parked tells how many watches are open although their handlers have returned.
+func New(limits Limits, parked func() int) *Limiter {
+	return &Limiter{
+		limits: limits, parked: parked, byAddress: map[string]int{},
+		rate: httprate.NewRateLimiter(limits.Rate, time.Second, httprate.WithResponseHeaders(httprate.ResponseHeaders{})),
+	}
+}
+
+// Concurrency is middleware that bounds requests in flight and watches. It belongs
+// behind httpserver.Receiver, so that clients who send slowly take no place.
+func (l *Limiter) Concurrency(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case httpserver.IsCheck(r.URL.Path):
+		case httpserver.IsWatch(r) && canWatch(r.URL.Path):
+			defer l.watches.Add(-1)
+			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
+				refuse(w, r, http.StatusServiceUnavailable, "too many watches are open: --max-watches", l.limits.Watches)
+				return
+			}
+		default:
+			address := addressOf(r)
+			if reason, limit := l.enter(address); reason != "" {
+				refuse(w, r, http.StatusServiceUnavailable, reason, limit)
+				return
+			}
+			defer l.leave(address)
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// enter counts a request, or returns which limit it would exceed.
+func (l *Limiter) enter(address string) (reason string, limit int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case exceeds(l.byAddress[address]+1, l.limits.InFlightPerAddress):
+		return "too many requests of this address are in flight: --max-inflight-per-address", l.limits.InFlightPerAddress
+	case exceeds(l.inFlight+1, l.limits.InFlight):
+		return "too many requests are in flight: --max-inflight-requests", l.limits.InFlight
+	}
+	l.inFlight++
+	l.byAddress[address]++
+	return "", 0
+}
+
+func (l *Limiter) leave(address string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.inFlight--
+	if n := l.byAddress[address]; n > 1 {
+		l.byAddress[address] = n - 1
+	} else {
+		delete(l.byAddress, address)
+	}
+}
+
+// AllowRate counts a request of user, whose identity has been verified, or of
+// its address if user is "". If it reports false, it has answered the request.
+func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string) bool {
+	if l.limits.Rate == 0 || httpserver.IsCheck(r.URL.Path) {
+		return true
+	}
+	who := "user " + user
+	if user == "" {
+		who = "address " + addressOf(r)
+	}
+	if !l.rate.OnLimit(w, r, who) {
+		return true
+	}
+	refuse(w, r, http.StatusTooManyRequests, who+" sends too many requests per second: --max-request-rate", l.limits.Rate)
+	return false
+}
+
+func exceeds(n, limit int) bool { return limit > 0 && n > limit }
+
+// canWatch reports whether wait=true means anything at a path.
+func canWatch(decoded string) bool {
+	clean := path.Clean(decoded)
+	return strings.HasPrefix(clean, "/v2/keys") || clean == "/v2/events"
+}
+
+// addressOf returns the client's IP address. X-Forwarded-For is ignored: anybody can send it.
+func addressOf(r *http.Request) string {
+	return r.RemoteAddr[:max(strings.LastIndexByte(r.RemoteAddr, ':'), 0)]
+}
+
+func refuse(w http.ResponseWriter, r *http.Request, status int, reason string, limit int) {
+	cause := fmt.Sprintf("%s is %d; nothing was done, send the request again later", reason, limit)
+	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
+		httpserver.RetryEventStream(w, cause)
+		return
+	}
+	w.Header().Set("Retry-After", "1")
+	httpserver.WriteError(w, status, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
+}
