@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -21,11 +22,12 @@ type subscription struct {
 	deadline time.Time // when the client's timeout is over; zero without one
 	done     <-chan struct{}
 	cancel   context.CancelFunc
+	request  *http.Request // nil once its connection is observed
 }
 
 // subscribe starts a watch. The caller closes it.
 func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (*subscription, error) {
-	sub := &subscription{wake: make(chan struct{}, 1)}
+	sub := &subscription{wake: make(chan struct{}, 1), request: r}
 	if o.timeout > 0 {
 		sub.deadline = time.Now().Add(o.timeout)
 	}
@@ -89,6 +91,9 @@ func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
 	for {
 		if e, err := sub.poll(); e != nil || err != nil {
 			return e, err
+		}
+		if sub.request != nil { // only now: a client that has half-closed still gets past events
+			sub.cancel, sub.request = park.OnDisconnect(sub.request, sub.cancel), nil
 		}
 		select {
 		case <-sub.wake:

@@ -64,7 +64,7 @@ func (l *Lengths) hasTwo(r *http.Request) bool {
 func refuseTwoLengths(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.TransferEncoding) > 0 || r.Header["Content-Length"] != nil {
-			if l, ok := r.Context().Value(lengthsKey{}).(*Lengths); ok && l.hasTwo(r) {
+			if c, ok := ConnOf(r).(Conn); ok && c.Lengths().hasTwo(r) {
 				w.Header().Set("Connection", "close")
 				WriteError(w, http.StatusBadRequest, &store.Error{
 					Code: store.CodeInvalidForm, Cause: "the request has both Content-Length and Transfer-Encoding; send one of them",
@@ -76,15 +76,17 @@ func refuseTwoLengths(next http.Handler) http.Handler {
 	})
 }
 
-type lengthsKey struct{}
+type connKey struct{}
 
-// keepLengths is an http.Server's ConnContext. It lets refuseTwoLengths find what
-// was counted on a connection.
-func keepLengths(ctx context.Context, c net.Conn) context.Context {
-	if counted, ok := c.(interface{ Lengths() *Lengths }); ok {
-		return context.WithValue(ctx, lengthsKey{}, counted.Lengths())
-	}
-	return ctx
+// keepConn is an http.Server's ConnContext.
+func keepConn(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// ConnOf returns the connection from which a server of New has read r, or nil.
+func ConnOf(r *http.Request) net.Conn {
+	c, _ := r.Context().Value(connKey{}).(net.Conn)
+	return c
 }
 
 // CountLengths returns l with connections that count. It is for servers whose

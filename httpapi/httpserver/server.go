@@ -53,7 +53,7 @@ func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Log
 		IdleTimeout:       limits.IdleTimeout,
 		MaxHeaderBytes:    limits.MaxHeaderBytes,
 		BaseContext:       func(net.Listener) context.Context { return base },
-		ConnContext:       keepLengths,
+		ConnContext:       keepConn,
 		ConnState:         clearWriteDeadline,
 		ErrorLog:          ErrorLog(logger, zerolog.WarnLevel),
 	}

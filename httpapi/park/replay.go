@@ -17,7 +17,7 @@ import (
 // Reading ahead: while a request is served, net/http reads one byte in a goroutine, to
 // notice a client that leaves, and breaks that off before it answers: a system
 // call, two changes of a deadline and two of goroutines. Here a request that
-// waits long is a watch, and that one waits in the lot. So
+// waits long is a watch, and that one waits in the lot or calls OnDisconnect. So
 // the first read of a single byte after anything else finds nothing, and has no
 // error either, with which net/http is content; who asks again is not that goroutine and waits.
 // Of a PUT over 64 connections that is a tenth of the server's CPU.
@@ -29,6 +29,7 @@ type replay struct {
 	net.Conn
 	early   []byte
 	asked   atomic.Bool // for a single byte at last
+	ahead   sync.Mutex  // held by who reads while a handler may run: net/http or OnDisconnect
 	lengths httpserver.Lengths
 
 	writeTimeout time.Duration // of writes without a deadline; 0 means none
@@ -45,11 +46,14 @@ type replay struct {
 func (r *replay) Lengths() *httpserver.Lengths { return &r.lengths }
 
 func (r *replay) Read(p []byte) (int, error) {
-	if len(r.early) == 0 {
-		if len(p) == 1 && !r.asked.Swap(true) {
+	if len(p) == 1 {
+		if !r.asked.Swap(true) || !r.ahead.TryLock() {
 			return 0, nil
 		}
-		r.asked.Store(false)
+		defer r.ahead.Unlock()
+	}
+	r.asked.Store(false)
+	if len(r.early) == 0 {
 		n, err := r.readInTime(p)
 		r.lengths.See(p[:n])
 		return n, err

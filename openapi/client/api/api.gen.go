@@ -8505,16 +8505,19 @@ type GetHealthResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Health *GetHealth200JSONResponseBodyHealth `json:"health,omitempty"`
+		Reason *string                             `json:"reason,omitempty"`
 	}
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *struct {
 		Health *GetHealth503JSONResponseBodyHealth `json:"health,omitempty"`
+		Reason *string                             `json:"reason,omitempty"`
 	}
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetHealthResponse) GetJSON200() *struct {
 	Health *GetHealth200JSONResponseBodyHealth `json:"health,omitempty"`
+	Reason *string                             `json:"reason,omitempty"`
 } {
 	return r.JSON200
 }
@@ -8522,6 +8525,7 @@ func (r GetHealthResponse) GetJSON200() *struct {
 // GetJSON503 returns the response for an HTTP 503 `application/json` response
 func (r GetHealthResponse) GetJSON503() *struct {
 	Health *GetHealth503JSONResponseBodyHealth `json:"health,omitempty"`
+	Reason *string                             `json:"reason,omitempty"`
 } {
 	return r.JSON503
 }
@@ -14677,6 +14681,7 @@ func ParseGetHealthResponse(rsp *http.Response) (*GetHealthResponse, error) {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Health *GetHealth200JSONResponseBodyHealth `json:"health,omitempty"`
+			Reason *string                             `json:"reason,omitempty"`
 		}
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
@@ -14686,6 +14691,7 @@ func ParseGetHealthResponse(rsp *http.Response) (*GetHealthResponse, error) {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest struct {
 			Health *GetHealth503JSONResponseBodyHealth `json:"health,omitempty"`
+			Reason *string                             `json:"reason,omitempty"`
 		}
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
