@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // bulk is data beside that of the load, so that members have files of all kinds: hidden from listings and from watches, and never changed.
@@ -62,7 +63,7 @@ func (b *bulk) write(ctx context.Context, member, key, value string) error {
 var errMissing = errors.New("is not there")
 
 func answered(req *http.Request) ([]byte, error) {
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return nil, err
 	}

@@ -197,14 +197,18 @@ func flooded(ctx context.Context, s *storm) (func(context.Context) error, error)
 
 // flood makes connections to a member that say half a request. The kernel accepts them, whether or not the member does.
 func flood(ctx context.Context, m *procs.Member) []net.Conn {
+	half := "GET /v2/keys/ HTTP/1.1\r\n"
+	if strings.HasPrefix(m.Client, "https:") {
+		half = "\x16\x03\x01" // of a handshake
+	}
 	var conns []net.Conn
 	d := net.Dialer{Timeout: 100 * time.Millisecond}
 	for range floods {
-		c, err := d.DialContext(ctx, "tcp", strings.TrimPrefix(m.Client, "http://"))
+		c, err := d.DialContext(ctx, "tcp", procs.Address(m.Client))
 		if err != nil {
 			break
 		}
-		_, _ = c.Write([]byte("GET /v2/keys/ HTTP/1.1\r\n"))
+		_, _ = c.Write([]byte(half))
 		conns = append(conns, c)
 	}
 	return conns

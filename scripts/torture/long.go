@@ -23,12 +23,14 @@ func turns() []part {
 		}}
 	}
 	as := func(s scenario, change func(*options)) part { return part{s, change} }
+	secured := func(p part) part { return part{p.scenario, func(o *options) { p.change(o); o.secure = true }} }
 	return []part{
 		storm(3, 4, 500*time.Millisecond),
 		as(rootwatchScenario(), func(o *options) { o.faults, o.snapshotCount = "kill,pause,stop", 300 }),
 		storm(3, 1, 500*time.Millisecond),
 		as(gapScenario(), func(o *options) { o.groups = 4 }),
 		storm(5, 4, 450*time.Millisecond),
+		secured(storm(3, 4, 500*time.Millisecond)),
 		as(powerScenario(), func(o *options) { o.members, o.groups = 3, 4 }),
 		storm(1, 4, 700*time.Millisecond),
 		as(membersScenario(), func(*options) {}),
@@ -40,6 +42,7 @@ func turns() []part {
 		as(coordinatorScenario(), func(*options) {}),
 		storm(1, 1, 700*time.Millisecond),
 		as(upheavalScenario(), func(*options) {}),
+		secured(storm(3, 1, 500*time.Millisecond)),
 		as(brimScenario(), func(*options) {}),
 		as(gapScenario(), func(o *options) { o.pause = true }),
 		as(litmusScenario(), func(*options) {}),

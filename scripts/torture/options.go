@@ -37,7 +37,8 @@ type options struct {
 	own           []string // further flags of the first members
 	history       bool     // the server keeps enough history for a gap-free log
 
-	seam bool // the build for this suite is wanted
+	seam   bool // the build for this suite is wanted
+	secure bool // mutual TLS on all ports, and users
 
 	grow       int // members at most
 	replace    int // members to replace
@@ -103,7 +104,7 @@ func (o *options) build() string {
 func (o *options) inherit(from *options, i int) error {
 	o.seed, o.kind, o.binary, o.history = from.seed+uint64(i), from.kind, from.binary, from.history //nolint:gosec // few parts
 	if o.kind == procs.Etcd {
-		o.groups = 1
+		o.groups, o.secure = 1, false
 	} else if !from.chosen {
 		o.binary = o.build()
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
@@ -84,7 +83,7 @@ const leaks = 300
 func (t *trial) leak(ctx context.Context, m *procs.Member) error {
 	var d net.Dialer
 	for range leaks {
-		c, err := d.DialContext(ctx, "tcp", strings.TrimPrefix(m.Client, "http://"))
+		c, err := d.DialContext(ctx, "tcp", procs.Address(m.Client))
 		if err != nil {
 			return fmt.Errorf("leak: %w", err)
 		}

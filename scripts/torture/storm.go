@@ -25,6 +25,7 @@ func stormScenario() scenario {
 			f.StringVar(&o.faults, "harms", o.faults, "kinds or families of them, comma-separated (default all): "+kindsOfHarm())
 			f.IntVar(&o.overlap, "overlap", o.overlap, "harms at the same time, at most")
 			f.DurationVar(&o.every, "every", o.every, "mean time between harms")
+			f.BoolVar(&o.secure, "secure", false, "mutual TLS on all ports, and authentication on (witan)")
 			f.BoolVar(&o.plain, "plain-as-quorum", false, "send quorum reads as plain ones; must fail")
 			f.StringVar((*string)(&o.lie), "lie", "", "clients falsify what passes, must fail: "+lies())
 			f.StringVar(&o.broken, "broken", "", "must fail: uncured (a member hangs when all should be well), crash (a member gets a segmentation fault), leak (watches stay open)")
@@ -111,7 +112,11 @@ func runStorm(ctx context.Context, t *trial) error {
 	if err := s.choose(&c); err != nil {
 		return err
 	}
-	if err := t.boot(ctx, c); err != nil {
+	boot := t.boot
+	if t.opt.secure {
+		boot = t.bootSecure
+	}
+	if err := boot(ctx, c); err != nil {
 		return err
 	}
 	watchers, err := t.rootWatchers(ctx, t.opt.kind == procs.Witan)

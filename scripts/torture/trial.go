@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // trial is one run of a scenario: its cluster, what its clients recorded, and what was found.
@@ -70,6 +71,23 @@ func (t *trial) boot(ctx context.Context, c procs.Config) error {
 		return err
 	}
 	return t.ready(ctx)
+}
+
+// bootSecure is boot with mutual TLS on all ports and authentication on.
+func (t *trial) bootSecure(ctx context.Context, c procs.Config) error {
+	flags, err := secure.Flags(c.Dir)
+	if err != nil {
+		return err
+	}
+	c.HTTPS, c.Extra = true, append(flags, c.Extra...)
+	if c.Links != nil {
+		c.Links.TLS = secure.PeerTLS()
+	}
+	t.rep.Scenario += " --secure"
+	if err := t.boot(ctx, c); err != nil {
+		return err
+	}
+	return secure.EnableAuth(ctx, t.urls()[0])
 }
 
 func (t *trial) ready(ctx context.Context) error {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // Node is a key or a directory as the API shows it.
@@ -59,6 +60,9 @@ type Client struct {
 func NewClient(base string, timeout time.Duration) *Client {
 	c := &Client{Base: base, Timeout: timeout}
 	c.transport = &http.Transport{MaxConnsPerHost: 1, MaxIdleConnsPerHost: 1, DisableCompression: true}
+	if strings.HasPrefix(base, "https:") {
+		c.transport.TLSClientConfig, c.transport.TLSHandshakeTimeout = secure.ClientTLS(), timeout
+	}
 	dial := (&net.Dialer{Timeout: timeout}).DialContext
 	c.transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
@@ -161,6 +165,9 @@ func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	}
 	if body != nil {
 		req.Header.Set("Content-Type", contentType)
+	}
+	if req.URL.Scheme == "https" {
+		req.SetBasicAuth(secure.User, secure.Password)
 	}
 	if r.Seen > 0 {
 		req.Header.Set("X-Etcd-Index", strconv.FormatUint(r.Seen, 10))

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // Member is one entry of /v2/members. Name is empty until it has started.
@@ -104,7 +106,7 @@ func (a Admin) call(ctx context.Context, method, path string, body []byte) (int,
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return 0, nil, fmt.Errorf("api: %w", err)
 	}

@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"io"
 	"math/rand/v2"
@@ -17,7 +18,7 @@ type conn struct {
 	net    *Net
 	member string
 	target string
-	client *net.TCPConn
+	client *socket
 	id     atomic.Pointer[string] // of the member that made it, as it says; nil until it has
 	orphan atomic.Bool
 	gone   chan struct{} // closed by reset
@@ -27,11 +28,11 @@ type conn struct {
 	up, down pump
 
 	mu     sync.Mutex
-	server *net.TCPConn // nil until something passes
+	server *socket // nil until something passes
 }
 
 func newConn(n *Net, member, target string, client *net.TCPConn) *conn {
-	c := &conn{net: n, member: member, target: target, client: client, gone: make(chan struct{})}
+	c := &conn{net: n, member: member, target: target, client: n.socket(client, tls.Server), gone: make(chan struct{})}
 	c.up, c.down = pump{c: c, up: true}, pump{c: c}
 	return c
 }
@@ -91,14 +92,14 @@ func (c *conn) learn(b []byte) {
 	}
 }
 
-func (c *conn) upstream() *net.TCPConn {
+func (c *conn) upstream() *socket {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.server
 }
 
 // connect makes the connection to the member, unless there is one.
-func (c *conn) connect() (*net.TCPConn, error) {
+func (c *conn) connect() (*socket, error) {
 	if s := c.upstream(); s != nil {
 		return s, nil
 	}
@@ -112,7 +113,7 @@ func (c *conn) connect() (*net.TCPConn, error) {
 		_ = s.Close()
 		return nil, net.ErrClosed
 	}
-	c.server = s.(*net.TCPConn)
+	c.server = c.net.socket(s.(*net.TCPConn), tls.Client)
 	c.wg.Go(func() { c.down.run(c.server) })
 	return c.server, nil
 }
@@ -123,7 +124,7 @@ func (c *conn) reset() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		close(c.gone)
-		for _, s := range []*net.TCPConn{c.client, c.server} {
+		for _, s := range []*socket{c.client, c.server} {
 			if s != nil {
 				_ = s.SetLinger(0)
 				_ = s.Close()
@@ -203,7 +204,7 @@ func (p *pump) view() *view {
 const piece = 16 << 10
 
 // run moves bytes until the source ends or the connection is broken.
-func (p *pump) run(src *net.TCPConn) {
+func (p *pump) run(src *socket) {
 	defer p.done.Wait()
 	defer func() {
 		if p.queue != nil {

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +14,10 @@ import (
 
 // Net is the fronts of all members of a cluster and the rules between them. Its methods may be called concurrently.
 type Net struct {
+	// TLS, if it is set before the first Front, is spoken to both members of a
+	// connection: the link has to read which of them has made it.
+	TLS *tls.Config
+
 	now atomic.Pointer[state]
 	wg  sync.WaitGroup
 

@@ -33,6 +33,20 @@ type Config struct {
 	SnapshotCount int        // 0 is the server's default
 	Extra         []string   // further flags for every member
 	Links         *links.Net // between the members' peer ports, nil for none
+	HTTPS         bool       // for clients and peers; Extra has the certificates
+}
+
+func (c *Config) url(port int) string {
+	if c.HTTPS {
+		return fmt.Sprintf("https://127.0.0.1:%d", port)
+	}
+	return fmt.Sprintf("http://127.0.0.1:%d", port)
+}
+
+// Address returns the HOST:PORT of a member's URL.
+func Address(url string) string {
+	_, address, _ := strings.Cut(url, "://")
+	return address
 }
 
 // Cluster is the members of one cluster. Its methods, and those of its members, are for one goroutine.
@@ -70,8 +84,8 @@ func (c *Cluster) Add() (*Member, error) {
 	m := &Member{
 		ID:     c.made,
 		Name:   fmt.Sprintf("m%d", c.made),
-		Client: fmt.Sprintf("http://127.0.0.1:%d", ports[0]),
-		Peer:   fmt.Sprintf("http://127.0.0.1:%d", ports[1]),
+		Client: c.config.url(ports[0]),
+		Peer:   c.config.url(ports[1]),
 		State:  "new",
 		config: &c.config,
 		launch: c.launch,
@@ -105,7 +119,7 @@ func (c *Cluster) Move(m *Member) error {
 	if err != nil {
 		return err
 	}
-	m.Peer = fmt.Sprintf("http://127.0.0.1:%d", ports[0])
+	m.Peer = c.config.url(ports[0])
 	return c.front(m)
 }
 

@@ -6,8 +6,9 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // front puts the links between a member and its peers, if there are any: it listens at another port than the one it advertises.
@@ -19,8 +20,8 @@ func (c *Cluster) front(m *Member) error {
 	if err != nil {
 		return err
 	}
-	m.Listen, m.Peer = m.Peer, fmt.Sprintf("http://127.0.0.1:%d", ports[0])
-	return c.config.Links.Front(m.Name, strings.TrimPrefix(m.Peer, "http://"), strings.TrimPrefix(m.Listen, "http://"))
+	m.Listen, m.Peer = m.Peer, c.config.url(ports[0])
+	return c.config.Links.Front(m.Name, Address(m.Peer), Address(m.Listen))
 }
 
 // IDs are the names of our members by their ids, as the first of them says that answers.
@@ -78,7 +79,7 @@ func (m *Member) Terms(ctx context.Context) ([]uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("procs: ask %s: %w", m.Name, err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return nil, fmt.Errorf("procs: ask %s: %w", m.Name, err)
 	}

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // ErrNoLeader says no member could name a leader that is one of ours.
@@ -124,7 +126,7 @@ func (m *Member) fetch(ctx context.Context, path string, into any) error {
 	if err != nil {
 		return fmt.Errorf("procs: ask %s: %w", m.Name, err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return fmt.Errorf("procs: ask %s: %w", m.Name, err)
 	}

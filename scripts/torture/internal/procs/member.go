@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // Member is one server process and where it lives.
@@ -265,7 +267,7 @@ func (m *Member) probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // seamVariable tells a member that was built for this suite where to listen for it.
@@ -116,7 +118,7 @@ func (s Seam) call(ctx context.Context, method, path string, query url.Values, i
 
 // strangers makes a connection for each request and keeps none: members' descriptors are counted.
 func strangers() *http.Client {
-	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: secure.ClientTLS()}}
 }
 
 var errNoSeam = errors.New("procs: the server was not built with -tags torture")

@@ -1,0 +1,109 @@
+// Package secure has the certificates and users of clusters that run with --secure.
+// One process uses the same ones for all its clusters, and for https URLs only.
+package secure
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+)
+
+// The load is sent with this password. The suite's own requests are root's, by its certificate.
+const (
+	User     = "worker"
+	Password = "torture"
+)
+
+// Each certificate is its own CA, and comes with its key, in PEM.
+var (
+	clientPEM = sync.OnceValue(func() []byte { return selfSigned("root") })
+	peerPEM   = sync.OnceValue(func() []byte { return selfSigned("peer") })
+)
+
+// HTTPClient returns the client that the suite's own requests share.
+var HTTPClient = sync.OnceValue(func() *http.Client {
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: ClientTLS(), IdleConnTimeout: time.Minute}}
+})
+
+// ClientTLS returns the settings for client ports.
+func ClientTLS() *tls.Config { return config(clientPEM()) }
+
+// PeerTLS returns the settings for either end of a connection between members.
+func PeerTLS() *tls.Config { return config(peerPEM()) }
+
+// Flags writes the certificates into dir and returns the flags for a member.
+func Flags(dir string) ([]string, error) {
+	flags := []string{"--auth-guest=none", "--bcrypt-cost=4"}
+	for prefix, text := range map[string][]byte{"": clientPEM(), "peer-": peerPEM()} {
+		file, p := filepath.Join(dir, prefix+"tls.pem"), "--"+prefix
+		if err := os.WriteFile(file, text, 0o600); err != nil {
+			return nil, err
+		}
+		flags = append(flags, p+"cert-file", file, p+"key-file", file, p+"trusted-ca-file", file, p+"client-cert-auth")
+	}
+	return flags, nil
+}
+
+// EnableAuth makes the users and turns authentication on, through the member at base.
+func EnableAuth(ctx context.Context, base string) error {
+	for _, step := range [][2]string{
+		{"users/root", `{"user":"root","password":"` + rand.Text() + `"}`},
+		{"roles/keys", `{"role":"keys","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}`},
+		{"users/" + User, `{"user":"` + User + `","password":"` + Password + `","roles":["keys"]}`},
+		{"enable", ""},
+	} {
+		req, err := http.NewRequestWithContext(ctx, http.MethodPut, base+"/v2/auth/"+step[0], strings.NewReader(step[1]))
+		if err != nil {
+			return err
+		}
+		req.Header.Set("Content-Type", "application/json")
+		resp, err := HTTPClient().Do(req)
+		if err != nil {
+			return err
+		}
+		if resp.Body.Close(); resp.StatusCode > http.StatusCreated {
+			return fmt.Errorf("secure: PUT %s: %s", req.URL, resp.Status)
+		}
+	}
+	return nil
+}
+
+func config(text []byte) *tls.Config {
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(text)
+	return &tls.Config{
+		Certificates: []tls.Certificate{must(tls.X509KeyPair(text, text))}, MinVersion: tls.VersionTLS12,
+		RootCAs: pool, ServerName: "127.0.0.1", ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert,
+	}
+}
+
+func selfSigned(name string) []byte {
+	_, key, _ := ed25519.GenerateKey(nil) // the system's randomness does not fail
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
+	}
+	cert := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})...)
+}
+
+// must is for calls whose input is made here.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
