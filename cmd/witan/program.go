@@ -222,7 +222,6 @@ func (c *config) api(m memory, log zerolog.Logger) httpapi.Config {
 		BcryptCost:    c.BcryptCost,
 		CertUsers:     c.TLS.Client.CertAuth,
 		Pprof:         c.EnablePprof,
-		CertUsers:     c.TLS.Client.CertAuth,
 
 		Limits: c.Limits.server(), Admission: c.Limits.admission(), BodyGrace: c.Limits.BodyTimeout,
 		MaxKeyBytes: c.Limits.KeyBytes, MaxKeyDepth: c.Limits.KeyDepth,
