@@ -44,9 +44,10 @@ cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their da
 build: ## build static binaries into bin/
 	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 
+# Tests mostly wait for elections and disks, so more run at once than there are cores.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	go test -timeout 10m $(PKG)
+	go test -timeout 10m -p 4 -parallel 4 $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector

@@ -134,6 +134,7 @@ func backupOf(t *testing.T, n *cluster.Node) (file []byte, index uint64) {
 // TestBackupUnderLoad takes a backup while all members write, and restores it
 // into clusters of other sizes and other numbers of groups.
 func TestBackupUnderLoad(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
 	mustPut(t, c.Nodes[0], "/before", "v")
 	w, stop := load(t, c)
@@ -211,6 +212,7 @@ func watchOne(t *testing.T, n *cluster.Node, k store.Key, from uint64) (*store.E
 // TestRestoreRefuses tries what cannot come to any good. What a failed restore
 // has begun is gone afterwards.
 func TestRestoreRefuses(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	mustPut(t, c.Nodes[0], "/k", strings.Repeat("value ", 1000))
 	file, _ := backupOf(t, c.Nodes[0])
@@ -255,6 +257,7 @@ func TestRestoreRefuses(t *testing.T) {
 // TestRestoreInterrupted ends a restore as a power cut does. What is left must
 // not be taken for a member's.
 func TestRestoreInterrupted(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	mustPut(t, c.Nodes[0], "/k", "v")
 	file, _ := backupOf(t, c.Nodes[0])
@@ -289,6 +292,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // TestSeedsDiffer restores members of one cluster from two backups. They must
 // not come together.
 func TestSeedsDiffer(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	mustPut(t, c.Nodes[0], "/k", "v")
 	one, _ := backupOf(t, c.Nodes[0])
@@ -312,6 +316,7 @@ func TestSeedsDiffer(t *testing.T) {
 
 // TestBackupWithoutQuorum wants an error and not an old state.
 func TestBackupWithoutQuorum(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
 	mustPut(t, c.Nodes[0], "/k", "v")
 	c.Stop(1)
@@ -325,6 +330,7 @@ func TestBackupWithoutQuorum(t *testing.T) {
 // TestOldMembersStayOut starts a member of the old cluster where one of the
 // restored cluster's is expected, with the same addresses and token.
 func TestOldMembersStayOut(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	mustPut(t, c.Nodes[0], "/k", "backup")
 	file, _ := backupOf(t, c.Nodes[0])

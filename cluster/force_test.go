@@ -19,6 +19,7 @@ import (
 
 // TestForceNewCluster goes on with one of three members (reliability MEM-6).
 func TestForceNewCluster(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		w, stop := load(t, c)
@@ -93,6 +94,7 @@ func checkHistory(t *testing.T, n *cluster.Node, w *written) {
 
 // TestForceNewClusterTwice loses the members a second time.
 func TestForceNewClusterTwice(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
 	mustPut(t, c.Nodes[0], "/k", "1")
 	clustertest.Eventually(t, "the survivor has it", func() bool {
@@ -133,6 +135,7 @@ func TestForceNewClusterTwice(t *testing.T) {
 // TestForceNewClusterCutShort kills the member in the middle of going on
 // alone: whoever starts next completes it, with the flag or without.
 func TestForceNewClusterCutShort(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})
 	for _, key := range []string{"/a", "/b", "/c", "/d"} {
 		mustPut(t, c.Nodes[0], key, "v")
@@ -193,6 +196,7 @@ func TestForceNewClusterCutShort(t *testing.T) {
 
 // TestForceNewClusterRefuses what would lose data in silence.
 func TestForceNewClusterRefuses(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(dir string)
 		want   string

@@ -19,6 +19,7 @@ import (
 // A cluster grows from one to three and shrinks back to one that was not there
 // at the beginning; nothing written on the way is lost.
 func TestGrowAndShrink(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 1, Groups: groups, SnapshotCount: 30})
 		written := 0
@@ -73,6 +74,7 @@ func TestGrowAndShrink(t *testing.T) {
 
 // Who wants to join must have been added, and must know the others (contract §5.3).
 func TestJoinMistakes(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})
 	there := c.Config(0).InitialCluster[0]
 	me := cluster.Peer{Name: "new", URLs: []string{"http://127.0.0.1:1"}}
@@ -106,6 +108,7 @@ func TestJoinMistakes(t *testing.T) {
 
 // Nobody founds a cluster at the doors of another one.
 func TestFoundBesideAnotherCluster(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})
 	cfg := *c.Config(0)
 	cfg.Name, cfg.DataDir, cfg.Token = "new", filepath.Join(t.TempDir(), "data"), "another"
@@ -172,6 +175,7 @@ func awaitRemoved(t *testing.T, n *cluster.Node) {
 
 // A member is known by its id: it may be stopped, moved and started again.
 func TestMoveMember(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	id := c.Nodes[2].Status().ID
 	c.Stop(2)
@@ -194,6 +198,7 @@ func TestMoveMember(t *testing.T) {
 
 // Two of three members stay: one more must not be removed while one is down.
 func TestUnsafeRemovalIsRefused(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	ids := []uint64{c.Nodes[0].Status().ID, c.Nodes[1].Status().ID, c.Nodes[2].Status().ID}
 	c.Stop(2)
@@ -209,6 +214,7 @@ func TestUnsafeRemovalIsRefused(t *testing.T) {
 
 // A member whose directory was emptied or set back does not take part any more.
 func TestLostAndOldDataIsRefused(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
 		c.Stop(2)
@@ -293,6 +299,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 // TestLeaderJoinedMeanwhile: a member comes back to a group that is led by one
 // it has never heard of, and can hear of only from that one (storm 5×1, seed 9515).
 func TestLeaderJoinedMeanwhile(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	c.Stop(2)
 	joined := c.Join(0)
@@ -305,6 +312,7 @@ func TestLeaderJoinedMeanwhile(t *testing.T) {
 
 // TestLeaderMovedMeanwhile: the same with one that has another address now.
 func TestLeaderMovedMeanwhile(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	id := c.Nodes[0].Status().ID
 	c.Stop(2)

@@ -47,6 +47,7 @@ func forGroups(t *testing.T, f func(t *testing.T, groups int)) {
 }
 
 func TestFirstIndex(t *testing.T) {
+	t.Parallel()
 	for _, members := range []int{1, 3} {
 		c := clustertest.Start(t, clustertest.Options{Members: members})
 		a := mustPut(t, c.Nodes[0], "/foo", "bar")
@@ -57,6 +58,7 @@ func TestFirstIndex(t *testing.T) {
 }
 
 func TestWritesThroughAnyMemberAreReadThereAtOnce(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		for i := range 60 {
@@ -75,6 +77,7 @@ func TestWritesThroughAnyMemberAreReadThereAtOnce(t *testing.T) {
 }
 
 func TestRestartKeepsEverything(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
 		last := make(map[string]uint64)
@@ -120,6 +123,7 @@ func sameHashes(t *testing.T, c *clustertest.Cluster) {
 
 // A member that was away while the log was compacted gets a snapshot, and goes on.
 func TestSnapshotInstall(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 25})
 		mustPut(t, c.Nodes[2], "/before", "x")
@@ -139,6 +143,7 @@ func TestSnapshotInstall(t *testing.T) {
 }
 
 func TestLeaderStops(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	leader, ok := c.Nodes[0].Leader()
 	if !ok {
@@ -157,6 +162,7 @@ func TestLeaderStops(t *testing.T) {
 }
 
 func TestRootOverGroups(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		var last uint64
@@ -191,6 +197,7 @@ func TestRootOverGroups(t *testing.T) {
 
 // Every member's root watcher sees every event once, in index order.
 func TestRootWatchOverGroups(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		const writers, each = 6, 40
@@ -242,6 +249,7 @@ func TestRootWatchOverGroups(t *testing.T) {
 // What a client has seen through one member has a lower index than what it
 // then writes through another, if it says so. What nobody can have seen raises nothing.
 func TestSeenRaisesTheFloor(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
 	cmd := store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}
 	seen := mustPut(t, c.Nodes[0], "/first", "v").Index
@@ -267,6 +275,7 @@ func TestSeenRaisesTheFloor(t *testing.T) {
 
 // With one group the log is the order, whatever clients say.
 func TestSeenIsNoMatterToOneGroup(t *testing.T) {
+	t.Parallel()
 	n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
 	first := mustPut(t, n, "/a", "v").Index
 	a, err := n.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}, 900_000)
@@ -279,6 +288,7 @@ func TestSeenIsNoMatterToOneGroup(t *testing.T) {
 }
 
 func TestTTLExpires(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		start := time.Now()
@@ -316,6 +326,7 @@ func TestTTLExpires(t *testing.T) {
 
 // A member that is going down is still asked who it is: by those who watch it, and by its own parts.
 func TestStatusOfAStoppedMember(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})
 	n := c.Nodes[0]
 	if s := n.Status(); len(s.Meta.Voters) != 1 || len(s.Groups[0].Voters) != 1 {
@@ -329,6 +340,7 @@ func TestStatusOfAStoppedMember(t *testing.T) {
 
 // A member that lost its data is not let in again under its old id.
 func TestWipedMemberIsRefused(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	c.Stop(2)
 	cfg := *c.Config(2)

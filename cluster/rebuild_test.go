@@ -33,6 +33,7 @@ func spoil(t *testing.T, c *clustertest.Cluster, member, group int) {
 // A damaged store is rebuilt from another member's, also when the cluster has gone on and thrown away the log, and the
 // member that has it takes part under its own id.
 func TestDamagedStoreIsRebuilt(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
 		for i := range 100 {
@@ -67,6 +68,7 @@ func TestDamagedStoreIsRebuilt(t *testing.T) {
 
 // A member alone has its log, if that goes back to the first entry, and refuses to start otherwise.
 func TestDamagedStoreOfOneAlone(t *testing.T) {
+	t.Parallel()
 	for name, compacted := range map[string]bool{"the log is complete": false, "the log was cut off": true} {
 		t.Run(name, func(t *testing.T) {
 			count := uint64(10_000)
@@ -102,6 +104,7 @@ func TestDamagedStoreOfOneAlone(t *testing.T) {
 
 // A store that is gone is no new one.
 func TestStoreIsGone(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, SnapshotCount: 20})
 	for i := range 100 {
 		mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
@@ -115,6 +118,7 @@ func TestStoreIsGone(t *testing.T) {
 
 // A raft log that has lost its end must not vote: nothing else would notice here, since the store is behind it as well.
 func TestRaftLogLostItsEnd(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	for i := range 20 {
 		mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
@@ -148,6 +152,7 @@ func TestRaftLogLostItsEnd(t *testing.T) {
 
 // A bit of the identity that makes another number of a number must not go unnoticed.
 func TestIdentityHasAChecksum(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	c.Stop(0)
 	path := filepath.Join(c.Config(0).DataDir, "identity.json")
@@ -174,6 +179,7 @@ func TestIdentityHasAChecksum(t *testing.T) {
 
 // Whatever of Dragonboat's is damaged, Open says so, what to do, and does not panic. What it needs no more, it does without.
 func TestDamagedRaftFiles(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name, pattern, refused string
 		damage                 func(b []byte) []byte

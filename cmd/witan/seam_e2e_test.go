@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -10,10 +12,7 @@ import (
 
 // Of what the torture suite takes hold of a member by, nothing is in a release
 // (reliability SEC-D4), and all is in the build that is made for it.
-func TestReleaseHasNoSeam(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds witan twice")
-	}
+func TestE2EReleaseHasNoSeam(t *testing.T) {
 	marks := [][]byte{[]byte("TORTURE_LISTEN"), []byte("main.newFakeClock"), []byte("cluster.(*Node).Snapshot"), []byte("store.(*Store).Compact")}
 	for _, build := range []struct {
 		tags string
