@@ -6,11 +6,14 @@ package openapi
 import (
 	_ "embed" // for the document
 	"encoding/json"
+	"errors"
 	"fmt"
 	"sync"
 
 	"go.yaml.in/yaml/v4"
 )
+
+//go:generate go run ../scripts/apidoc ../docs/api.md
 
 //go:embed openapi.yaml
 var document string
@@ -23,14 +26,40 @@ func YAML() string { return document }
 func JSON() string { return asJSON() }
 
 var asJSON = sync.OnceValue(func() string {
-	var doc map[string]any
-	err := yaml.Unmarshal([]byte(document), &doc)
-	if err != nil {
+	var doc yaml.Node
+	if err := yaml.Unmarshal([]byte(document), &doc); err != nil {
 		panic(fmt.Sprintf("openapi: the document is not YAML: %v", err)) // a test reads it
 	}
-	b, err := json.Marshal(doc)
-	if err != nil {
-		panic(fmt.Sprintf("openapi: the document cannot be written as JSON: %v", err))
-	}
-	return string(b) + "\n"
+	return string(appendJSON(nil, doc.Content[0])) + "\n"
 })
+
+// appendJSON keeps the order of mappings, because viewers show paths, fields and
+// media types in that order.
+func appendJSON(b []byte, n *yaml.Node) []byte {
+	switch n.Kind {
+	case yaml.AliasNode:
+		return appendJSON(b, n.Alias)
+	case yaml.MappingNode:
+		return append(appendItems(append(b, '{'), n.Content, ",:"), '}')
+	case yaml.SequenceNode:
+		return append(appendItems(append(b, '['), n.Content, ","), ']')
+	}
+	var value any
+	errDecode := n.Decode(&value)
+	text, errEncode := json.Marshal(value)
+	if err := errors.Join(errDecode, errEncode); err != nil {
+		panic(fmt.Sprintf("openapi: line %d cannot be written as JSON: %v", n.Line, err))
+	}
+	return append(b, text...)
+}
+
+// appendItems puts the separators before the items in turn, but none before the first.
+func appendItems(b []byte, items []*yaml.Node, separators string) []byte {
+	for i, item := range items {
+		if i > 0 {
+			b = append(b, separators[i%len(separators)])
+		}
+		b = appendJSON(b, item)
+	}
+	return b
+}

@@ -63,6 +63,9 @@ paths:
       tags: [keys]
       operationId: getRoot
       summary: List or watch the whole tree
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/keys
+        {"action":"get","node":{"dir":true}}
       description: What `GET /v2/keys/{key}` does, for the root.
       parameters: &readParameters
         - $ref: '#/components/parameters/recursive'
@@ -181,6 +184,19 @@ paths:
       tags: [keys]
       operationId: getKey
       summary: Read a key, list a directory, or watch either
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/keys/app/color
+        {"action":"get","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true'
+        {"max":3}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app/color?atIndex=4'
+        {"action":"get","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?keysOnly=true&limit=1&after=/app/color'
+        {"action":"get","node":{"key":"/app","dir":true,"nodes":[{"key":"/app/limits","modifiedIndex":6,"createdIndex":6}],"modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?count=true'
+        {"action":"count","node":{"key":"/app","dir":true,"modifiedIndex":4,"createdIndex":4},"count":2}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?wait=true&recursive=true&waitIndex=5'
+        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
       description: |
         Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
         from listings.
@@ -211,6 +227,17 @@ paths:
       tags: [keys]
       operationId: setKey
       summary: Write a key, on conditions if you like
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=blue
+        {"action":"set","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=green -d prevValue=blue
+        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=red -d prevExist=false
+        {"errorCode":105,"message":"Key already exists","cause":"/app/color","index":5}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true' -XPUT --data-binary '{"max":3}'
+        {"action":"set","node":{"key":"/app/limits","value":"{\"max\":3}","modifiedIndex":6,"createdIndex":6}}
+        $ curl http://127.0.0.1:2379/v2/keys/session -XPUT -d value=me -d ttl=3600
+        {"action":"set","node":{"key":"/session","value":"me","expiration":"…","ttl":3600,"modifiedIndex":7,"createdIndex":7}}
       description: |
         With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
         is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
@@ -235,6 +262,9 @@ paths:
       tags: [keys]
       operationId: createInOrder
       summary: Make a key in a directory, whose name the server chooses
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/keys/jobs -d value=first
+        {"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}}
       description: Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
       parameters: *createParameters
       requestBody: { $ref: '#/components/requestBodies/Creation' }
@@ -243,6 +273,11 @@ paths:
       tags: [keys]
       operationId: deleteKey
       summary: Remove a key, or a directory
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/keys/jobs?dir=true' -XDELETE
+        {"errorCode":108,"message":"Directory not empty","cause":"/jobs","index":8}
+        $ curl 'http://127.0.0.1:2379/v2/keys/jobs?recursive=true' -XDELETE
+        {"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}
       description: An empty directory needs `dir=true`, one with something in it `recursive=true`.
       parameters:
         - $ref: '#/components/parameters/recursive'
@@ -259,6 +294,9 @@ paths:
       tags: [keys]
       operationId: getEvents
       summary: Read the changes below a prefix, many at a time
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/events?prefix=/jobs&since=4'
+        {"index":9,"events":[{"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}},{"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}]}
       description: |
         The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
         With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
@@ -307,6 +345,9 @@ paths:
       tags: [keys]
       operationId: search
       summary: Find nodes by a text in their key or value
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/search?q=green&in=value'
+        {"action":"search","index":9,"nodes":[{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}]}
       description: |
         Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
         with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
@@ -375,6 +416,11 @@ paths:
       tags: [keys]
       operationId: batch
       summary: Do several operations at once, all or none
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"check","key":"/app/color","prevValue":"green"},{"op":"set","key":"/app/size","value":"2"}]}'
+        {"action":"batch","index":10,"events":[{"action":"set","node":{"key":"/app/size","value":"2","modifiedIndex":10,"createdIndex":10}}]}
+        $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"set","key":"/app/size","value":"3"},{"op":"delete","key":"/app/nope"}]}'
+        {"errorCode":100,"message":"Key not found","cause":"/app/nope","index":10,"op":1}
       description: |
         The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
         decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
@@ -423,6 +469,9 @@ paths:
       tags: [keys]
       operationId: getHistory
       summary: Read the past changes of one key, newest first
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/history/app/color?limit=1'
+        {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
       description: |
         The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
         refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
@@ -469,6 +518,9 @@ paths:
       tags: [members]
       operationId: listMembers
       summary: List the members
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/members
+        {"members":[{"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}]}
       responses:
         '200':
           description: All members in the order of their ids. One that has not started yet has no name.
@@ -495,6 +547,9 @@ paths:
       tags: [members]
       operationId: addMember
       summary: Add a member, which is started afterwards
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/members -H 'Content-Type: application/json' -d '{"peerURLs":["http://127.0.0.1:2380"]}'
+        {"message":"membership: peerURL exists"}
       requestBody: { $ref: '#/components/requestBodies/PeerURLs' }
       responses:
         '201':
@@ -541,6 +596,9 @@ paths:
       tags: [members]
       operationId: removeMember
       summary: Remove a member for good
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/members/5282b16e923af92f -XDELETE
+        {"message":"No such member: 5282b16e923af92f"}
       description: It stops by itself. Its id never comes back.
       responses: *memberResponses
   /v2/members/leader:
@@ -548,6 +606,9 @@ paths:
       tags: [members]
       operationId: getLeader
       summary: Show the leader
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/members/leader
+        {"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}
       responses:
         '200':
           description: The member that leads, with several groups the one that leads the members' own.
@@ -568,6 +629,9 @@ paths:
       tags: [members]
       operationId: listMachines
       summary: List where clients are served
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/machines
+        http://127.0.0.1:2379
       responses:
         '200':
           description: The client URLs of all members, with commas between them.
@@ -618,6 +682,9 @@ paths:
       tags: [operations]
       operationId: getLeaderStats
       summary: How the followers keep up, from the leader
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/stats/leader
+        {"leader":"…","followers":{}}
       responses:
         '200':
           description: The followers by their ids. Latencies are in milliseconds.
@@ -653,6 +720,9 @@ paths:
       tags: [auth]
       operationId: getAuthEnabled
       summary: Whether auth is enabled
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/enable
+        {"enabled":false}
       responses:
         '200':
           description: Everybody may ask.
@@ -692,6 +762,9 @@ paths:
       tags: [auth]
       operationId: whoami
       summary: Who the caller is and what it may do
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/whoami
+        {"enabled":false,"user":"","method":"none","roles":[],"permissions":{"kv":{"read":["/*"],"write":["/*"]}}}
       description: Not in etcd.
       responses:
         '200':
@@ -728,6 +801,9 @@ paths:
       tags: [auth]
       operationId: getUser
       summary: Show a user
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/users/ada
+        {"user":"ada"}
       description: As in etcd, the answer is also 404 if one of the user's roles does not exist.
       responses:
         '200':
@@ -745,6 +821,9 @@ paths:
       tags: [auth]
       operationId: putUser
       summary: Create a user, or change its password or roles
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/users/ada -XPUT -H 'Content-Type: application/json' -d '{"user":"ada","password":"secret"}'
+        {"user":"ada","roles":null}
       requestBody:
         required: true
         content:
@@ -811,6 +890,9 @@ paths:
       tags: [auth]
       operationId: getRole
       summary: Show a role
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/roles/app
+        {"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}
       responses:
         '200': &role
           description: The role.
@@ -827,6 +909,9 @@ paths:
       tags: [auth]
       operationId: putRole
       summary: Create a role, or grant and revoke permissions
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/auth/roles/app -XPUT -H 'Content-Type: application/json' -d '{"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}'
+        {"role":"app","permissions":{"kv":{"read":["/app/*"],"write":[]}}}
       requestBody:
         required: true
         content:
@@ -857,6 +942,9 @@ paths:
       tags: [operations]
       operationId: getBackup
       summary: Back up the whole tree at one index
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/backup -o /dev/null -w '%{http_code} %{content_type}'
+        200 application/zstd
       description: Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
       responses:
         '200':
@@ -885,6 +973,9 @@ paths:
       tags: [documentation]
       operationId: getIndex
       summary: The main paths
+      x-curl: |
+        $ curl http://127.0.0.1:2379/
+        {"name":"witan","api":"etcd v2","docs":"/docs/","openapi":"/openapi.yaml","keys":"/v2/keys","members":"/v2/members","health":"/health","version":"/version"}
       description: A browser (a client that accepts `text/html`) is sent to `/docs/`.
       responses:
         '200':
@@ -989,6 +1080,9 @@ paths:
       tags: [v3]
       operationId: postV3
       summary: Refused, with a hint
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v3/kv/range -d '{"key":"YQ=="}'
+        {"code":12,"error":"this server speaks the v2 API: set ETCDCTL_API=2, or use witanctl","message":"this server speaks the v2 API: set ETCDCTL_API=2, or use witanctl"}
       responses: &v3Responses
         '501':
           description: The hint, in the error format of etcd's v3 gateway.
@@ -1026,6 +1120,9 @@ paths:
       tags: [health]
       operationId: getVersion
       summary: The etcd whose v2 API is served
+      x-curl: |
+        $ curl http://127.0.0.1:2379/version
+        {"etcdserver":"2.3.8","etcdcluster":"2.3.0"}
       responses:
         '200':
           description: The versions that clients and tools look for.
@@ -1048,6 +1145,9 @@ paths:
       tags: [health]
       operationId: getHealth
       summary: Whether a quorum answers
+      x-curl: |
+        $ curl http://127.0.0.1:2379/health
+        {"health":"true"}
       responses:
         '200': &health
           description: '`{"health":"true"}`, or `"false"` with status 503: without a quorum or, with a `reason`, when the disk is nearly full.'
@@ -1117,6 +1217,9 @@ paths:
       tags: [health]
       operationId: getLive
       summary: Whether the process serves requests
+      x-curl: |
+        $ curl http://127.0.0.1:2379/livez
+        {"status":"ok"}
       description: Who gets no answer may restart it. It answers while the member still starts, too.
       parameters:
         - &verbose
@@ -1142,6 +1245,9 @@ paths:
       tags: [health]
       operationId: getReady
       summary: Whether clients should be sent here
+      x-curl: |
+        $ curl http://127.0.0.1:2379/readyz
+        {"status":"ok"}
       parameters: [*verbose]
       responses:
         '200': *ok

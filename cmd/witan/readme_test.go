@@ -13,10 +13,16 @@ type example struct{ command, want string }
 
 // TestReadme runs the examples of README.md, in order, against a new member.
 // In what they should print, "…" stands for anything on the line.
-func TestReadme(t *testing.T) {
+func TestReadme(t *testing.T) { runCurlPage(t, "../../README.md") }
+
+// TestAPIPage does the same for the examples of the OpenAPI document.
+func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md") }
+
+func runCurlPage(t *testing.T, page string) {
+	t.Parallel()
 	const shown, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	p := startProcess(t, t.TempDir(), "--initial-advertise-peer-urls", shownPeer)
-	all := examples(t, "../../README.md")
+	all := examples(t, page)
 	if len(all) < 15 {
 		t.Fatalf("found only %d examples", len(all))
 	}
