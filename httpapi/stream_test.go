@@ -138,3 +138,16 @@ func TestStreamHeartbeatAndEnd(t *testing.T) {
 		t.Errorf("after Close: %v, %d watchers", err, m.hub.Watchers())
 	}
 }
+
+func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	address := serve(t, m, httpapi.Config{})
+	for _, target := range []string{"/v2/events?", "/v2/keys/a?timeout=1h&", "/v2/keys/a?stream=true&hidden=true&"} {
+		c := openConn(t, address)
+		fmt.Fprintf(c, "GET %swait=true HTTP/1.1\r\nHost: witan\r\n\r\n", target)
+		eventually(t, target+" waits", func() bool { return m.hub.Watchers() == 1 })
+		c.close()
+		eventually(t, target+" has ended", func() bool { return m.hub.Watchers() == 0 })
+	}
+}
