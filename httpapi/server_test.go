@@ -350,7 +350,7 @@ func TestGroupStats(t *testing.T) {
 	request(t, address, "PUT", "/v2/keys/a", "value=1")
 	raftIndex, index, hash := m.st.Digest()
 	want := fmt.Sprintf(`{"closedIndex":%d,"groups":[{"group":0,"leader":"8e9e05c52164694d","term":2,"raftIndex":%d,"index":%d,"hash":"%x",`+
-		`"voters":["8e9e05c52164694d"],"skippedEntries":0}],"meta":{"leader":"8e9e05c52164694d","term":3,"voters":[]}}`,
+		`"voters":["8e9e05c52164694d"],"skippedEntries":0,"storeBytes":0}],"meta":{"leader":"8e9e05c52164694d","term":3,"voters":[]}}`,
 		index, raftIndex, index, hash)
 	if _, body := request(t, address, "GET", "/v2/stats/groups", ""); body != want {
 		t.Errorf("got  %s\nwant %s", body, want)
@@ -364,12 +364,15 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
 		"/v3/*": "TestV3GetsAHint", "/v3alpha/*": "TestV3GetsAHint", "/v3beta/*": "TestV3GetsAHint",
 
-		"/openapi.yaml":    "TestDocumentIsServed",
-		"/openapi.json":    "TestDocumentIsServed",
-		"/v2/members/*":    "cluster.txt, by a member's id",
-		"/v2/backup":       "TestBackup",
-		"/v2/auth/users/*": "auth.txt",
-		"/v2/auth/roles/*": "auth.txt",
+		"/openapi.yaml":     "TestDocumentIsServed",
+		"/openapi.json":     "TestDocumentIsServed",
+		"/v2/members/*":     "cluster.txt, by a member's id",
+		"/v2/backup":        "TestBackup",
+		"/v2/history/*":     "TestPermissionsOnKeys",
+		"/metrics":          "TestAccessTable",
+		"/config/local/log": "TestAccessTable",
+		"/v2/auth/users/*":  "auth.txt",
+		"/v2/auth/roles/*":  "auth.txt",
 	}
 	var asked strings.Builder
 	for _, file := range scripts(t) {
