@@ -25,14 +25,15 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := recorders.Get().(*recorder)
 		rec.ResponseWriter, rec.route, rec.method = w, routeOf(r.URL.Path), methodOf(r.Method)
-		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled()
+		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // it only asks
 		if rec.logged || r.Header[httpserver.HeaderRequestID] != nil {
 			rec.id = httpserver.RequestID(w, r)
 		}
 		if o.config.Tracer != nil {
 			r = o.startSpan(rec, r)
 		}
-		defer o.finish(rec, r, time.Since(o.epoch)) // also if next aborts with a panic
+		start := time.Since(o.epoch)
+		defer o.finish(rec, r, start) // also if next aborts with a panic
 		next.ServeHTTP(rec, r)
 		if rec.status == 0 {
 			rec.status = http.StatusOK
