@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/bench"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/coordinate"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/keys"
@@ -12,6 +13,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/members"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/mirror"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/render"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/status"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/trees"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/users"
 )
 
@@ -36,10 +39,12 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	app.BindFlags(root.PersistentFlags())
 
 	addGroup(root, "Keys", keys.Commands(app))
+	addGroup(root, "Trees and history", trees.Commands(app))
+	addGroup(root, "Files and backups", trees.FileCommands(app))
 
 	addGroup(root, "Coordination", coordinate.Commands(app))
 	addGroup(root, "Configuration", render.Commands(app))
-	addGroup(root, "Cluster", members.Commands(app))
+	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), bench.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))
 	addGroup(root, "Other", []*cobra.Command{versionCommand(app), completionCommand(app)}, manual.Commands())

@@ -42,6 +42,17 @@ func (a *App) AskPassword(ctx context.Context, prompt string) (string, error) {
 	return string(password), err
 }
 
+// Confirm asks a question that is answered with yes or no. Without a terminal
+// the answer is yes.
+func (a *App) Confirm(ctx context.Context, question string) bool {
+	if !IsTerminal(a.Stdin) || !IsTerminal(a.Stderr) {
+		return true
+	}
+	fmt.Fprint(a.Stderr, question+" [y/N] ")
+	answer, _ := a.readLine(ctx)
+	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
+}
+
 // readLine reads byte by byte, because a value may follow the line.
 func (a *App) readLine(ctx context.Context) (string, error) {
 	line, err := interruptible(ctx, func() (line []byte, err error) {

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// maxTTL is the longest TTL that the server accepts, in seconds.
+const maxTTL int64 = 7_000_000_000
+
 // Node is a key or a directory.
 type Node struct {
 	Key   string // a clean, absolute path
@@ -58,8 +61,8 @@ func (t *Tree) add(n Node) error {
 		return fmt.Errorf("%q is a directory and cannot also have a value", n.Key)
 	case exists && !n.Dir:
 		return fmt.Errorf("%q occurs twice", n.Key)
-	case n.TTL < 0:
-		return fmt.Errorf("%q has a negative TTL", n.Key)
+	case n.TTL < 0 || n.TTL > maxTTL:
+		return fmt.Errorf("%q has a TTL that is not between 0 and %d", n.Key, maxTTL)
 	}
 	t.Nodes[n.Key] = n
 	if parent := path.Dir(n.Key); n.Key != t.Root && !t.Nodes[parent].Dir {

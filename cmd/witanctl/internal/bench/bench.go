@@ -1,0 +1,100 @@
+// Package bench has the command that measures throughput and latency of a cluster.
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"path"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const (
+	maxClients   = 1000
+	maxValueSize = 1 << 20
+	// ttlMargin is how long after the planned end the keys expire, if witanctl is killed.
+	ttlMargin = 10 * time.Minute
+)
+
+type benchmark struct {
+	app                *cli.App
+	clients, valueSize int
+	duration           time.Duration
+	quorum             bool
+	dir                string
+	client             *client.Client
+}
+
+// Commands returns the commands of this package.
+func Commands(app *cli.App) []*cobra.Command {
+	b := &benchmark{app: app}
+	cmd := &cobra.Command{
+		Use:   "bench [put] [get] [watch]",
+		Short: "Measure throughput and latency",
+		Long: `Measure puts, gets and watches at the first endpoint that answers. Each client has
+one key, and sends a request when its last one is answered. For a watch, the time
+is from sending a put until both its answer and its event have arrived.
+
+The keys are in a new directory, which is removed at the end. This is real load:
+it slows other clients down and pushes older changes out of the history.`,
+		Example:   "  witanctl bench\n  witanctl bench put --clients 128 --duration 30s --value-size 1024",
+		ValidArgs: []string{"put", "get", "watch"},
+		Args:      cobra.OnlyValidArgs,
+		RunE: func(cmd *cobra.Command, workloads []string) error {
+			if len(workloads) == 0 {
+				workloads = cmd.ValidArgs
+			}
+			return b.run(cmd.Context(), workloads)
+		},
+	}
+	cmd.Flags().IntVarP(&b.clients, "clients", "c", 16, "`number` of concurrent clients")
+	cmd.Flags().DurationVarP(&b.duration, "duration", "d", 5*time.Second, "how long each workload runs")
+	cmd.Flags().IntVar(&b.valueSize, "value-size", 256, "`bytes` in a value")
+	cmd.Flags().BoolVar(&b.quorum, "quorum", false, "make the gets quorum reads")
+	cmd.Flags().StringVar(&b.dir, "prefix", "/", "create the directory of the keys in this `directory`")
+	return []*cobra.Command{cmd}
+}
+
+func (b *benchmark) run(ctx context.Context, workloads []string) (err error) {
+	if b.clients < 1 || b.clients > maxClients || b.valueSize < 0 || b.valueSize > maxValueSize || b.duration <= 0 {
+		return cli.Usagef("--clients must be 1 to %d, --value-size 0 to %d, and --duration positive", maxClients, maxValueSize)
+	}
+	if b.client, err = b.app.BulkClient(ctx); err != nil {
+		return err
+	}
+	b.dir = path.Join(b.dir, "_bench-"+rand.Text())
+	ttl := time.Duration(len(workloads))*b.duration + ttlMargin
+	if _, err := b.client.Set(ctx, b.dir, "", &client.SetOptions{Dir: true, PrevExist: new(false), TTL: ttl}); err != nil {
+		return err
+	}
+	defer func() {
+		_, removal := b.client.Delete(context.WithoutCancel(ctx), b.dir, &client.DeleteOptions{Recursive: true})
+		err = errors.Join(err, removal)
+	}()
+	var results []result
+	for _, workload := range workloads {
+		r, err := b.measure(ctx, workload)
+		if results = append(results, r); err != nil {
+			return errors.Join(b.print(results), fmt.Errorf("%s: %w", workload, err))
+		}
+	}
+	return b.print(results)
+}
+
+func (b *benchmark) print(results []result) error {
+	if b.app.JSON() {
+		return b.app.PrintJSON(results)
+	}
+	ms := func(v float64) string { return fmt.Sprintf("%.2f", v) }
+	table := b.app.Table("WORKLOAD", "REQUESTS", "PER SECOND", "P50 MS", "P90 MS", "P99 MS", "MAX MS")
+	for _, r := range results {
+		table.Row(r.Workload, r.Requests, r.PerSecond, ms(r.P50), ms(r.P90), ms(r.P99), ms(r.Max))
+	}
+	return table.Flush()
+}

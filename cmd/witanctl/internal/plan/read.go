@@ -1,0 +1,55 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// Walk visits every node at and below root, hidden ones too, as they were right
+// after the index at, or as they are now if at is 0. It returns the index that
+// it has read at.
+func Walk(ctx context.Context, c *client.Client, root string, at uint64, visit func(treefile.Node) error) (uint64, error) {
+	after := ""
+	for page, err := range c.Pages(ctx, root, &client.GetOptions{Recursive: true, Hidden: true, Base64: true, Quorum: true, AtIndex: at}) {
+		if err != nil {
+			return 0, err
+		}
+		for n := range page.Node.All() {
+			// A page repeats the directories that lead to its first node.
+			if n.Key == "" || n.Dir && treefile.Within(after, n.Key) {
+				continue
+			}
+			if err := visit(NodeOf(n)); err != nil {
+				return 0, err
+			}
+		}
+		after, at = page.After, cmp.Or(at, page.Index)
+	}
+	return at, nil
+}
+
+// Read returns what Walk visits. A root that does not exist gives an empty tree.
+func Read(ctx context.Context, c *client.Client, root string, at uint64) (t *treefile.Tree, err error) {
+	t = treefile.New(root)
+	t.Index, err = Walk(ctx, c, root, at, func(n treefile.Node) error {
+		t.Nodes[n.Key] = n
+		return nil
+	})
+	if errors.Is(err, client.ErrKeyNotFound) || errors.Is(err, client.ErrNotDir) {
+		err = nil
+	}
+	return t, err
+}
+
+// NodeOf converts a node of an answer.
+func NodeOf(n *client.Node) treefile.Node {
+	node := treefile.Node{Key: n.Key, Value: n.Value, Dir: n.Dir, Index: n.ModifiedIndex}
+	if n.Expiration != nil {
+		node.TTL = max(n.TTL, 1) // a key that is about to expire must not become permanent
+	}
+	return node
+}

@@ -1,0 +1,69 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+func doctorCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "doctor",
+		Short: "Say what looks wrong with the cluster, and what to do",
+		Long: `Check quorum, members, versions, clocks, lag, agreement of the replicas, disk
+space and speed, file descriptors, backups, TLS and access without a user. Nothing
+is written. The exit code is 5 if there is a problem; warnings and notes give 0.`,
+		Example: "  witanctl doctor\n  witanctl doctor -o json",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := app.Cluster(cmd.Context())
+			if err != nil {
+				return err
+			}
+			members, err := survey(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			found := diagnose(members, guestIdentity(cmd.Context(), c))
+			if err := printFindings(app, found); err != nil {
+				return err
+			}
+			if slices.ContainsFunc(found, func(f finding) bool { return f.Severity == problem }) {
+				return cli.Exit(cli.ExitUnhealthy)
+			}
+			app.Warnf("No problems found on %s.", cli.Count(len(members), "member"))
+			return nil
+		},
+	}
+}
+
+// guestIdentity returns what a client without a password may do, or nil if that is unknown.
+func guestIdentity(ctx context.Context, c *cli.Cluster) (guest *client.Identity) {
+	answer, err := c.Probe(ctx, c.Endpoints()[0], "/v2/auth/whoami")
+	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &guest) != nil {
+		return nil
+	}
+	return guest
+}
+
+func printFindings(app *cli.App, found findings) error {
+	if app.JSON() {
+		return app.PrintJSON(map[string]any{"findings": found})
+	}
+	colors := map[severity]cli.Color{problem: cli.Red, warning: cli.Yellow, note: cli.Blue}
+	for _, f := range found {
+		if app.Pretty() {
+			fmt.Fprintf(app.Stdout, "%s %s\n%8s %s\n", app.Paint(colors[f.Severity], fmt.Sprintf("%-8s", f.Severity)), f.What, "", f.Advice)
+		} else {
+			fmt.Fprintf(app.Stdout, "%s\t%s\t%s\n", f.Severity, f.What, f.Advice)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+// Package status has the commands that ask every member how it is: status shows
+// the answers, and doctor judges them.
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+)
+
+// Commands returns the commands of this package.
+func Commands(app *cli.App) []*cobra.Command {
+	return []*cobra.Command{statusCommand(app), doctorCommand(app)}
+}
+
+func statusCommand(app *cli.App) *cobra.Command {
+	var watch bool
+	var interval time.Duration
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show members, leaders, lag, size and memory",
+		Long: `Show one line per member: name, id, endpoint, state, version, the groups that it
+leads, its index, how many log entries it lags behind, its size on disk and its
+memory. The exit code is 5 unless all members are ready.`,
+		Example: "  witanctl status\n  witanctl status --watch\n  witanctl status -o json    # also term, index and voters of each group",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := app.Cluster(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if watch {
+				return watchStatus(cmd.Context(), app, c, interval)
+			}
+			members, err := survey(cmd.Context(), c)
+			if err == nil {
+				err = printStatus(app, members)
+			}
+			if err == nil && slices.ContainsFunc(members, func(m *member) bool { return m.State != stateReady }) {
+				err = cli.Failf(cli.ExitUnhealthy, "not all members are ready; 'witanctl doctor' says why")
+			}
+			return err
+		},
+	}
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again and again, until interrupted")
+	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "pause between two rounds of --watch")
+	return cmd
+}
+
+func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval time.Duration) error {
+	if interval <= 0 {
+		return errors.New("--interval must be positive")
+	}
+	for ; ; cli.Sleep(ctx, interval) {
+		members, err := survey(ctx, c)
+		if ctx.Err() != nil {
+			return nil
+		}
+		app.ClearScreen()
+		if err != nil {
+			app.Warnf("Error:  %v", err)
+		} else if err := printStatus(app, members); err != nil {
+			return err
+		}
+		// Go on through the others when the given member stops.
+		for _, m := range members {
+			if m.State == stateReady && !slices.Contains(c.Endpoints(), m.Endpoint) {
+				_ = c.SetEndpoints(append(c.Endpoints(), m.Endpoint)) // it has just answered, so it is valid
+			}
+		}
+	}
+}
+
+func printStatus(app *cli.App, members []*member) error {
+	if app.JSON() {
+		return app.PrintJSON(map[string]any{"members": members})
+	}
+	size := func(bytes uint64) any {
+		if app.Pretty() {
+			return humanize.IBytes(bytes)
+		}
+		return bytes
+	}
+	table := app.Table("NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS", "INDEX", "LAG", "SIZE", "MEMORY")
+	for _, m := range members {
+		color, figures := cli.Red, []any{"-", "-", "-", "-", "-", "-"}
+		if m.State == stateReady {
+			color = cli.Green
+		}
+		if m.metrics != nil {
+			figures = []any{cmp.Or(m.Version, "-"), m.ledGroups(), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
+		}
+		table.Row(append([]any{cli.Printable(cmp.Or(m.Name, "-")), m.ID, cmp.Or(m.Endpoint, "-"), app.Paint(color, m.State)}, figures...)...)
+	}
+	return table.Flush()
+}
+
+func (m *member) ledGroups() string {
+	var groups []string
+	for _, r := range m.Groups {
+		if r.Leader == m.ID {
+			groups = append(groups, "g"+strconv.Itoa(r.Group))
+		}
+	}
+	return cmp.Or(strings.Join(groups, ","), "-")
+}

@@ -1,0 +1,169 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// The states of a member.
+const (
+	stateReady       = "ready"
+	stateUnready     = "unready"
+	stateUnreachable = "unreachable"
+	stateUnstarted   = "unstarted"
+)
+
+var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]*)"`)
+
+// member is what one member says about itself.
+type member struct {
+	client.Member
+	State       string    `json:"state"`
+	Reason      string    `json:"reason,omitempty"` // why it is not ready
+	Endpoint    string    `json:"endpoint,omitempty"`
+	Version     string    `json:"version,omitempty"`
+	Index       uint64    `json:"index"`
+	Lag         uint64    `json:"lag"` // log entries behind the most advanced replicas
+	SizeBytes   uint64    `json:"sizeBytes"`
+	MemoryBytes uint64    `json:"memoryBytes"`
+	Groups      []replica `json:"groups,omitempty"`
+
+	metrics map[string]float64 // summed over their labels
+	skew    time.Duration      // the least by which its clock differs from ours
+}
+
+// replica is one entry of /v2/stats/groups.
+type replica struct {
+	Group     int      `json:"group"`
+	Leader    string   `json:"leader"`
+	Term      uint64   `json:"term"`
+	RaftIndex uint64   `json:"raftIndex"`
+	Index     uint64   `json:"index"`
+	Hash      string   `json:"hash"`
+	Voters    []string `json:"voters"`
+	Skipped   uint64   `json:"skippedEntries"`
+}
+
+// survey asks all members at the same time, and returns them sorted by name.
+func survey(ctx context.Context, c *cli.Cluster) ([]*member, error) {
+	list, err := c.Members(ctx)
+	if err != nil {
+		return nil, cli.Failf(cli.ExitConnection, "%w", err)
+	}
+	members := make([]*member, len(list))
+	var asking sync.WaitGroup
+	for i, m := range list {
+		members[i] = &member{Member: m, State: stateUnstarted}
+		if m.Name != "" {
+			asking.Go(func() { members[i].ask(ctx, c) })
+		}
+	}
+	asking.Wait()
+	slices.SortStableFunc(members, func(a, b *member) int { return strings.Compare(a.Name, b.Name) })
+	measureLag(members)
+	return members, ctx.Err()
+}
+
+// label names the member for a person.
+func (m *member) label() string { return cli.Printable(cmp.Or(m.Name, m.ID)) }
+
+func (m *member) ask(ctx context.Context, c *cli.Cluster) {
+	m.State = stateUnreachable
+	// Behind a mapped port, a given endpoint works where the advertised one does not.
+	for _, endpoint := range slices.Concat(m.ClientURLs, c.Endpoints()) {
+		err := m.identify(ctx, c, endpoint)
+		if err == nil {
+			m.Endpoint, m.Reason = endpoint, ""
+			if err := m.read(ctx, c); err != nil {
+				m.Reason = err.Error()
+			}
+			return
+		}
+		m.Endpoint, m.Reason = cmp.Or(m.Endpoint, endpoint), cmp.Or(m.Reason, err.Error())
+	}
+}
+
+// identify checks that it is this member that answers at endpoint.
+func (m *member) identify(ctx context.Context, c *cli.Cluster, endpoint string) error {
+	sent := time.Now()
+	answer, err := c.Probe(ctx, endpoint, "/v2/stats/self")
+	if err != nil {
+		return err
+	}
+	var self struct{ ID string }
+	if answer.Status != http.StatusOK {
+		return fmt.Errorf("%s answers with status %d: %.200q", endpoint, answer.Status, answer.Body)
+	} else if json.Unmarshal(answer.Body, &self) != nil || self.ID != m.ID {
+		return fmt.Errorf("another server answers at %s", endpoint)
+	}
+	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
+		m.skew = max(time.Until(date), sent.Sub(date)-time.Second, 0) // Date is cut to seconds
+	}
+	return nil
+}
+
+func (m *member) read(ctx context.Context, c *cli.Cluster) error {
+	answer, err := c.Probe(ctx, m.Endpoint, "/v2/stats/groups")
+	if err != nil {
+		return err
+	}
+	var stats struct{ Groups []replica }
+	if json.Unmarshal(answer.Body, &stats) != nil {
+		return fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)
+	}
+	m.Groups = stats.Groups
+	if answer, err = c.Probe(ctx, m.Endpoint, "/metrics"); err != nil {
+		return err
+	}
+	m.readMetrics(string(answer.Body))
+	if answer, err = c.Probe(ctx, m.Endpoint, "/readyz"); err != nil {
+		return err
+	}
+	if m.State = stateReady; answer.Status != http.StatusOK {
+		var ready struct{ Reasons []string }
+		_ = json.Unmarshal(answer.Body, &ready) // the status is enough
+		m.State, m.Reason = stateUnready, strings.Join(ready.Reasons, "; ")
+	}
+	return nil
+}
+
+func (m *member) readMetrics(text string) {
+	m.metrics = map[string]float64{}
+	for line := range strings.SplitSeq(text, "\n") {
+		value, err := strconv.ParseFloat(line[strings.LastIndex(line, " ")+1:], 64)
+		if end := strings.IndexAny(line, "{ "); err == nil && end > 0 {
+			m.metrics[line[:end]] += value
+		}
+	}
+	if match := versionLabel.FindStringSubmatch(text); match != nil {
+		m.Version = match[1]
+	}
+	m.SizeBytes = uint64(m.metrics["witan_store_size_bytes"] + m.metrics["witan_raft_log_size_bytes"])
+	m.MemoryBytes = uint64(m.metrics["process_resident_memory_bytes"])
+}
+
+func measureLag(members []*member) {
+	newest := map[int]uint64{}
+	for _, m := range members {
+		for _, r := range m.Groups {
+			newest[r.Group] = max(newest[r.Group], r.RaftIndex)
+		}
+	}
+	for _, m := range members {
+		for _, r := range m.Groups {
+			m.Index, m.Lag = max(m.Index, r.Index), m.Lag+newest[r.Group]-r.RaftIndex
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package trees
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// stallTimeout ends a download from a member that has stopped sending.
+const stallTimeout = time.Minute
+
+func backupCommand(app *cli.App) *cobra.Command {
+	var dir string
+	cmd := &cobra.Command{
+		Use:   "backup [FILE]",
+		Short: "Download and verify a backup of the cluster",
+		Long: `Download a backup of the whole cluster at one index. The file gets its name only
+when it is complete and its checksum is right; "-" is standard output. By default
+it is named after the cluster and the index.
+
+Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
+--wal-dir, --backup-wal-dir and --with-v3 are accepted with a warning.`,
+		Example: "  witanctl backup nightly.wbk\n  witanctl backup --backup-dir /var/backups/witan",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+			file := cli.Arg(args, 0, "")
+			switch stat, err := os.Stat(file); {
+			case file != "" && dir != "":
+				return errors.New("give either FILE or --backup-dir")
+			case file == "-" && cli.IsTerminal(app.Stdout):
+				return errors.New("a backup is binary; redirect the output or name a file")
+			case file == "-":
+				_, err := download(ctx, app, c, app.Stdout)
+				return err
+			case err == nil && !stat.Mode().IsRegular():
+				return fmt.Errorf("%s is not a regular file; use --backup-dir for a directory and - for a pipe", file)
+			}
+			return saveBackup(ctx, app, c, cmp.Or(dir, filepath.Dir(file)), file)
+		}),
+	}
+	cmd.Flags().StringVar(&dir, "backup-dir", "", "write into this `directory`")
+	cmd.Flags().Bool("with-v3", false, "")
+	for _, name := range []string{"data-dir", "wal-dir", "backup-wal-dir"} {
+		cmd.Flags().String(name, "", "")
+	}
+	ignored := []string{"data-dir", "wal-dir", "backup-wal-dir", "with-v3"}
+	for _, name := range ignored {
+		cmd.Flag(name).Hidden = true
+	}
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) {
+		for _, name := range ignored {
+			if cmd.Flag(name).Changed {
+				app.Warnf("--%s is ignored: the backup is of the cluster at --endpoints.", name)
+			}
+		}
+	}
+	return cmd
+}
+
+// saveBackup writes a backup to file, which is in dir, or gets the default name there if it is "".
+func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	temp, err := os.CreateTemp(dir, ".witanctl-*.tmp")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temp.Name())
+	info, err := download(ctx, app, c, temp)
+	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
+		return err
+	}
+	file = cmp.Or(file, filepath.Join(dir, fmt.Sprintf("witan-%s-%d.wbk", filepath.Base(info.ClusterID), info.Index)))
+	if err := os.Rename(temp.Name(), file); err != nil {
+		return err
+	}
+	return app.Result(map[string]any{"file": file, "clusterID": info.ClusterID, "index": info.Index, "nodes": info.Nodes},
+		"Saved %s at index %d to %s", cli.Count(info.Nodes, "node"), info.Index, file)
+}
+
+// download copies a backup to out and verifies it on the way.
+func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer) (info treefile.BackupInfo, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/v2/backup", nil)
+	if err != nil {
+		return info, err
+	}
+	resp, err := c.Do(req)
+	if err != nil {
+		return info, err
+	}
+	defer resp.Body.Close()
+	if err := client.CheckResponse(resp); err != nil {
+		return info, err
+	}
+	stalled := time.AfterFunc(stallTimeout, func() { cancel(errors.New("the member has stopped sending; try another")) })
+	defer stalled.Stop()
+	progress, nodes := app.Progress(), 0
+	defer progress.Clear()
+	return treefile.ReadBackup(io.TeeReader(resp.Body, out), func(treefile.Node) {
+		nodes++
+		stalled.Reset(stallTimeout)
+		progress.Updatef("%d nodes", nodes)
+	})
+}
+
+func restoreCommand(app *cli.App) *cobra.Command {
+	r := review{app: app}
+	cmd := &cobra.Command{
+		Use:   "restore FILE [DIR]",
+		Short: "Write keys from a backup into the running cluster",
+		Long: `Write the keys of a backup, or only those at and below DIR, into the running
+cluster, in the same way as load. They get new indexes, and watchers see them.
+Users and roles are not restored. To make a new cluster from a backup, with its
+indexes and users, run "witan restore" on each member.`,
+		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+			data, err := app.ReadInput(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			wanted := treefile.New(cli.Arg(args, 1, "/"))
+			if _, err := treefile.ReadBackup(bytes.NewReader(data), func(n treefile.Node) {
+				if treefile.Within(n.Key, wanted.Root) {
+					wanted.Nodes[n.Key] = n
+				}
+			}); err != nil {
+				return fmt.Errorf("cannot restore %s: %w", args[0], err)
+			}
+			if len(wanted.Nodes) == 0 {
+				return fmt.Errorf("%s has nothing at %s", args[0], wanted.Root)
+			}
+			return r.run(ctx, c, wanted)
+		}),
+	}
+	r.bind(cmd)
+	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
+	return cmd
+}

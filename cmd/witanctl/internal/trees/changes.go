@@ -1,0 +1,83 @@
+package trees
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+// printChanges prints changes in key order, each marked with +, - or ~.
+func printChanges(app *cli.App, changes []plan.Change) error {
+	out := bufio.NewWriter(app.Stdout)
+	byKey := func(a, b plan.Change) int { return strings.Compare(a.Key(), b.Key()) }
+	for _, c := range slices.SortedStableFunc(slices.Values(changes), byKey) {
+		switch {
+		case app.JSON():
+			if err := app.PrintJSON(c); err != nil {
+				return err
+			}
+		case c.Old == nil:
+			fmt.Fprintln(out, app.Paint(cli.Green, "+ "+describe(app, c.New)+ttlNote(c)))
+		case c.New == nil:
+			fmt.Fprintln(out, app.Paint(cli.Red, "- "+describe(app, c.Old)))
+		case c.Old.Value == c.New.Value:
+			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(app, c.New)+ttlNote(c)))
+		case isLongText(c.Old.Value + c.New.Value):
+			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+cli.Printable(c.Key())+ttlNote(c)))
+			printLineDiff(app, out, c)
+		default:
+			fmt.Fprintln(out, app.Paint(cli.Yellow, "~ "+describe(app, c.Old)+" -> "+preview(app, c.New.Value)+ttlNote(c)))
+		}
+	}
+	return out.Flush()
+}
+
+func describe(app *cli.App, n *treefile.Node) string {
+	if n.Dir {
+		return cli.Printable(n.Key + "/")
+	}
+	return cli.Printable(n.Key) + " = " + preview(app, n.Value)
+}
+
+// preview makes the empty value visible.
+func preview(app *cli.App, value string) string { return cmp.Or(app.Preview(value), `""`) }
+
+func ttlNote(c plan.Change) string {
+	switch {
+	case c.New.TTL > 0:
+		return fmt.Sprintf(" (ttl %d)", c.New.TTL)
+	case c.Old != nil && c.Old.TTL > 0:
+		return " (no ttl)"
+	}
+	return ""
+}
+
+func isLongText(s string) bool {
+	return isText(s) && (len(s) > 60 || strings.Count(s, "\n") > 2)
+}
+
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
+
+func printLineDiff(app *cli.App, out io.Writer, c plan.Change) {
+	before, after := c.Old.Value, c.New.Value
+	if !strings.HasSuffix(before, "\n") || !strings.HasSuffix(after, "\n") {
+		before, after = before+"\n", after+"\n"
+	}
+	const headerLines = 3
+	lines := strings.Split(string(diff.Diff("", []byte(before), "", []byte(after))), "\n")
+	colors := map[byte]cli.Color{'+': cli.Green, '-': cli.Red}
+	for _, line := range lines[headerLines : len(lines)-1] {
+		text := line[:1] + cli.Printable(strings.ReplaceAll(line[1:], "\t", "    "))
+		fmt.Fprintln(out, "    "+app.Paint(cmp.Or(colors[line[0]], cli.Faint), text))
+	}
+}

@@ -1,0 +1,90 @@
+package trees
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+func editCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "edit KEY",
+		Short: "Change a value in your editor",
+		Long: `Open a value in $VISUAL, $EDITOR or vi. It is saved only if nobody has changed the
+key meanwhile; otherwise your text stays in a file. A missing key is created, and
+a key with a TTL keeps one. The newline that editors add at the end is dropped,
+unless the value had one.`,
+		Example:           "  witanctl edit /app/config.json\n  EDITOR='code --wait' witanctl edit /app/config.json",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: app.CompleteKeys(1),
+		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+			key := client.CleanKey(args[0])
+			change := plan.Change{New: &treefile.Node{Key: key}}
+			switch r, err := c.Get(ctx, key, &client.GetOptions{Quorum: true, Base64: true}); {
+			case errors.Is(err, client.ErrKeyNotFound):
+			case err != nil:
+				return err
+			case r.Node.Dir:
+				return fmt.Errorf("%s is a directory; edit the output of 'witanctl dump' and load it", key)
+			case !isText(r.Node.Value):
+				return fmt.Errorf("%s is binary; use 'witanctl get --raw' and 'witanctl set'", key)
+			default:
+				change.Old, change.New = new(plan.NodeOf(r.Node)), new(plan.NodeOf(r.Node))
+			}
+			// Ctrl-C in the editor also reaches this process, and must not prevent saving.
+			return edit(context.WithoutCancel(ctx), app, c, change)
+		}),
+	}
+}
+
+// edit lets the user change the new value, and makes the change.
+func edit(ctx context.Context, app *cli.App, c *client.Client, change plan.Change) error {
+	file, err := os.CreateTemp("", fmt.Sprintf("witanctl-*%.16s", path.Ext(change.Key()))) // editors choose a syntax by it
+	if err != nil {
+		return err
+	}
+	before := change.New.Value
+	if change.New.Value, err = runEditor(app, file, before); err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
+	}
+	if change.New.Value == before {
+		app.Warnf("Nothing to change.")
+		return os.Remove(file.Name())
+	}
+	if err := plan.ApplyAtomically(ctx, c, []plan.Change{change}); err != nil {
+		return fmt.Errorf("%w; your text is in %s", err, file.Name())
+	}
+	app.Warnf("Saved %s.", change.Key())
+	return os.Remove(file.Name())
+}
+
+// runEditor writes value to file, closes it, and returns the edited value.
+func runEditor(app *cli.App, file *os.File, value string) (string, error) {
+	_, err := file.WriteString(value)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return "", err
+	}
+	editor := cmp.Or(os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi")
+	cmd := exec.Command("sh", "-c", editor+` "$1"`, "sh", file.Name()) //nolint:gosec // the user's own editor
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = app.Stdin, app.Stdout, app.Stderr
+	if err := cmd.Run(); err != nil {
+		return "", fmt.Errorf("nothing was saved: the editor %q failed: %w", editor, err)
+	}
+	edited, err := os.ReadFile(file.Name())
+	if text, added := strings.CutSuffix(string(edited), "\n"); added && !strings.HasSuffix(value, "\n") {
+		return strings.TrimSuffix(text, "\r"), err
+	}
+	return string(edited), err
+}
