@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"net"
+	"syscall"
 )
 
 // Client runs the handshake on an outgoing TCP connection to host, a name or an
@@ -28,7 +30,7 @@ func (c *Credentials) Client(ctx context.Context, conn net.Conn, host string) (n
 
 func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket) (net.Conn, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
-		if !errors.Is(err, net.ErrClosed) && ctx.Err() == nil {
+		if !isDisconnect(err) && ctx.Err() == nil {
 			c.failures.Warn().Err(err).Stringer("remote", s.RemoteAddr()).Msg("a TLS handshake failed")
 		}
 		return nil, err
@@ -39,6 +41,11 @@ func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket) 
 		return nil, err
 	}
 	return secure, nil
+}
+
+// isDisconnect reports whether a connection only ended, which says nothing about certificates.
+func isDisconnect(err error) bool {
+	return errors.Is(err, net.ErrClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(syscall.Errno))
 }
 
 // ClientConfig returns new settings for a connection to a member, from the files as they are now.

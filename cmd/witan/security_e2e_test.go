@@ -1,0 +1,105 @@
+//go:build e2e
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// TestE2ESecurityPage runs the ten lines of docs/security.md and the commands below them.
+func TestE2ESecurityPage(t *testing.T) {
+	t.Parallel()
+	for _, program := range []string{"openssl", "curl", "etcdctl"} {
+		witantest.Program(t, program)
+	}
+	const page = "../../docs/security.md"
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, script, _ := strings.Cut(string(text), "```sh\n")
+	script, _, _ = strings.Cut(script, "```")
+	if n := strings.Count(script, "\n"); n != 10 {
+		t.Errorf("the script has %d lines", n)
+	}
+	dir := t.TempDir()
+	real := strings.NewReplacer("127.0.0.1:2379", address(freeURL(t)), "127.0.0.1:2380", address(freeURL(t)),
+		"\nwitan ", "\nexec witan ", "curl ", "curl --silent --show-error --max-time 60 ")
+	shell := func(script string) *exec.Cmd {
+		cmd := exec.Command("sh", "-ec", real.Replace(script))
+		cmd.Dir = dir
+		return cmd
+	}
+	m := launchCommand(t, shell(script))
+	m.await(t)
+	const etcdctl = " etcdctl --endpoints https://127.0.0.1:2379 "
+	for _, e := range append(examples(t, page),
+		example{command: "ETCDCTL_API=2" + etcdctl + "--timeout 1m --total-timeout 1m --ca-file client-ca.crt --cert-file alice.crt --key-file alice.key get hello", want: "world"},
+		example{command: "ETCDCTL_API=3" + etcdctl + "--dial-timeout 1m --command-timeout 1m --cacert client-ca.crt --cert alice.crt --key alice.key member list", want: "…started, default, https://…"},
+	) {
+		out, _ := shell(e.command).CombinedOutput() // some are meant to fail
+		if got := strings.TrimSpace(string(out)); !matches(e.want, got) {
+			t.Errorf("%s\n got %s\nwant %s", e.command, got, e.want)
+		}
+	}
+	for _, reason := range []string{"didn't provide a certificate", "unknown authority"} {
+		eventually(t, "the log says "+reason, func() bool { return strings.Contains(m.logged(), reason) })
+	}
+}
+
+// TestE2EDiscoveryOverTLS forms a cluster with self-signed peers through a service that requires certificates.
+func TestE2EDiscoveryOverTLS(t *testing.T) {
+	t.Parallel()
+	ca := tlstest.NewCA(t)
+	cert := ca.Issue("a")
+	c, flags := newCertClient(t, ca, cert), append(certFlags("", ca, cert), "--peer-auto-tls")
+	token := startProcess(t, t.TempDir(), append(urlFlags("service", freeHTTPS(t), freeHTTPS(t)), flags...)...).url + "/v2/keys/token"
+	c.await("PUT", token+"/_config/size?value=2", `"set"`)
+	var members []*process
+	for _, name := range []string{"a", "b"} {
+		members = append(members, launch(t, t.TempDir(), slices.Concat(urlFlags(name, freeHTTPS(t), freeHTTPS(t)), flags, []string{"--discovery", token})...))
+	}
+	urls := ready(t, members)
+	c.await("PUT", urls[0]+"/v2/keys/k?value=v", `"set"`)
+	c.await("GET", urls[1]+"/v2/keys/k", `"value":"v"`)
+}
+
+// TestE2EMovePeersToTLS follows the three steps of docs/security.md.
+func TestE2EMovePeersToTLS(t *testing.T) {
+	t.Parallel()
+	ca := tlstest.NewCA(t)
+	c, certs := newCertClient(t, ca, tlstest.Cert{}), certFlags("peer-", ca, ca.Issue("peer"))
+	dir, at, members := t.TempDir(), []string{address(freeURL(t)), address(freeURL(t))}, make([]*process, 2)
+	restartAll := func(listen, advertise string, more ...string) {
+		for i, old := range members {
+			if old != nil {
+				old.stop(t, syscall.SIGTERM)
+			}
+			members[i] = launch(t, filepath.Join(dir, fmt.Sprint(i)), append([]string{"--name", fmt.Sprint(i),
+				"--listen-peer-urls", strings.ReplaceAll(listen, "ADDR", at[i]), "--initial-advertise-peer-urls", advertise + at[i]}, more...)...)
+		}
+		c.await("PUT", ready(t, members)[0]+"/v2/keys/k?value=v", `"set"`)
+	}
+	restartAll("http://ADDR", "http://", "--initial-cluster", "0=http://"+at[0]+",1=http://"+at[1])
+	restartAll("http://ADDR,https://ADDR", "http://", certs...)
+	for i, m := range members {
+		body, _ := json.Marshal(map[string][]string{"peerURLs": {"https://" + at[i]}})
+		target := m.url + "/v2/members/" + idOf(t, m.url, fmt.Sprint(i))
+		eventually(t, "the URL is changed", func() bool { return strings.HasPrefix(c.try("PUT", target, string(body)), "204") })
+	}
+	for _, m := range members {
+		c.await("GET", m.url+"/v2/members", "https://"+at[1])
+	}
+	restartAll("https://ADDR", "https://", certs...)
+}
