@@ -11,6 +11,8 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # What the compiler optimises for (make profile).
 PROFILE := cmd/witan/load.pgo
 
+GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
+
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
 
@@ -42,7 +44,7 @@ cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their da
 
 .PHONY: build
 build: ## build static binaries into bin/
-	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+	$(GO_BUILD) -o bin/ ./cmd/...
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
 .PHONY: test
@@ -67,7 +69,7 @@ fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	done
 
 .PHONY: check
-check: fmt vet lint imports spec generated conformance torture race e2e ## all that must pass before a change goes in
+check: fmt vet lint imports spec generated manifests conformance torture race e2e ## all that must pass before a change goes in
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -124,6 +126,8 @@ rewrite: ## rewrite the expected results of script tests; read the diff before y
 .PHONY: profile
 profile: bin/bench bin/witan-torture ## measure anew what the compiler optimises for
 	scripts/profile.sh $(PROFILE)
+
+include deployments/targets.mk
 
 .PHONY: tools
 tools: $(LINT) ## install the linter into bin/tools

@@ -1,0 +1,56 @@
+# `make release` runs this as a dry run. To publish a tagged commit as a draft:
+# GITHUB_TOKEN=... make release ARGS=--snapshot=false
+version: 2
+project_name: witan
+dist: bin/release
+
+# The packages come from `make packages`, so that a release has the ones that are tested.
+before:
+  hooks:
+    - rm -rf bin/packages
+    - make packages ARCH=amd64 VERSION=v{{ .Version }}
+    - make packages ARCH=arm64 VERSION=v{{ .Version }}
+
+builds:
+  - &build
+    id: witan
+    binary: witan
+    main: ./cmd/witan
+    targets: [linux_amd64, linux_arm64, darwin_arm64]
+    env: [CGO_ENABLED=0]
+    flags: [-trimpath, "-pgo={{ .Env.PROFILE }}"]
+    ldflags: ["-s -w -X main.version=v{{ .Version }} -X main.commit={{ .ShortCommit }}"]
+    mod_timestamp: "{{ .CommitTimestamp }}"
+  - <<: *build
+    id: witanctl
+    binary: witanctl
+    main: ./cmd/witanctl
+
+archives:
+  - wrap_in_directory: true
+    builds_info: {owner: root, group: root}
+    files:
+      - src: LICENSE
+        info: &file {owner: root, group: root, mode: 0644, mtime: "{{ .CommitDate }}"}
+      - {src: README.md, info: *file}
+      - {src: CHANGELOG.md, info: *file}
+      - {src: docs/*.md, info: *file}
+      - {src: bin/share, dst: share, info: *file}
+
+sboms:
+  - artifacts: binary
+    cmd: cyclonedx-gomod
+    documents: ["{{ .Binary }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}.cdx.json"]
+    args: [bin, -json, -std, -version, "v{{ .Version }}", -output, $document, $artifact]
+
+checksum:
+  name_template: SHA256SUMS
+  extra_files: [{glob: bin/packages/*}]
+
+changelog:
+  disable: true # CHANGELOG.md is written by hand
+
+release:
+  draft: true
+  github: {owner: witan-kv, name: witan}
+  extra_files: [{glob: bin/packages/*}]

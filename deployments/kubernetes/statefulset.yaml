@@ -1,0 +1,102 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: witan
+  labels:
+    app.kubernetes.io/name: witan
+spec:
+  serviceName: witan-peers
+  replicas: 3
+  # A member is ready only with a quorum, so OrderedReady would never get past
+  # the first pod. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  # Time for DNS caches to learn a pod's new address before the next pod stops.
+  minReadySeconds: 30
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: witan
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: witan
+    spec:
+      # Service links would add variables such as WITAN_PORT, which look like settings.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: witan
+      containers:
+        - name: witan
+          image: witan:latest # from `make image`; push it to your registry and name it here
+          imagePullPolicy: IfNotPresent
+          command: [/usr/local/bin/witan]
+          args:
+            - --name=$(POD_NAME)
+            - --data-dir=/var/lib/witan/data
+            - --listen-client-urls=http://0.0.0.0:2379
+            - --listen-peer-urls=http://0.0.0.0:2380
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            - --advertise-client-urls=http://$(POD_NAME).$(DOMAIN):2379
+            - --initial-advertise-peer-urls=http://$(POD_NAME).$(DOMAIN):2380
+            - --initial-cluster=witan-0=http://witan-0.$(DOMAIN):2380,witan-1=http://witan-1.$(DOMAIN):2380,witan-2=http://witan-2.$(DOMAIN):2380
+            - --initial-cluster-state=auto
+            - --replace-lost-self
+            # networkpolicy.yaml protects the peer port; docs/security.md shows TLS.
+            - --peer-insecure
+            # Keep serving until the Service has stopped sending clients here.
+            - --shutdown-delay=5s
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - name: DOMAIN
+              value: witan-peers.$(POD_NAMESPACE).svc
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # /livez answers from the first moment and without a quorum: no startup probe is needed.
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 3
+          resources:
+            requests: {cpu: 250m, memory: 1Gi}
+            limits: {memory: 1Gi} # witan sizes its caches by this limit
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/witan}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

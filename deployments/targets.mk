@@ -1,0 +1,75 @@
+# The targets for the image, the demo, packages and releases. The Makefile includes this file.
+
+ARCH     ?= $(shell go env GOARCH)
+IMAGE    ?= witan:latest
+PACKAGES ?= bin/packages
+
+PLATFORMS := bin/linux-amd64 bin/linux-arm64 bin/darwin-arm64
+
+.PHONY: demo
+demo: build ## run three members in Docker on 127.0.0.1:2379, 22379 and 32379, with a guided tour
+	@scripts/demo.sh up
+
+.PHONY: demo-down
+demo-down: ## remove the containers, volumes, network and image of make demo
+	@scripts/demo.sh down
+
+.PHONY: image
+image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
+	mkdir -p $</volume
+	chmod 0755 $</*
+	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile $<
+
+.PHONY: packages
+packages: bin/linux-$(ARCH) bin/share bin/tools/nfpm ## build deb and rpm packages into bin/packages (ARCH=arm64)
+	scripts/packages.sh $(VERSION) $(ARCH) $(PACKAGES)
+
+.PHONY: cross
+cross: $(PLATFORMS) ## build for linux/amd64, linux/arm64 and darwin/arm64 into bin/OS-ARCH
+
+.PHONY: sbom
+sbom: build bin/tools/cyclonedx-gomod ## list the modules in the binaries as CycloneDX, in bin/*.cdx.json
+	for name in witan witanctl; do bin/tools/cyclonedx-gomod bin -json -std -version $(VERSION) -output bin/$$name.cdx.json bin/$$name; done
+
+.PHONY: reproducible
+reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries and packages
+	scripts/reproducible.sh
+
+.PHONY: release
+release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
+	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
+
+.PHONY: manifests
+manifests: ## check the Kubernetes manifests against the types of k8s.io/api
+	go -C scripts/kubeschema test -count=1 .
+
+.PHONY: $(PLATFORMS)
+$(PLATFORMS): bin/%:
+	GOOS=$(firstword $(subst -, ,$*)) GOARCH=$(lastword $(subst -, ,$*)) $(GO_BUILD) -o $@/ ./cmd/...
+
+# Manual pages and completions, laid out as under /usr/share.
+.PHONY: bin/share
+bin/share: build
+	rm -rf $@
+	mkdir -p $@/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}
+	bin/witan man > $@/man/man1/witan.1
+	bin/witanctl man $@/man/man1
+	gzip -9n $@/man/man1/*
+	for name in witan witanctl; do \
+	  bin/$$name completion bash > $@/bash-completion/completions/$$name; \
+	  bin/$$name completion zsh > $@/zsh/site-functions/_$$name; \
+	  bin/$$name completion fish > $@/fish/vendor_completions.d/$$name.fish; \
+	done
+
+# Dates in packages and manual pages are those of the commit, so that builds are reproducible.
+SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date +%s)
+packages bin/share: export SOURCE_DATE_EPOCH := $(SOURCE_DATE_EPOCH)
+
+bin/tools/nfpm:
+	GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
+
+bin/tools/goreleaser:
+	GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7
+
+bin/tools/cyclonedx-gomod:
+	GOBIN="$(CURDIR)/$(@D)" go install github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0

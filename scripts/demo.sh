@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# Starts deployments/docker-compose.yml and gives a tour (`make demo`), or removes
+# it (`make demo-down`). With another COMPOSE_PROJECT_NAME and DEMO_PORT1,
+# DEMO_PORT2 and DEMO_PORT3, a second demo runs beside the first.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+export COMPOSE_PROJECT_NAME=${COMPOSE_PROJECT_NAME:-witan-demo}
+image=$COMPOSE_PROJECT_NAME:latest
+url1=http://127.0.0.1:${DEMO_PORT1:-2379}
+url2=http://127.0.0.1:${DEMO_PORT2:-22379}
+url3=http://127.0.0.1:${DEMO_PORT3:-32379}
+all=$url1,$url2,$url3
+key=/v2/keys/demo/message
+
+fail() {
+  echo "demo: $*" >&2
+  exit 1
+}
+
+step() { printf '\n== [%2d s] %s\n' $SECONDS "$*"; }
+
+# show prints a command line and runs it.
+show() {
+  echo "\$ $*"
+  eval "$*"
+}
+
+find_compose() {
+  docker info >/dev/null 2>&1 || fail "no Docker engine answers; 'make cluster' runs three members without one"
+  if docker compose version >/dev/null 2>&1; then
+    compose="docker compose"
+  elif command -v docker-compose >/dev/null; then
+    compose=docker-compose
+  else
+    fail "neither 'docker compose' nor docker-compose is installed"
+  fi
+  compose+=" -f deployments/docker-compose.yml"
+}
+
+await_health() {
+  show "bin/witan health --wait 2m --endpoints $1" || fail "see why with: $compose logs"
+}
+
+start() {
+  command -v curl >/dev/null || fail "the tour needs curl"
+  step "Build the image"
+  make --silent --no-print-directory image IMAGE="$image"
+  step "Start three members with three key groups"
+  show "$compose up -d" ||
+    fail "if a port is in use, run 'make demo-down' and choose others: make demo DEMO_PORT1=4001 DEMO_PORT2=4002 DEMO_PORT3=4003"
+  await_health "$all"
+}
+
+tour() {
+  local index poll
+  step "Write on witan1, read on witan2"
+  show "curl -fsS $url1$key -XPUT -d value=hello"
+  show "curl -fsS '$url2$key?quorum=true'"
+
+  step "Wait on witan3 for the next change; a write on witan1 wakes the long poll"
+  index=$(curl -fsS "$url1$key" | sed -E 's/.*"modifiedIndex":([0-9]+).*/\1/')
+  show "curl -fsS -m 60 '$url3$key?wait=true&waitIndex=$((index + 1))' &"
+  poll=$!
+  show "curl -fsS $url1$key -XPUT -d value=wake-up -o /dev/null"
+  wait $poll
+
+  step "Each group elects its own leader"
+  show "bin/witanctl --endpoints $all status"
+
+  step "Kill witan1; the other two go on"
+  show "$compose kill witan1"
+  await_health "$url2,$url3"
+  show "curl -fsS $url2$key -XPUT -d value=still-here"
+
+  step "Start witan1 again; it catches up"
+  show "$compose start witan1"
+  await_health "$all"
+  show "curl -fsS '$url1$key?quorum=true'"
+
+  step "The cluster keeps running. Try next:"
+  cat <<EOF
+  read the API     $url1/docs/
+  list all keys    bin/witanctl --endpoints $url1 ls --recursive
+  follow changes   bin/witanctl --endpoints $url2 watch --forever --recursive /
+  read the logs    $compose logs -f
+  lose a disk      $compose rm -sf witan3
+                   docker volume rm ${COMPOSE_PROJECT_NAME}_witan3
+                   $compose up -d
+  remove it all    make demo-down
+EOF
+}
+
+remove() {
+  $compose down --volumes --remove-orphans
+  # By label, to include the images of earlier runs, which have lost their tag.
+  docker image prune --all --force --filter "label=witan.image=$image" >/dev/null
+}
+
+find_compose
+case ${1:-} in
+up)
+  start
+  tour
+  ;;
+down) remove ;;
+*) fail "usage: scripts/demo.sh up|down" ;;
+esac

@@ -1,0 +1,161 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/witan-kv/witan/internal/freeport"
+)
+
+// demo is a Compose project with a name and ports of its own, so that it does
+// not touch a demo that the user runs.
+type demo struct {
+	project string
+	env     []string // env(1) with the variables that select the project
+	program []string // docker compose or docker-compose
+	urls    []string
+	ids     []string
+	writes  writes
+}
+
+func TestE2EDemo(t *testing.T) {
+	d := newDemo(t)
+	step(t, "make demo", d.tour)
+	t.Parallel() // not earlier, so that only one make builds at a time
+	step(t, "restart", func(t *testing.T) {
+		d.compose(t, "restart")
+		d.verify(t)
+	})
+	step(t, "down and up", func(t *testing.T) {
+		d.compose(t, "down")
+		d.compose(t, "up", "-d")
+		d.verify(t)
+	})
+	step(t, "kill -9 of all", func(t *testing.T) {
+		d.compose(t, "kill")
+		d.compose(t, "start")
+		d.verify(t)
+	})
+	step(t, "volume removed", d.loseVolume)
+	step(t, "cut off the network", d.disconnect)
+	step(t, "kill -9 of one, restarted by the engine", d.crash)
+	step(t, "container", d.inspect)
+	step(t, "make demo-down", func(t *testing.T) {
+		run(t, append(d.env, "make", "demo-down")...)
+		for _, list := range []string{"docker ps -a", "docker volume ls", "docker network ls", "docker images"} {
+			if out := run(t, strings.Fields(list)...); strings.Contains(out, d.project) {
+				t.Errorf("%s still shows the demo:\n%s", list, out)
+			}
+		}
+	})
+}
+
+func newDemo(t *testing.T) *demo {
+	need(t, "a Docker engine", "docker", "info")
+	d := &demo{project: fmt.Sprintf("witan-test-%08x", rand.Uint32()), program: []string{"docker", "compose"}}
+	if _, err := try("docker", "compose", "version"); err != nil {
+		need(t, "Docker Compose", "docker-compose", "version")
+		d.program = []string{"docker-compose"}
+	}
+	d.env = []string{"env", "COMPOSE_PROJECT_NAME=" + d.project}
+	for i := range 3 {
+		address := freeport.Address(t)
+		_, port, _ := strings.Cut(address, ":")
+		d.urls = append(d.urls, "http://"+address)
+		d.env = append(d.env, fmt.Sprintf("DEMO_PORT%d=%s", i+1, port))
+	}
+	t.Cleanup(func() { run(t, append(d.env, "make", "demo-down")...) })
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(d.compose(t, "logs", "--no-color", "--tail=100"))
+		}
+	})
+	return d
+}
+
+func (d *demo) compose(t *testing.T, args ...string) string {
+	t.Helper()
+	return run(t, slices.Concat(d.env, d.program, []string{"-f", "deployments/docker-compose.yml"}, args)...)
+}
+
+func (d *demo) container(t *testing.T, service string) string {
+	t.Helper()
+	return run(t, "docker", "ps", "-q", "--no-trunc",
+		"-f", "label=com.docker.compose.project="+d.project, "-f", "label=com.docker.compose.service="+service)
+}
+
+// verify checks that the cluster takes writes, has lost none, and has replaced only the given members.
+func (d *demo) verify(t *testing.T, replaced ...int) {
+	t.Helper()
+	d.writes.add(t, d.urls[0])
+	ids := d.writes.verify(t, d.urls...)
+	wantReplaced(t, d.ids, ids, replaced...)
+	d.ids = ids
+}
+
+func (d *demo) tour(t *testing.T) {
+	wantText(t, run(t, append(d.env, "make", "demo")...),
+		`{"action":"get","node":{"key":"/demo/message","value":"hello"`,
+		`{"action":"set","node":{"key":"/demo/message","value":"wake-up"`,
+		`{"action":"get","node":{"key":"/demo/message","value":"still-here"`,
+		"Try next")
+	var stats struct{ Groups []struct{} }
+	if await(t, d.urls[0]+"/v2/stats/groups", &stats); len(stats.Groups) != 3 {
+		t.Errorf("%d key groups, want 3", len(stats.Groups))
+	}
+	d.verify(t)
+}
+
+func (d *demo) loseVolume(t *testing.T) {
+	d.compose(t, "rm", "-sf", "witan3")
+	run(t, "docker", "volume", "rm", d.project+"_witan3")
+	d.writes.add(t, d.urls[0])
+	d.compose(t, "up", "-d")
+	d.verify(t, 2)
+}
+
+func (d *demo) disconnect(t *testing.T) {
+	container, network := d.container(t, "witan2"), d.project+"_cluster"
+	run(t, "docker", "network", "disconnect", network, container)
+	d.writes.add(t, d.urls[0])
+	out, err := try("docker", "exec", container, "witan", "health")
+	if err == nil || !strings.Contains(out, "is unhealthy") {
+		t.Errorf("witan health on the member that is cut off: %s, error %v", out, err)
+	}
+	run(t, "docker", "network", "connect", "--alias", "witan2", network, container)
+	d.verify(t)
+}
+
+// crash kills a member behind the engine's back: after `docker kill` it would not restart it.
+func (d *demo) crash(t *testing.T) {
+	container := d.container(t, "witan1")
+	pid, err := strconv.Atoi(run(t, "docker", "inspect", "-f", "{{.State.Pid}}", container))
+	must(t, err)
+	cgroup, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	if !strings.Contains(string(cgroup), container) || os.Getuid() != 0 {
+		t.Skip("SKIPPED, NOT TESTED: this step needs root on the machine of the Docker engine")
+	}
+	must(t, syscall.Kill(pid, syscall.SIGKILL))
+	d.verify(t)
+}
+
+func (d *demo) inspect(t *testing.T) {
+	container := d.container(t, "witan3")
+	eventually(t, func() error {
+		got := run(t, "docker", "inspect", "-f", "{{.State.Health.Status}} user={{.Config.User}} read-only={{.HostConfig.ReadonlyRootfs}}", container)
+		if got != "healthy user=65532:65532 read-only=true" {
+			return errors.New("the container is " + got)
+		}
+		return nil
+	})
+	wantText(t, run(t, "docker", "exec", container, "witanctl", "--timeout=1m", "--total-timeout=1m", "get", "/demo/message"), "still-here")
+}

@@ -1,0 +1,173 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	unitFile   = "/usr/lib/systemd/system/witan.service"
+	defaultURL = "http://127.0.0.1:2379"
+)
+
+func TestE2EPackages(t *testing.T) {
+	need(t, "a Debian system", "dpkg", "--status", "passwd")
+	isolated(t, func(t *testing.T, dir string) {
+		run(t, "make", "packages", "PACKAGES="+dir+"/old")
+		run(t, "scripts/packages.sh", "v999.0.0-rc1-3-gabc", runtime.GOARCH, dir+"/new")
+	}, func(t *testing.T, dir string) {
+		s := newSystem(t, dir)
+		step(t, "install to first write", s.install)
+		step(t, "files", s.checkFiles)
+		step(t, "systemd-analyze verify", s.verifyUnit)
+		step(t, "upgrade", s.upgrade)
+		step(t, "links", s.installLinks)
+		step(t, "remove", s.remove)
+		step(t, "rpm", s.installRPM)
+	})
+}
+
+// system is a copy-on-write copy of the machine's root file system, with the
+// packages in /packages/old and /packages/new.
+type system struct {
+	root   string
+	log    *os.File
+	server *exec.Cmd
+	notify net.PacketConn
+	writes writes
+}
+
+func newSystem(t *testing.T, dir string) *system {
+	s := &system{root: "/run/root", log: logFile(t, "witan")}
+	run(t, "mkdir", s.root, "/run/upper", "/run/work")
+	need(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/,upperdir=/run/upper,workdir=/run/work", "overlay", s.root)
+	run(t, "mount", "--bind", "/dev", s.root+"/dev")
+	run(t, "mount", "-t", "proc", "proc", s.root+"/proc")
+	run(t, "mount", "-t", "tmpfs", "tmpfs", s.root+"/run")
+	run(t, "cp", "-rT", dir, s.root+"/packages")
+	// The machine may have witan installed, or be told not to install manual pages.
+	s.sh(t, "rm -f /etc/dpkg/dpkg.cfg.d/* /var/lib/man-db/auto-update; dpkg --purge witan-etcd witan; rm -rf /etc/witan /var/lib/witan")
+	return s
+}
+
+// sh runs a script in the copy.
+func (s *system) sh(t *testing.T, script string) string {
+	t.Helper()
+	return run(t, "chroot", s.root, "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive", "sh", "-ec", script)
+}
+
+// start does what systemd would: it runs the unit's ExecStart with its user,
+// directory and environment, and waits for the notifications.
+func (s *system) start(t *testing.T) {
+	setting := func(name string) string { return s.sh(t, "sed -n 's/^"+name+"=//p' "+unitFile) }
+	id := func(database, name string) uint32 {
+		n, err := strconv.ParseUint(strings.Split(s.sh(t, "getent "+database+" "+name), ":")[2], 10, 32)
+		must(t, err)
+		return uint32(n)
+	}
+	var err error
+	s.notify, err = net.ListenPacket("unixgram", "@notify")
+	must(t, err)
+	s.server = exec.Command("/bin/sh", "-aec", ". "+setting("EnvironmentFile")+"; exec "+setting("ExecStart"))
+	s.server.Env = append(strings.Fields(setting("Environment")), "NOTIFY_SOCKET=@notify", "WATCHDOG_USEC="+setting("WatchdogSec")+"000000")
+	s.server.Dir, s.server.Stderr = setting("WorkingDirectory"), s.log
+	s.server.SysProcAttr = &syscall.SysProcAttr{
+		Chroot: s.root, Credential: &syscall.Credential{Uid: id("passwd", setting("User")), Gid: id("group", setting("Group"))},
+	}
+	must(t, s.server.Start())
+	s.awaitNotification(t, "READY=1")
+	s.awaitNotification(t, "WATCHDOG=1")
+}
+
+func (s *system) stop(t *testing.T) {
+	stop(t, s.server)
+	s.awaitNotification(t, "STOPPING=1")
+	must(t, s.notify.Close())
+}
+
+func (s *system) awaitNotification(t *testing.T, want string) {
+	t.Helper()
+	must(t, s.notify.SetReadDeadline(time.Now().Add(patience)))
+	for b := make([]byte, 256); ; {
+		n, _, err := s.notify.ReadFrom(b)
+		must(t, err)
+		if string(b[:n]) == want {
+			return
+		}
+	}
+}
+
+func (s *system) install(t *testing.T) {
+	s.sh(t, "dpkg --install /packages/old/witan_*.deb")
+	s.start(t)
+	s.writes.add(t, defaultURL)
+}
+
+func (s *system) checkFiles(t *testing.T) {
+	wantText(t, s.sh(t, "stat -c '%n %U:%G %a' /etc/witan/witan.conf /var/lib/witan /var/lib/witan/data"),
+		"witan.conf root:witan 640", "/var/lib/witan witan:witan 700", "data witan:witan 700")
+	s.sh(t, `cd /usr/share; for p in witan witanctl; do
+		ls doc/witan/operations.md man/man1/$p.1.gz zsh/vendor-completions/_$p fish/vendor_completions.d/$p.fish
+		bash -ec ". bash-completion/completions/$p; complete -p $p"
+	done`)
+	// The settings that are commented out must exist, too.
+	out := s.sh(t, `set -a; eval "$(sed -E 's/^#(ETCD|WITAN)/\1/' /etc/witan/witan.conf)"
+		ETCD_NAME=infra1 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.1:2380 witan --print-config`)
+	if strings.Contains(out, "no effect") {
+		t.Errorf("witan.conf has a setting that witan does not know:\n%s", out)
+	}
+}
+
+func (s *system) verifyUnit(t *testing.T) {
+	need(t, "systemd-analyze", "systemd-analyze", "--version")
+	// For an unknown setting it prints a line, but does not fail.
+	if out := s.sh(t, "systemd-analyze verify --man=no "+unitFile); strings.Contains(out, "witan") {
+		t.Error(out)
+	}
+}
+
+func (s *system) upgrade(t *testing.T) {
+	before := s.writes.verify(t, defaultURL)
+	s.sh(t, `echo 'ETCD_LISTEN_METRICS_URLS="http://127.0.0.1:2381"' >>/etc/witan/witan.conf`)
+	wantText(t, s.sh(t, "dpkg --install /packages/new/witan_*.deb; dpkg --status witan"), "Version: 999.0.0~rc1+3.gabc-1")
+	s.writes.add(t, defaultURL) // the old process still serves
+	s.stop(t)
+	s.start(t)
+	wantReplaced(t, before, s.writes.verify(t, defaultURL))
+	s.sh(t, "witan health --wait 1m --endpoints http://127.0.0.1:2381") // the edited file was kept
+}
+
+func (s *system) installLinks(t *testing.T) {
+	const install = "dpkg --install /packages/new/witan-etcd_*.deb"
+	if strings.Contains(s.sh(t, "dpkg --status etcd-client || true"), "install ok installed") {
+		wantText(t, s.sh(t, "! "+install), "witan-etcd conflicts with etcd")
+	}
+	s.sh(t, "dpkg --remove --force-depends etcd etcd-server etcd-client; "+install)
+	wantText(t, s.sh(t, "etcd --version; etcdctl --timeout=1m --total-timeout=1m get /key0"), "Witan Version", "key0")
+}
+
+func (s *system) remove(t *testing.T) {
+	s.stop(t)
+	s.sh(t, "dpkg --remove witan-etcd witan; test ! -e /usr/bin/witan; test ! -L /usr/bin/etcd; ls /etc/witan/witan.conf")
+	s.sh(t, "dpkg --purge witan; test ! -e /etc/witan; ls /var/lib/witan/data/identity.json")
+}
+
+// installRPM starts the rpm's member on the data that the deb has left.
+func (s *system) installRPM(t *testing.T) {
+	need(t, "rpm", "rpm", "--version")
+	const rpm = "rpm --dbpath /run/rpmdb --nodeps " // this database knows no other packages
+	s.sh(t, rpm+"--install /packages/old/*.rpm; "+rpm+"--upgrade /packages/new/*.rpm; "+rpm+"--verify witan witan-etcd")
+	s.start(t)
+	s.writes.verify(t, defaultURL)
+	s.stop(t)
+	s.sh(t, rpm+"--erase witan-etcd witan; test ! -e /usr/bin/witan; ls /var/lib/witan/data/identity.json")
+}

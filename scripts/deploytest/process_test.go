@@ -1,0 +1,132 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	repository = "../.."
+	patience   = 2 * time.Minute
+)
+
+// try runs a command in the root of the repository and returns all its output.
+func try(command ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute) // enough for a first build
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Dir, cmd.WaitDelay = repository, patience
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s", strings.Join(command, " "), err, out)
+	}
+	return strings.TrimSpace(string(out)), err
+}
+
+// run is try for a command that must succeed.
+func run(t *testing.T, command ...string) string {
+	t.Helper()
+	out, err := try(command...)
+	must(t, err)
+	return out
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// need skips the test unless the command succeeds.
+func need(t *testing.T, what string, command ...string) {
+	t.Helper()
+	if _, err := try(command...); err != nil {
+		t.Skipf("SKIPPED, NOT TESTED: this test needs %s: %v", what, err)
+	}
+}
+
+func wantText(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Fatalf("%q is missing in:\n%s", part, text)
+		}
+	}
+}
+
+// eventually calls check until it returns nil.
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	deadline := time.Now().Add(patience)
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			t.Fatalf("still after %v: %v", patience, err)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// step runs a part of a test that later parts depend on.
+func step(t *testing.T, name string, f func(*testing.T)) {
+	t.Helper()
+	if !t.Run(name, f) {
+		t.FailNow()
+	}
+}
+
+// isolated calls prepare, and then test in a child process with its own mount,
+// network and process namespaces. Both get the same empty directory. However
+// the test ends, the kernel removes its mounts, devices and processes.
+func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
+	const variable = "DEPLOYTEST_DIR"
+	if dir := os.Getenv(variable); dir != "" && os.Getpid() == 1 {
+		run(t, "mount", "-t", "tmpfs", "tmpfs", "/run")
+		run(t, "ip", "link", "set", "lo", "up")
+		test(t, dir)
+		return
+	}
+	unshare := []string{"unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc"}
+	need(t, "root, unshare and ip", append(unshare, "ip", "link")...)
+	dir := t.TempDir()
+	prepare(t, dir) // before Parallel, so that only one make runs at a time
+	t.Parallel()
+	cmd := exec.Command(unshare[0], append(unshare[1:], os.Args[0], "-test.v", "-test.timeout=10m", "-test.run=^"+t.Name()+"$")...)
+	cmd.Env = append(os.Environ(), variable+"="+dir)
+	out, err := cmd.CombinedOutput()
+	t.Logf("in its namespaces:\n%s", out)
+	must(t, err)
+}
+
+// stop sends SIGTERM and fails unless that is what ends the process.
+func stop(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	must(t, cmd.Process.Signal(syscall.SIGTERM))
+	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
+	if err := cmd.Wait(); cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
+		t.Fatalf("after SIGTERM: %v", err)
+	}
+}
+
+// logFile returns a file for a server's log, which is printed if the test fails.
+func logFile(t *testing.T, name string) *os.File {
+	t.Helper()
+	f, err := os.CreateTemp(t.TempDir(), name)
+	must(t, err)
+	t.Cleanup(func() {
+		_ = f.Close()
+		if t.Failed() {
+			text, _ := os.ReadFile(f.Name())
+			t.Logf("log of %s:\n%s", name, text)
+		}
+	})
+	return f
+}

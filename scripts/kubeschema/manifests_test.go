@@ -1,0 +1,91 @@
+package kubeschema
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
+	policy "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer/json"
+)
+
+// decode reads a document as the API server does with strict field validation.
+func decode(document string) (runtime.Object, error) {
+	s := runtime.NewScheme()
+	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s), policy.AddToScheme(s)); err != nil {
+		return nil, err
+	}
+	decoder := json.NewSerializerWithOptions(json.DefaultMetaFactory, s, s, json.SerializerOptions{Yaml: true, Strict: true})
+	return runtime.Decode(decoder, []byte(document))
+}
+
+// find decodes all manifests and returns the object with the given type and name.
+func find[T interface{ GetName() string }](t *testing.T, name string) T {
+	t.Helper()
+	var found []T
+	files, _ := filepath.Glob("../../deployments/kubernetes/*.yaml")
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for document := range strings.SplitSeq(string(text), "\n---\n") {
+			object, err := decode(document)
+			if err != nil {
+				t.Fatalf("%s: %v", file, err)
+			}
+			if o, ok := object.(T); ok && o.GetName() == name {
+				found = append(found, o)
+			}
+		}
+	}
+	if len(found) != 1 {
+		t.Fatalf("%T: %d objects are called %q, want 1", found, len(found), name)
+	}
+	return found[0]
+}
+
+func TestDecodeIsStrict(t *testing.T) {
+	for spec, valid := range map[string]bool{"replicas: 3": true, "replica: 3": false, "Replicas: 3": false, "replicas: three": false} {
+		if _, err := decode("apiVersion: apps/v1\nkind: StatefulSet\nspec:\n  " + spec); (err == nil) != valid {
+			t.Errorf("%s: error %v", spec, err)
+		}
+	}
+}
+
+func TestManifestsFitTogether(t *testing.T) {
+	set := find[*apps.StatefulSet](t, "witan").Spec
+	peers := find[*core.Service](t, set.ServiceName).Spec
+	clients := find[*core.Service](t, "witan").Spec
+	budget := find[*policy.PodDisruptionBudget](t, "witan").Spec
+	network := find[*networking.NetworkPolicy](t, "witan").Spec
+	container := set.Template.Spec.Containers[0]
+
+	for _, selector := range []labels.Set{set.Selector.MatchLabels, peers.Selector, clients.Selector, budget.Selector.MatchLabels, network.PodSelector.MatchLabels} {
+		if len(selector) == 0 || !selector.AsSelector().Matches(labels.Set(set.Template.Labels)) {
+			t.Errorf("the selector %q does not select the pods", selector)
+		}
+	}
+	for _, port := range slices.Concat(peers.Ports, clients.Ports) {
+		if !slices.Contains(container.Ports, core.ContainerPort{Name: port.TargetPort.StrVal, ContainerPort: port.Port}) {
+			t.Errorf("the container has no port %d called %q", port.Port, port.TargetPort.StrVal)
+		}
+	}
+	if peers.ClusterIP != core.ClusterIPNone || !peers.PublishNotReadyAddresses || set.PodManagementPolicy != apps.ParallelPodManagement {
+		t.Error("pods must be started and have names before any is ready, or there is never a quorum")
+	}
+	if left := *set.Replicas - budget.MaxUnavailable.IntVal; left <= *set.Replicas/2 {
+		t.Errorf("the disruption budget leaves %d of %d members, which is no quorum", left, *set.Replicas)
+	}
+	if container.VolumeMounts[0].Name != set.VolumeClaimTemplates[0].Name {
+		t.Error("the container does not mount the persistent volume")
+	}
+}
