@@ -26,6 +26,9 @@ show() {
   eval "$*"
 }
 
+# On a busy machine, a request can time out during an election.
+curl() { command curl --retry 5 --noproxy 127.0.0.1 "$@"; }
+
 find_compose() {
   docker info >/dev/null 2>&1 || fail "no Docker engine answers; 'make cluster' runs three members without one"
   if docker compose version >/dev/null 2>&1; then
@@ -43,7 +46,7 @@ await_health() {
 }
 
 start() {
-  command -v curl >/dev/null || fail "the tour needs curl"
+  type -P curl >/dev/null || fail "the tour needs curl"
   step "Build the image"
   make --silent --no-print-directory image IMAGE="$image"
   step "Start three members with three key groups"
