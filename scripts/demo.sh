@@ -69,7 +69,7 @@ tour() {
   wait $poll
 
   step "Each group elects its own leader"
-  show "bin/witanctl --endpoints $all status"
+  show "bin/witanctl --endpoints $all status" || true # it fails during an election, which need not end the tour
 
   step "Kill witan1; the other two go on"
   show "$compose kill witan1"
