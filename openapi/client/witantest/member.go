@@ -103,10 +103,11 @@ func newMember(t testing.TB, program, name string) *Member {
 }
 
 // Restart kills the member if it runs, and starts it with the same data and
-// ports. It does not wait; see [Member.AwaitHealthy].
-func (m *Member) Restart() {
+// ports, and further flags. It does not wait; see [Member.AwaitHealthy].
+func (m *Member) Restart(flags ...string) {
 	m.t.Helper()
 	m.Kill()
+	m.argv = append(m.argv, flags...)
 	log, err := os.OpenFile(m.logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		m.t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -32,6 +33,9 @@ that still run when witanctl is interrupted get SIGTERM.`,
 		Example: `  witanctl exec-watch /app/config -- systemctl reload app
   witanctl exec-watch -r --parallel 1 /app -- sh -c 'echo "$ETCD_WATCH_KEY=$ETCD_WATCH_VALUE"'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 && args[1] == "--" {
+				args = slices.Delete(args, 1, 2) // Debian's etcdctl needs "-- KEY -- COMMAND"
+			}
 			if len(args) < 2 {
 				return cli.Usagef("key and command to exec required")
 			}

@@ -131,6 +131,9 @@ indexes and users, run "witan restore" on each member.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+			if cli.Arg(args, 1, "/") == "" { // an unset shell variable must not mean "everything"
+				return cli.Usagef("DIR is empty; give / for all keys")
+			}
 			data, err := app.ReadInput(ctx, args[0])
 			if err != nil {
 				return err

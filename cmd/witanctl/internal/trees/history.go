@@ -3,6 +3,7 @@ package trees
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -110,5 +111,9 @@ func readAt(ctx context.Context, c *client.Client, root, index string) (*treefil
 	if index != "now" && (err != nil || at == 0) {
 		return nil, cli.Usagef("%q is not an index; give a number from 'witanctl history KEY'", index)
 	}
-	return plan.Read(ctx, c, root, at)
+	t, err := plan.Read(ctx, c, root, at)
+	if errors.Is(err, client.ErrInvalidIndex) {
+		return nil, cli.Usagef("the cluster has not reached index %d; give a number from 'witanctl history KEY'", at)
+	}
+	return t, err
 }

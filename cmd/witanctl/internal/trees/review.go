@@ -82,7 +82,7 @@ func apply(ctx context.Context, app *cli.App, c *client.Client, changes []plan.C
 	defer progress.Clear()
 	done, err := plan.Apply(ctx, c, changes, func(done int) { progress.Updatef("%d of %d changes", done, len(changes)) })
 	if err != nil {
-		return fmt.Errorf("%w; stopped after %d of %s, the same command makes the rest", err, done, cli.Count(len(changes), "change"))
+		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(len(changes), "change"))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package users
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,8 +52,12 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	message := "User " + name + " created"
 	if !create {
 		// The server would create a user whose name is mistyped.
-		if _, err := c.User(ctx, name); err != nil {
+		users, err := c.Users(ctx)
+		if err != nil {
 			return err
+		}
+		if !slices.ContainsFunc(users, func(user client.User) bool { return user.Name == name }) {
+			return fmt.Errorf("there is no user %s; see 'witanctl user list'", name)
 		}
 		message = "Password updated"
 	}

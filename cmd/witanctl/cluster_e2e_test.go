@@ -1,0 +1,65 @@
+//go:build e2e
+
+package main
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EMemberFailure(t *testing.T) {
+	runClusterScript(t, "failure", witantest.StartCluster(t, 3))
+}
+
+func TestE2EClearedHistory(t *testing.T) {
+	runClusterScript(t, "cleared", witantest.StartCluster(t, 1, "--event-history", "1000"))
+}
+
+func TestE2ETerminal(t *testing.T) {
+	witantest.Program(t, "script")
+	runClusterScript(t, "terminal", witantest.StartCluster(t, 1))
+}
+
+func TestE2ETLSAndUsers(t *testing.T) {
+	ca := tlstest.NewCA(t)
+	server, root := ca.Issue("server"), ca.Issue("root")
+	secure := "https://" + witantest.FreeAddr(t)
+	m := witantest.Start(t, "--bcrypt-cost", "4")
+	m.Restart("--listen-client-urls", m.URL+","+secure,
+		"--cert-file", server.File, "--key-file", server.KeyFile, "--trusted-ca-file", ca.File, "--client-cert-auth")
+	m.AwaitHealthy()
+	runClusterScript(t, "secure", witantest.Cluster{m}, "SECURE="+secure, "CA="+ca.File, "CERT="+root.File, "KEY="+root.KeyFile)
+}
+
+// runClusterScript runs a script of testdata/cluster, with two more commands:
+//
+//	crash N                     kills a member
+//	eventually PROGRAM ARG...   repeats a program until it succeeds
+func runClusterScript(t *testing.T, name string, cluster witantest.Cluster, vars ...string) {
+	params := scriptParams()
+	params.Files = []string{"testdata/cluster/" + name + ".txtar"}
+	params.Setup = func(env *testscript.Env) error {
+		env.Vars = slices.Concat(env.Vars, testEnv(cluster.URLs()...), vars, []string{"URL0=" + cluster[0].URL})
+		return nil
+	}
+	params.Cmds["crash"] = func(ts *testscript.TestScript, _ bool, args []string) {
+		n, err := strconv.Atoi(args[0])
+		ts.Check(err)
+		cluster[n].Kill()
+	}
+	params.Cmds["eventually"] = func(ts *testscript.TestScript, _ bool, args []string) {
+		for deadline := time.Now().Add(time.Minute); ts.Exec(args[0], args[1:]...) != nil; time.Sleep(50 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				ts.Fatalf("no success within a minute")
+			}
+		}
+	}
+	testscript.Run(t, params)
+}
