@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -72,7 +73,7 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 	case coded && exit.err == nil:
 		return exit.code
 	case ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))):
-		a.Warnf("Interrupted: %v", err)
+		a.Warnf("%s", strings.TrimSuffix("Interrupted: "+err.Error(), ": "+context.Canceled.Error()))
 		return ExitInterrupted
 	case coded:
 	case answered || client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded):

@@ -90,7 +90,7 @@ func (u userCommands) get(ctx context.Context, c *client.Client, args []string) 
 	if err != nil {
 		return err
 	}
-	var roles []string
+	roles := make([]string, len(user.Roles)) // etcdctl prints one more space for each role
 	for _, role := range user.Roles {
 		roles = append(roles, role.Name)
 	}
