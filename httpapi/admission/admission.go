@@ -3,7 +3,6 @@ package admission
 import (
 	"fmt"
 	"net/http"
-	"path"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -49,7 +48,7 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case httpserver.IsCheck(r.URL.Path):
-		case httpserver.IsWatch(r) && canWatch(r.URL.Path):
+		case httpserver.IsWatch(r):
 			defer l.watches.Add(-1)
 			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
 				refuse(w, r, http.StatusServiceUnavailable, "too many watches are open: --max-watches", l.limits.Watches)
@@ -111,12 +110,6 @@ func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string)
 }
 
 func exceeds(n, limit int) bool { return limit > 0 && n > limit }
-
-// canWatch reports whether wait=true means anything at a path.
-func canWatch(decoded string) bool {
-	clean := path.Clean(decoded)
-	return strings.HasPrefix(clean, "/v2/keys") || clean == "/v2/events"
-}
 
 // addressOf returns the client's IP address. X-Forwarded-For is ignored: anybody can send it.
 func addressOf(r *http.Request) string {

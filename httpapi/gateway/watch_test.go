@@ -110,6 +110,12 @@ func TestIsWatch(t *testing.T) {
 		"GET /v2/keys/a":                    false,
 		"GET /v2/keys/a?y=%zz&wait=true":    true,
 		"PUT /v2/keys/a?wait=true":          false,
+
+		"GET /v2/keys/a?wait=true&quorum=true": false,
+		"GET /v2/events?wait=true&quorum=true": true,
+		"GET //v2/./events?wait=true":          true,
+		"GET /v2/keys/../../a?wait=true":       true,
+		"GET /v2/backup?wait=true":             false,
 	} {
 		if got := httpserver.IsWatch(newRequest(t, target[:3], "http://x"+target[4:], "")); got != want {
 			t.Errorf("%s: %t", target, got)

@@ -3,6 +3,7 @@ package httpserver
 import (
 	"net/http"
 	"net/url"
+	"path"
 	"strconv"
 	"strings"
 )
@@ -37,9 +38,16 @@ func Parameter(text, name string) (value string, given bool) {
 	return "", false
 }
 
-// IsWatch reports whether a request waits for events, without limit.
+// IsWatch reports whether a request waits for events, without limit. It must agree
+// with the handlers: limits count by it, and a gateway ends only watches when their client leaves.
 func IsWatch(r *http.Request) bool {
-	return r.Method == http.MethodGet && r.URL.RawQuery != "" && IsOn(r, "wait") && !IsOn(r, "quorum")
+	if r.Method != http.MethodGet || r.URL.RawQuery == "" || !IsOn(r, "wait") {
+		return false
+	}
+	if _, ok := KeyPath(r.URL.Path); ok {
+		return !IsOn(r, "quorum")
+	}
+	return path.Clean(r.URL.Path) == "/v2/events"
 }
 
 // IsOn reports whether a switch is on. What is wrong with it is for the member
