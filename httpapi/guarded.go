@@ -111,10 +111,10 @@ func (b *guardedBackend) Do(ctx context.Context, cmd store.Command, seen uint64)
 // checkCommand is checkWrite for a command or for all operations of a batch.
 func (b *guardedBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
 	if cmd.Op != store.OpBatch {
-		return b.checkWrite(ctx, grant, cmd)
+		return b.checkWrite(ctx, grant, cmd, nil)
 	}
 	for i := range cmd.Batch {
-		err := b.checkWrite(ctx, grant, &cmd.Batch[i])
+		err := b.checkWrite(ctx, grant, &cmd.Batch[i], cmd.Batch[:i])
 		if refused, ok := errors.AsType[*store.Error](err); ok {
 			return refused.AtOp(i)
 		}
@@ -125,8 +125,9 @@ func (b *guardedBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd
 	return nil
 }
 
-// checkWrite returns an error unless grant allows all that cmd can do.
-func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
+// checkWrite returns an error unless grant allows all that cmd can do after the
+// earlier operations of its batch.
+func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command, earlier []store.Command) error {
 	writes := grant.Writes(cmd.Key)
 	allowed := writes.Node
 	switch {
@@ -139,7 +140,7 @@ func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *
 	case cmd.Recursive, cmd.Dir && cmd.HasTTL: // a directory expires with all that is in it
 		allowed = writes.Node && writes.Below
 	case cmd.Op == store.OpUpdate && cmd.HasTTL && cmd.Value == "" && writes.Node && !writes.Below:
-		return b.denyDirectory(ctx, cmd.Key) // for the same reason
+		return b.denyDirectory(ctx, cmd.Key, earlier) // for the same reason
 	}
 	if !allowed {
 		return denied()
@@ -147,8 +148,16 @@ func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *
 	return nil
 }
 
-// denyDirectory returns an error if there is a directory at key.
-func (b *guardedBackend) denyDirectory(ctx context.Context, key store.Key) error {
+// denyDirectory returns an error if there is a directory at key, or if the earlier
+// operations can make one.
+func (b *guardedBackend) denyDirectory(ctx context.Context, key store.Key, earlier []store.Command) error {
+	for i := range earlier {
+		op := &earlier[i]
+		creates := op.Op == store.OpSet || op.Op == store.OpCreate || op.Op == store.OpCreateInOrder
+		if creates && key.Contains(op.Key) && (op.Key != key || op.Dir || op.Op == store.OpCreateInOrder) {
+			return denied()
+		}
+	}
 	a, err := b.Backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeKeyNotFound {
 		return nil

@@ -65,8 +65,11 @@ exact 401 DELETE /v2/keys/dir?recursive=true
 exact 401 POST /v2/batch {"ops":[{"op":"delete","key":"/dir","recursive":true}]}
 exact 401 PUT /v2/keys/dir ttl=1&prevExist=true
 exact 401 PUT /v2/keys/lock dir=true&ttl=1
+exact 401 POST /v2/batch {"ops":[{"op":"set","key":"/lock","dir":true},{"op":"update","key":"/lock","ttl":9999}]}
+exact 401 POST /v2/batch {"ops":[{"op":"createInOrder","key":"/lock"},{"op":"update","key":"/lock","ttl":9999}]}
 exact 201 PUT /v2/keys/lock value=me&ttl=9999
 exact 200 PUT /v2/keys/lock refresh=true&ttl=9999&prevExist=true
+exact 200 POST /v2/batch {"ops":[{"op":"set","key":"/lock"},{"op":"update","key":"/lock","ttl":9999}]}
 exact 201 POST /v2/keys/dir
 
 - 401 GET /v2/keys/dir?recursive=true
