@@ -51,7 +51,8 @@ type listing struct {
 	options   readOptions
 	entered   []*store.Node // the subdirectories in which a page starts
 	charged   int           // bytes of buf that share holds for a page
-	turnStart int           // the tree's work when next last took a turn
+	turnStart int           // work() when next last took a turn
+	matchWork int           // what a search has spent on matching, in the units of store.Tree.Work
 }
 
 // container is a node whose object is not complete.

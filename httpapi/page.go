@@ -37,7 +37,7 @@ func (l *listing) fillPage(limit int, add func(*store.Entry) (bool, error)) (aft
 			return store.Key{}, err
 		}
 		full := nodes == limit || nodes > 0 && len(l.buf.b) >= l.options.pageBytes()
-		spent := l.answer.Tree.Work() > maxPageWork || time.Since(start) > maxPageTime
+		spent := l.work() > maxPageWork || time.Since(start) > maxPageTime
 		if full && !e.Skipped || spent && !after.IsRoot() {
 			return after, nil
 		}

@@ -69,10 +69,13 @@ func (l *listing) selectDirectory() error {
 	return err
 }
 
+// work returns what the answer has cost so far, in the units of store.Tree.Work.
+func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
+
 // next returns the next entry of the tree, nil at its end. An answer that reads
 // much and sends little takes turns with the others here.
 func (l *listing) next() (*store.Entry, error) {
-	if work := l.answer.Tree.Work(); work-l.turnStart >= turnWork {
+	if work := l.work(); work-l.turnStart >= turnWork {
 		l.turnStart = work
 		l.endTurn()
 		if err := l.takeTurn(); err != nil {

@@ -111,6 +111,9 @@ func (l *listing) writeMatches(q *searchQuery) error {
 	l.buf.b = append(l.buf.b, `,"nodes":[`...)
 	start := len(l.buf.b)
 	after, err := l.fillPage(cmp.Or(l.options.limit, defaultLimit), func(e *store.Entry) (bool, error) {
+		if q.glob != nil {
+			l.matchWork += len(q.text) * len(e.Node.Key.String()) // the worst case
+		}
 		if found, err := q.matches(l.answer.Tree, e); err != nil || !found {
 			return false, err
 		}
