@@ -19,6 +19,12 @@ func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
 	if c.Proxy == "off" {
 		log.Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", c.DataDir)
 	}
+	// Not in doubts: the data directory or discovery can also make this a gateway.
+	for name, given := range map[string]bool{"audit-log": c.AuditLog != "", "enable-pprof": c.EnablePprof} {
+		if given {
+			log.Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
+		}
+	}
 	memory := findMemory(&c)
 	memory.say(log)
 	defer memory.limitHeap(0)()

@@ -281,6 +281,50 @@ func TestReadOnlyGateway(t *testing.T) {
 	}
 }
 
+// A gateway applies its own lists of hosts and origins, and names the access flags that it cannot apply.
+func TestGatewayAccessFlags(t *testing.T) {
+	f := slices.Concat(peerFlags(t, "a"), clientFlags(t), []string{"--bcrypt-cost=4"})
+	startProcess(t, t.TempDir(), f...)
+	g := startProcess(t, t.TempDir(), "--proxy=on", "--initial-cluster", "a="+f[3],
+		"--host-whitelist=127.0.0.1,kv.example", "--cors=http://app.example", "--audit-log=-", "--enable-pprof")
+	eventually(t, "the gateway reads", func() bool {
+		body, ok := tryGet(t, g.url+"/v2/keys/")
+		return ok && strings.Contains(body, `"action"`)
+	})
+	for _, flag := range []string{"--audit-log", "--enable-pprof"} {
+		if !strings.Contains(g.logged(), flag+" has no effect on a gateway") {
+			t.Errorf("no warning about %s in\n%s", flag, g.logged())
+		}
+	}
+	for _, tc := range []struct {
+		method, path, body, host, origin, site string
+		want                                   int
+	}{
+		{"PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`, "kv.example", "", "", 201},
+		{"PUT", "/v2/auth/enable", "", "KV.example:80", "", "", 200},
+		{"GET", "/v2/keys/", "", "evil.example", "", "", 421},
+		{"GET", "/v2/config/local/proxy", "", "evil.example", "", "", 421},
+		{"POST", "/v2/keys/q", "", "kv.example", "http://kv.example", "", 201},
+		{"POST", "/v2/keys/q", "", "kv.example", "http://app.example", "cross-site", 201},
+		{"POST", "/v2/keys/q", "", "kv.example", "http://evil.example", "", 403},
+		{"POST", "/v2/keys/q", "", "kv.example", "", "cross-site", 403},
+	} {
+		req, err := http.NewRequestWithContext(t.Context(), tc.method, g.url+tc.path, strings.NewReader(tc.body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Host, req.Header = tc.host, http.Header{"Origin": {tc.origin}, "Sec-Fetch-Site": {tc.site}}
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = resp.Body.Close()
+		if resp.StatusCode != tc.want {
+			t.Errorf("%+v: got %s", tc, resp.Status)
+		}
+	}
+}
+
 // TestGatewayTellsSystemd waits for the line that a service manager waits for,
 // with no member there, and stops before one comes.
 func TestGatewayTellsSystemd(t *testing.T) {

@@ -57,9 +57,6 @@ func (c *config) validate() error {
 // doubts returns what may be meant but is more likely a mistake.
 func (c *config) doubts() []string {
 	doubts := c.tlsDoubts()
-	if c.Proxy != "off" && c.AuditLog != "" {
-		doubts = append(doubts, "flag --audit-log has no effect on a gateway, which verifies no users; give it to the members")
-	}
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
 		doubts = append(doubts, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}
