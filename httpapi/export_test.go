@@ -15,6 +15,9 @@ func (s *Server) Handler() http.Handler { return s.http.Handler }
 // Routes is the table of paths.
 func (s *Server) Routes() chi.Routes { return s.routes().(chi.Routes) }
 
+// ParameterNames returns the parameters that parseForm knows.
+func ParameterNames() []string { return paramNames[:] }
+
 // MemoryUsed returns how much is held for clients now.
 func (s *Server) MemoryUsed() int64 { return s.memory.Used() }
 

@@ -44,13 +44,14 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 	}
 	m := newMember(t)
 	m.fail(errors.New("nothing is to be done"))
-	server := httpapi.NewServer(m, httpapi.Config{})
+	server := httpapi.NewServer(m, httpapi.Config{Pprof: true})
 	handler := server.Handler()
 	patterns := map[string][]string{ // of the document for each of chi's
 		"/v2/history/*": {"/v2/history/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 
+		"/debug/pprof/*":   {"/debug/pprof/{profile}"},
 		"/v2/auth/users/*": {"/v2/auth/users/{name}"},
 		"/v2/auth/roles/*": {"/v2/auth/roles/{name}"},
 	}
@@ -84,6 +85,36 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 			if has, does := item.GetOperation(method) != nil, w.Code != http.StatusMethodNotAllowed; has != does && !openapitest.IsQuirk(method, path) {
 				t.Errorf("%s %s: in the document %v, served %v (%d)", method, path, has, does, w.Code)
 			}
+		}
+	}
+}
+
+func TestDocumentHasEveryParameter(t *testing.T) {
+	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	documented := map[string]bool{} // in the query or the form of an operation
+	for _, item := range doc.Paths.Map() {
+		for _, op := range item.Operations() {
+			for _, p := range slices.Concat(item.Parameters, op.Parameters) {
+				if p.Value.In == openapi3.ParameterInQuery {
+					documented[p.Value.Name] = true
+				}
+			}
+			if op.RequestBody == nil {
+				continue
+			}
+			if form := op.RequestBody.Value.Content["application/x-www-form-urlencoded"]; form != nil {
+				for name := range form.Schema.Value.Properties {
+					documented[name] = true
+				}
+			}
+		}
+	}
+	for _, name := range httpapi.ParameterNames() {
+		if !documented[name] {
+			t.Errorf("the server parses %q, but no operation of the document has it", name)
 		}
 	}
 }

@@ -1212,6 +1212,55 @@ paths:
         '400': { $ref: '#/components/responses/Message' }
         '401': { $ref: '#/components/responses/Message' }
         '403': { $ref: '#/components/responses/Message' }
+  /debug/pprof/{profile}:
+    parameters:
+      - name: profile
+        in: path
+        required: true
+        description: '`profile` for the CPU, `trace`, `heap`, `allocs`, `goroutine`, or another name that the page `/debug/pprof/` lists, except `cmdline` and `symbol`.'
+        schema: { type: string }
+        example: heap
+    get:
+      tags: [operations]
+      operationId: getProfile
+      summary: A profile of the process
+      description: |
+        For `go tool pprof http://127.0.0.1:2379/debug/pprof/heap`. It is served only with `--enable-pprof`, and only to the role root
+        while auth is enabled. A gateway forwards the request to a member.
+      parameters:
+        - name: seconds
+          in: query
+          description: How long to measure. The default is 30 for `profile` and 1 for `trace`; the others then show the difference over that time.
+          schema: { type: integer, minimum: 1 }
+        - name: debug
+          in: query
+          description: 1 or 2 for text. Not for `profile` and `trace`.
+          schema: { type: integer }
+      responses:
+        '200':
+          description: The profile.
+          content:
+            application/octet-stream:
+              schema: { type: string, format: binary }
+            text/plain:
+              schema: { type: string }
+        '400':
+          description: A parameter is wrong.
+          content: &profileError
+            text/plain:
+              schema: { type: string }
+        '401': { $ref: '#/components/responses/Message' }
+        '404':
+          description: There is no such profile, or `--enable-pprof` is not set.
+          content: *profileError
+        '500':
+          description: Another CPU profile or trace is being recorded.
+          content: *profileError
+    head:
+      tags: [operations]
+      operationId: headProfile
+      summary: The status alone
+      responses: *plainHead
   /livez:
     get:
       tags: [health]
