@@ -228,6 +228,8 @@ func (g *raftGroup) readIndexOnce(ctx context.Context) error {
 			case !r.Dropped():
 				return ErrStopped
 			}
+		case <-changed: // the old leader may never answer
+			return errAgain
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-g.stopped:
