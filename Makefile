@@ -12,6 +12,7 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PROFILE := cmd/witan/load.pgo
 
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
+GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md
 
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
@@ -47,17 +48,18 @@ build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
+# make vet is a step of its own.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	go test -timeout 10m -p 4 -parallel 4 $(PKG)
+	go test -timeout 10m -p 4 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
-	go test -race -timeout 15m $(PKG)
+	go test -race -vet=off -timeout 15m $(PKG)
 
 .PHONY: e2e
 e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
-	go test -tags e2e -timeout 20m -p 1 -v -run '^TestE2E' \
+	go test -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
 	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
 
 .PHONY: fuzz
@@ -97,9 +99,9 @@ spec: ## validate the OpenAPI document, and fail if it breaks clients of the las
 	scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
-generated: ## regenerate the Go client from openapi.yaml, and fail if that changes it
-	@before=$$(cksum openapi/client/api/*.gen.go); go generate ./openapi/client/...; \
-	if [ "$$before" != "$$(cksum openapi/client/api/*.gen.go)" ]; then echo "openapi/client/api was out of date; commit the new one"; exit 1; fi
+generated: ## regenerate the Go client, docs/api.md and docs/cli.md, and fail if that changes them
+	@before=$$(cksum $(GENERATED)); go generate ./...; \
+	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 
 .PHONY: conformance
 conformance: build bin/conformance ## compare with etcd 3.4, scripted and random (SEEDS=2 REQUESTS=1500 KEYGROUPS="1 4")

@@ -47,20 +47,21 @@ func TestShownSettingsCanBeReadBack(t *testing.T) {
 		// Any flag, with a value of its kind that the flag package takes.
 		var table config
 		var args []string
-		for _, k := range newFlagTable(&table).known {
+		flags := newFlagTable(&table)
+		for _, k := range flags.known {
 			if k.section == "" || !k.inFile() || !rapid.Bool().Draw(t, "give "+k.name) {
 				continue
 			}
 			var value any
-			switch wanted(newFlagTable(&table).set.Lookup(k.name).Value) {
+			switch wanted(flags.set.Lookup(k.name).Value) {
 			case "true or false":
 				value = rapid.Bool().Draw(t, k.name)
 			case "a number", "a whole number, 0 or more":
 				value = rapid.IntRange(0, 1<<40).Draw(t, k.name)
 			case "a time such as 6h30m":
 				value = fmt.Sprintf("%dms", rapid.IntRange(0, 1<<30).Draw(t, k.name))
-			default:
-				value = rapid.OneOf(rapid.StringMatching(`[ -~]*`), rapid.SampledFrom([]string{
+			default: // without "@": what looks like a password in a URL is masked on purpose
+				value = rapid.OneOf(rapid.StringMatching(`[ -?A-~]*`), rapid.SampledFrom([]string{
 					"off", "null", "~", "1e3", "2026-11-23", "a: b", "# c", "a,b", "http://[::1]:2379", "x\ny", "ä", "- a", " a ", "true",
 				})).Draw(t, k.name)
 			}
