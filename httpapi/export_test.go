@@ -18,6 +18,9 @@ func (s *Server) Routes() chi.Routes { return s.routes().(chi.Routes) }
 // ParameterNames returns the parameters that parseForm knows.
 func ParameterNames() []string { return paramNames[:] }
 
+// MatchGlob is the matcher of /v2/search.
+func MatchGlob(pattern, text string) bool { return matchGlob(pattern, text) }
+
 // MemoryUsed returns how much is held for clients now.
 func (s *Server) MemoryUsed() int64 { return s.memory.Used() }
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
@@ -21,9 +21,9 @@ const (
 
 // searchQuery decides which nodes a search returns.
 type searchQuery struct {
-	text         string         // in lower case with ignoreCase
-	glob         *regexp.Regexp // for keys; nil without match=glob
-	keys, values bool           // where to look
+	text         string // in lower case with ignoreCase
+	glob         bool   // text is a pattern for keys
+	keys, values bool   // where to look
 	ignoreCase   bool
 }
 
@@ -64,12 +64,9 @@ func (f *form) searchQuery() searchQuery {
 		return q
 	}
 	q.text = q.fold(q.text)
-	if f.choice(paramMatch, "substring", "glob") == "glob" {
-		pattern := strings.NewReplacer(`\*`, `.*`, `\?`, `.`).Replace(regexp.QuoteMeta(q.text))
-		var err error
-		if q.glob, err = regexp.Compile(`(?s)^` + pattern + `$`); err != nil || !q.keys {
-			f.fail(store.CodeInvalidField, `match=glob is for keys, and needs a "q" in UTF-8`)
-		}
+	q.glob = f.choice(paramMatch, "substring", "glob") == "glob"
+	if q.glob && (!q.keys || !utf8.ValidString(q.text)) {
+		f.fail(store.CodeInvalidField, `match=glob is for keys, and needs a "q" in UTF-8`)
 	}
 	return q
 }
@@ -84,10 +81,36 @@ func (q *searchQuery) fold(s string) string {
 func (q *searchQuery) contains(s string) bool { return strings.Contains(q.fold(s), q.text) }
 
 func (q *searchQuery) matchesKey(k store.Key) bool {
-	if q.glob != nil {
-		return q.glob.MatchString(q.fold(k.String()))
+	if q.glob {
+		return matchGlob(q.text, q.fold(k.String()))
 	}
 	return q.keys && q.contains(k.String())
+}
+
+// matchGlob reports whether all of text matches pattern, in which * is any text and ?
+// one character. A regular expression would take a second for a long key and many stars.
+func matchGlob(pattern, text string) bool {
+	p, t := 0, 0
+	afterStar, starEnd := 0, 0 // of the last star, in pattern and text; earlier stars never need to grow
+	for t < len(text) {
+		switch more := p < len(pattern); {
+		case more && pattern[p] == '*':
+			p++
+			afterStar, starEnd = p, t
+		case more && pattern[p] == '?':
+			_, size := utf8.DecodeRuneInString(text[t:])
+			p, t = p+1, t+size
+		case more && pattern[p] == text[t]:
+			p, t = p+1, t+1
+		case afterStar == 0:
+			return false
+		default:
+			_, size := utf8.DecodeRuneInString(text[starEnd:])
+			starEnd += size
+			p, t = afterStar, starEnd
+		}
+	}
+	return strings.TrimLeft(pattern[p:], "*") == ""
 }
 
 // matches reports whether e, the entry that tree returned last, is a result.
@@ -111,7 +134,7 @@ func (l *listing) writeMatches(q *searchQuery) error {
 	l.buf.b = append(l.buf.b, `,"nodes":[`...)
 	start := len(l.buf.b)
 	after, err := l.fillPage(cmp.Or(l.options.limit, defaultLimit), func(e *store.Entry) (bool, error) {
-		if q.glob != nil {
+		if q.glob {
 			l.matchWork += len(q.text) * len(e.Node.Key.String()) // the worst case
 		}
 		if found, err := q.matches(l.answer.Tree, e); err != nil || !found {
