@@ -42,6 +42,9 @@ type Config struct {
 	// Timeout is how long one endpoint may be silent before or in its answer; 10 s by
 	// default. It does not limit how long a watch waits.
 	Timeout time.Duration
+	// OnFailure, if set, hears of each request that the fail-over could not save,
+	// also of those that watches and recipes repeat. Calls may be concurrent.
+	OnFailure func(error)
 }
 
 // Client talks to one cluster. It is safe for concurrent use.

@@ -26,6 +26,18 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 
 // failOver tries each endpoint at most once, and also returns the one that answered.
 func (c *Client) failOver(req *http.Request) (*http.Response, *url.URL, error) {
+	resp, endpoint, err := c.tryEndpoints(req)
+	switch {
+	case c.config.OnFailure == nil || req.Context().Err() != nil:
+	case err != nil:
+		c.config.OnFailure(err)
+	case isServerFailure(resp.StatusCode):
+		c.config.OnFailure(fmt.Errorf("%s answered %s", endpoint, resp.Status))
+	}
+	return resp, endpoint, err
+}
+
+func (c *Client) tryEndpoints(req *http.Request) (*http.Response, *url.URL, error) {
 	endpoints := c.endpointURLs()
 	if req.Body != nil && req.Body != http.NoBody && req.GetBody == nil {
 		endpoints = endpoints[:1]

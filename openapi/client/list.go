@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"net/http"
 	"net/url"
@@ -52,28 +53,49 @@ func yieldPage[T any](yield func(*T, error) bool, items []*T, err error) bool {
 	return true
 }
 
-// List yields each node of [Client.Pages] once, parents first and without
-// their Nodes. It leaves out dir itself, unless that is a key with a value.
+// Walk visits each node of [Client.Pages] once, parents first and without their
+// Nodes, until visit fails. It returns the index that it has read at, also with
+// an error for which [IsMissing] is true.
+func (c *Client) Walk(ctx context.Context, dir string, opts *GetOptions, visit func(*Node) error) (index uint64, _ error) {
+	index, after := orZero(opts).AtIndex, orZero(opts).After
+	for page, err := range c.Pages(ctx, dir, opts) {
+		if e, ok := errors.AsType[*Error](err); ok {
+			index = cmp.Or(index, e.Index)
+		}
+		if err != nil {
+			return index, err
+		}
+		index = cmp.Or(index, page.Index)
+		for n := range page.Node.All() {
+			// A page repeats the directories that lead to its first node.
+			if n.Dir && after != "" && (n == page.Node || strings.HasPrefix(CleanKey(after)+"/", n.Key+"/")) {
+				continue
+			}
+			flat := *n
+			flat.Nodes = nil
+			if err := visit(&flat); err != nil {
+				return index, err
+			}
+		}
+		after = page.After
+	}
+	return index, nil
+}
+
+// List yields what [Client.Walk] visits. It leaves out dir itself, unless that is a key with a value.
 func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
-		after := CleanKey(orZero(opts).After)
-		for page, err := range c.Pages(ctx, dir, opts) {
-			if err != nil {
-				yield(nil, err)
-				return
+		atRoot := orZero(opts).After == ""
+		_, err := c.Walk(ctx, dir, opts, func(n *Node) error {
+			skip := atRoot && n.Dir
+			atRoot = false
+			if skip || yield(n, nil) {
+				return nil
 			}
-			for n := range page.Node.All() {
-				// A page repeats the directories that lead to its first node.
-				if n.Dir && (n == page.Node || strings.HasPrefix(after+"/", n.Key+"/")) {
-					continue
-				}
-				flat := *n
-				flat.Nodes = nil
-				if !yield(&flat, nil) {
-					return
-				}
-			}
-			after = page.After
+			return errLoopLeft
+		})
+		if err != nil && !errors.Is(err, errLoopLeft) {
+			yield(nil, err)
 		}
 	}
 }

@@ -124,7 +124,7 @@ func (w *watcher) deliver(r *Response, index uint64) error {
 // than what was yielded before.
 func (w *watcher) snapshot(ctx context.Context) error {
 	r, err := w.client.Get(ctx, w.key, &GetOptions{Recursive: w.Recursive, Sorted: true, Quorum: true, Hidden: w.Hidden, Base64: w.Base64})
-	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrKeyNotFound || e.Code == ErrNotDir) {
+	if e, ok := errors.AsType[*Error](err); ok && IsMissing(e) {
 		r, err = &Response{Event: Event{Action: ActionGet}, Index: e.Index}, nil
 	}
 	if err != nil {

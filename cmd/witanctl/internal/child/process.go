@@ -1,6 +1,7 @@
 package child
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/exec"
@@ -24,29 +25,58 @@ type Process struct {
 // Start starts the command with exactly the variables in env. While it runs,
 // SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 are passed on to it.
 func (c *Command) Start(app *cli.App, stdin io.Reader, env []string) (*Process, error) {
-	cmd := exec.Command(c.Argv[0], c.Argv[1:]...) //nolint:gosec // the user gives the command
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, app.Stdout, app.Stderr
-	cmd.Env = append([]string{}, env...) // nil would mean witanctl's own
-	cmd.SysProcAttr = attributes(!cli.IsTerminal(stdin))
-	cmd.WaitDelay = time.Second // for a background process that keeps unread input open
-
 	forwarded := []os.Signal{syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2}
 	signals := make(chan os.Signal, len(forwarded))
 	signal.Notify(signals, slices.DeleteFunc(forwarded, signal.Ignored)...) // respect nohup
-	if err := cmd.Start(); err != nil {
+	p, err := c.start(app, stdin, env, !cli.IsTerminal(stdin))
+	if err != nil {
 		signal.Stop(signals)
+		return nil, err
+	}
+	go func() {
+		defer signal.Stop(signals)
+		for {
+			select {
+			case sig := <-signals:
+				p.Signal(sig)
+			case <-p.done:
+				return
+			}
+		}
+	}()
+	return p, nil
+}
+
+// Run runs the command without input, and stops it when ctx ends. It passes no
+// signals on, and fails only if the command cannot be started.
+func (c *Command) Run(ctx context.Context, app *cli.App, env []string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	p, err := c.start(app, nil, env, !cli.IsTerminal(app.Stdin))
+	if err != nil {
+		return err
+	}
+	select {
+	case <-p.done:
+	case <-ctx.Done():
+		p.Stop(c.KillTimeout)
+	}
+	return nil
+}
+
+func (c *Command) start(app *cli.App, stdin io.Reader, env []string, ownGroup bool) (*Process, error) {
+	cmd := exec.Command(c.Argv[0], c.Argv[1:]...) //nolint:gosec // the user gives the command
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, app.Stdout, app.Stderr
+	cmd.Env = append([]string{}, env...) // nil would mean witanctl's own
+	cmd.SysProcAttr = attributes(ownGroup)
+	cmd.WaitDelay = time.Second // for a background process that keeps unread input open
+	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
 	p := &Process{cmd: cmd, done: make(chan struct{})}
 	go func() {
-		for sig := range signals {
-			p.Signal(sig)
-		}
-	}()
-	go func() {
 		_ = cmd.Wait() // the result is in cmd.ProcessState
-		signal.Stop(signals)
-		close(signals)
 		close(p.done)
 	}()
 	return p, nil

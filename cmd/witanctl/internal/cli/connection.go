@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
@@ -19,6 +20,8 @@ const (
 	// idleTimeout is shorter than a member's, so that a write never meets a closing connection.
 	idleTimeout  = 90 * time.Second
 	maxIdleConns = 1024
+	// warnInterval is the least time between two warnings about failed requests.
+	warnInterval = 30 * time.Second
 )
 
 // Connection says how to reach a cluster. Its fields are the global flags of the same names.
@@ -44,6 +47,26 @@ func (a *App) BulkClient(ctx context.Context) (*client.Client, error) {
 		return nil, err
 	}
 	config.Timeout = max(config.Timeout, bulkTimeout)
+	return client.New(config)
+}
+
+// RetryingClient is Client for commands that repeat failed requests. It warns
+// of the failures, so that an outage does not look like a busy lock.
+func (a *App) RetryingClient(ctx context.Context) (*client.Client, error) {
+	config, err := a.Connection.Config(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	var mu sync.Mutex
+	var warned time.Time
+	config.OnFailure = func(err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(warned) >= warnInterval {
+			warned = time.Now()
+			a.Warnf("Retrying: %v", err)
+		}
+	}
 	return client.New(config)
 }
 

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 )
 
@@ -21,11 +20,11 @@ func (c Connection) tlsConfig() (*tls.Config, error) {
 		config.ServerName = c.DiscoverySRV
 	}
 	if c.CAFile != "" {
-		pem, err := os.ReadFile(c.CAFile)
+		pem, err := ReadTextFile(c.CAFile)
 		if err != nil {
 			return nil, err
 		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {
 			return nil, fmt.Errorf("--ca-file: %s has no certificate in PEM format", c.CAFile)
 		}
 	}
@@ -53,8 +52,8 @@ func (c Connection) credentials(ctx context.Context, app *App) (user, password s
 		return user, password, nil
 	}
 	if c.PasswordFile != "" {
-		data, err := os.ReadFile(c.PasswordFile)
-		return user, strings.TrimRight(strings.TrimPrefix(string(data), "\ufeff"), "\r\n"), err
+		text, err := ReadTextFile(c.PasswordFile)
+		return user, strings.TrimRight(text, "\r\n"), err
 	}
 	if _, password = lookupEnv("password"); password == "" {
 		password, err = app.AskPassword(ctx, "Password: ")

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // ReadInput reads a whole file, or standard input if name is "-".
@@ -84,4 +86,20 @@ func interruptible(ctx context.Context, read func() ([]byte, error)) ([]byte, er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// DecodeText removes a byte order mark, and converts UTF-16 that has one to
+// UTF-8. Editors and shells on Windows write both. Other data is unchanged.
+func DecodeText(data []byte) ([]byte, error) {
+	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	return data, err
+}
+
+// ReadTextFile reads a file that a person has written; see DecodeText.
+func ReadTextFile(name string) (string, error) {
+	data, err := os.ReadFile(name)
+	if err == nil {
+		data, err = DecodeText(data)
+	}
+	return string(data), err
 }

@@ -63,9 +63,13 @@ func (f *ttlFlag) Set(text string) (err error) {
 	return nil
 }
 
-// printEach prints a sequence until it fails or the user interrupts it.
-func printEach[T any](ctx context.Context, all iter.Seq2[T, error], show func(T) error) error {
-	for item, err := range all {
+// printEach connects, and prints a sequence until it fails or the user interrupts it.
+func printEach[T any](ctx context.Context, app *cli.App, show func(T) error, watch func(*client.Client) iter.Seq2[T, error]) error {
+	c, err := app.RetryingClient(ctx)
+	if err != nil {
+		return err
+	}
+	for item, err := range watch(c) {
 		if err == nil {
 			err = show(item)
 		}

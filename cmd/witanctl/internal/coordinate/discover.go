@@ -3,6 +3,7 @@ package coordinate
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,13 +27,12 @@ func discoverCommand(app *cli.App) *cobra.Command {
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			return app.Do(ctx, func(bounded context.Context, c *client.Client) error {
-				registry := newRegistry(c, args[0])
-				show := func(addresses []string) error { return printAddresses(app, addresses, watch) }
-				if watch {
-					return printEach(ctx, registry.Watch(ctx), show)
-				}
-				addresses, err := registry.Addresses(bounded)
+			show := func(addresses []string) error { return printAddresses(app, addresses, watch) }
+			if watch {
+				return printEach(ctx, app, show, func(c *client.Client) iter.Seq2[[]string, error] { return newRegistry(c, args[0]).Watch(ctx) })
+			}
+			return app.Do(ctx, func(ctx context.Context, c *client.Client) error {
+				addresses, err := newRegistry(c, args[0]).Addresses(ctx)
 				if err != nil {
 					return err
 				}

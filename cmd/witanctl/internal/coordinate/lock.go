@@ -3,6 +3,7 @@ package coordinate
 import (
 	"context"
 	"fmt"
+	"iter"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -38,7 +39,7 @@ If the lock is lost, the command is stopped and the exit code is 76.`,
 // lock holds a lock, or the leadership of an election, which has the same keys.
 func (h *holder) lock(cmd *cobra.Command, dir, value string) error {
 	ctx := cmd.Context()
-	c, err := h.app.Client(ctx)
+	c, err := h.app.RetryingClient(ctx)
 	if err != nil {
 		return err
 	}
@@ -92,12 +93,13 @@ and then behave like lock. Without one, print the value of the leader.`,
 
 func showLeader(ctx context.Context, app *cli.App, dir string, watch bool) error {
 	show := func(l recipe.Leader) error { return app.Result(l, "%s", cli.Printable(l.Value)) }
-	return app.Do(ctx, func(bounded context.Context, c *client.Client) error {
-		election := recipe.Election{Client: c, Dir: dir}
-		if watch {
-			return printEach(ctx, election.Observe(ctx), show)
-		}
-		leader, err := election.Leader(bounded)
+	if watch {
+		return printEach(ctx, app, show, func(c *client.Client) iter.Seq2[recipe.Leader, error] {
+			return recipe.Election{Client: c, Dir: dir}.Observe(ctx)
+		})
+	}
+	return app.Do(ctx, func(ctx context.Context, c *client.Client) error {
+		leader, err := recipe.Election{Client: c, Dir: dir}.Leader(ctx)
 		if err != nil {
 			return err
 		}

@@ -72,7 +72,7 @@ receipt to 'queue ack' within --ttl.`,
   witanctl queue pop mail --ttl 5m --wait 0`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := app.Client(cmd.Context())
+			c, err := app.RetryingClient(cmd.Context())
 			if err != nil {
 				return err
 			}

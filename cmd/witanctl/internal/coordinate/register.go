@@ -43,7 +43,7 @@ address is removed first, and then the command is stopped.`,
 			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
 				return cli.Usagef("--check-interval and --check-timeout must be above 0")
 			}
-			c, err := app.Client(cmd.Context())
+			c, err := app.RetryingClient(cmd.Context())
 			if err != nil {
 				return err
 			}

@@ -2,17 +2,16 @@ package keys
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -76,14 +75,11 @@ func (w *watcher) execEach(ctx context.Context, key string, argv []string, paral
 }
 
 func (w *watcher) exec(ctx context.Context, argv []string, r *client.Response) {
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // the user's own command
-	cmd.Stdout, cmd.Stderr = w.app.Stdout, w.app.Stderr
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, killDelay
-	cmd.Env = append(os.Environ(),
+	command := child.Command{Argv: argv, KillTimeout: killDelay}
+	env := append(os.Environ(),
 		"ETCD_WATCH_ACTION="+r.Action, "ETCD_WATCH_KEY="+r.Node.Key, "ETCD_WATCH_VALUE="+r.Node.Value,
 		fmt.Sprint("ETCD_WATCH_MODIFIED_INDEX=", r.Node.ModifiedIndex))
-	err := cmd.Run()
-	if _, ran := errors.AsType[*exec.ExitError](err); err != nil && !ran && ctx.Err() == nil {
+	if err := command.Run(ctx, w.app, env); err != nil && ctx.Err() == nil {
 		// Usually the value does not fit into a variable: it is too long or has a zero byte.
 		w.app.Warnf("Skipped the change of %s at index %d: %v", r.Node.Key, r.Node.ModifiedIndex, err)
 	}

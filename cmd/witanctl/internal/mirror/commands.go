@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -102,7 +103,7 @@ func (m *mirror) checkFlags(from cli.Connection) error {
 		return cli.Usagef("--from needs the URL of the source")
 	case m.untilQuiet < 0 || m.untilQuiet > 0 && !m.follow:
 		return cli.Usagef("--until-quiet needs --follow and a positive duration")
-	case m.stateKey != "" && (contains(m.stateKey, prefix) || contains(prefix, m.stateKey) && path.Dir(m.stateKey) != "/"):
+	case m.stateKey != "" && (treefile.Within(prefix, m.stateKey) || treefile.Within(m.stateKey, prefix) && path.Dir(m.stateKey) != "/"):
 		return cli.Usagef("--state-key must be outside the copied tree or directly below /, such as /_mirror")
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -74,8 +75,8 @@ func (f *feed) batch(first change) []change {
 // and the removal of /a to a watch of /ab (docs/v2-contract.md §2.4).
 func (m *mirror) changeOf(e *client.Event) (c change, wanted bool) {
 	c = change{key: "/", index: e.Node.ModifiedIndex}
-	if !contains(m.source.prefix, e.Node.Key) {
-		return c, e.IsRemoval() && contains(e.Node.Key, m.source.prefix)
+	if !treefile.Within(e.Node.Key, m.source.prefix) {
+		return c, e.IsRemoval() && treefile.Within(m.source.prefix, e.Node.Key)
 	}
 	c.key = m.source.relative(e.Node.Key)
 	if !e.IsRemoval() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // options are the flags that say what to do.
@@ -43,7 +44,7 @@ func (m *mirror) run(ctx context.Context) error {
 		return err
 	}
 	from, to := &m.source, &m.destination
-	if from.clusterID == to.clusterID && from.witan == to.witan && (contains(from.prefix, to.prefix) || contains(to.prefix, from.prefix)) {
+	if from.clusterID == to.clusterID && from.witan == to.witan && (treefile.Within(to.prefix, from.prefix) || treefile.Within(from.prefix, to.prefix)) {
 		return fmt.Errorf("source and destination overlap in cluster %s; check --from, --to and --to-prefix "+
 			"(two clusters get different ids by --initial-cluster-token)", from.clusterID)
 	}

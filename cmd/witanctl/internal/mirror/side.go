@@ -73,15 +73,6 @@ func (s *side) relative(key string) string {
 	return client.CleanKey(strings.TrimPrefix(key, s.prefix))
 }
 
-// contains reports whether key is dir or lies below it.
-func contains(dir, key string) bool {
-	return dir == "/" || key == dir || strings.HasPrefix(key, dir+"/")
-}
-
-func isMissing(err error) bool {
-	return errors.Is(err, client.ErrKeyNotFound) || errors.Is(err, client.ErrNotDir)
-}
-
 // node is what is copied of a key or a directory.
 type node struct {
 	value string
@@ -122,22 +113,17 @@ type snapshot struct {
 
 // list reads the whole tree of a side. A prefix that does not exist has no nodes.
 func (m *mirror) list(ctx context.Context, s *side) (snapshot, error) {
-	tree := snapshot{nodes: map[string]*node{}}
-	for page, err := range s.client.Pages(ctx, s.prefix, &client.GetOptions{Recursive: true, Quorum: true, Hidden: m.copiesHidden(), Base64: true}) {
-		if e, ok := errors.AsType[*client.Error](err); ok && isMissing(e) {
-			tree.index = e.Index
-			break
+	nodes := map[string]*node{}
+	opts := client.GetOptions{Recursive: true, Quorum: true, Hidden: m.copiesHidden(), Base64: true}
+	index, err := s.client.Walk(ctx, s.prefix, &opts, func(n *client.Node) error {
+		if key := s.relative(n.Key); !m.isStateKey(key) {
+			nodes[key] = newNode(n)
 		}
-		if err != nil {
-			return tree, s.wrap(err)
-		}
-		tree.index = page.Index
-		for n := range page.Node.All() {
-			if key := s.relative(n.Key); !m.isStateKey(key) {
-				tree.nodes[key] = newNode(n)
-			}
-		}
-		m.progress.Updatef("reading the %s: %d nodes", s.name, len(tree.nodes))
+		m.progress.Updatef("reading the %s: %d nodes", s.name, len(nodes))
+		return nil
+	})
+	if client.IsMissing(err) {
+		err = nil
 	}
-	return tree, nil
+	return snapshot{index, nodes}, s.wrap(err)
 }

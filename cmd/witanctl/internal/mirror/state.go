@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -33,7 +34,7 @@ func (m *mirror) isStateKey(key string) bool {
 func (m *mirror) loadState(ctx context.Context) error {
 	m.state = state{Source: m.source.clusterID + m.source.prefix, Destination: m.destination.clusterID + m.destination.prefix}
 	data, err := m.readState(ctx)
-	if errors.Is(err, fs.ErrNotExist) || isMissing(err) {
+	if errors.Is(err, fs.ErrNotExist) || client.IsMissing(err) {
 		return nil
 	}
 	if err != nil {
@@ -86,23 +87,10 @@ func (m *mirror) saveState(ctx context.Context, index uint64) error {
 	case m.stateKey != "":
 		_, err = m.destination.client.Set(ctx, m.stateKey, string(data), nil)
 	case m.stateFile != "":
-		err = replaceFile(m.stateFile, append(data, '\n'))
+		err = atomicfile.Write(m.stateFile, append(data, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)
 	}
 	return nil
-}
-
-// replaceFile leaves the old content or the new, also after a power cut.
-func replaceFile(name string, data []byte) error {
-	f, err := os.Create(name + ".tmp") //nolint:gosec // the user names the file
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), name)
 }

@@ -82,7 +82,7 @@ func (m *mirror) pollTTLs(ctx context.Context, limit int) error {
 // pollTTL refreshes the destination's node if that of the source was refreshed.
 func (m *mirror) pollTTL(ctx context.Context, e *expiring) error {
 	r, err := m.source.client.Get(ctx, m.source.absolute(e.key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true})
-	if e.gone = isMissing(err) || err == nil && r.Node.Expiration == nil; e.gone {
+	if e.gone = client.IsMissing(err) || err == nil && r.Node.Expiration == nil; e.gone {
 		return nil
 	}
 	if err != nil {
@@ -95,9 +95,9 @@ func (m *mirror) pollTTL(ctx context.Context, e *expiring) error {
 	}
 	_, err = m.destination.client.Set(ctx, key, "", &client.SetOptions{Dir: n.dir, TTL: n.ttl(), Refresh: true, PrevExist: new(true)})
 	switch {
-	case n.dir && (isMissing(err) || time.Now().After(e.deadline)):
+	case n.dir && (client.IsMissing(err) || time.Now().After(e.deadline)):
 		return fmt.Errorf("%w: the directory %q may have expired there", errDiverged, key)
-	case isMissing(err):
+	case client.IsMissing(err):
 		err = m.destination.write(ctx, change{key: e.key, node: n})
 	}
 	e.copied(n)

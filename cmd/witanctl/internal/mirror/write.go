@@ -70,7 +70,7 @@ func (s *side) batch(changes []change) (ops []client.Op) {
 func (s *side) write(ctx context.Context, c change) error {
 	key := s.absolute(c.key)
 	if c.node == nil {
-		if _, err := s.client.Delete(ctx, key, &client.DeleteOptions{Recursive: true}); !isMissing(err) {
+		if _, err := s.client.Delete(ctx, key, &client.DeleteOptions{Recursive: true}); !client.IsMissing(err) {
 			return err
 		}
 		return nil
@@ -81,7 +81,7 @@ func (s *side) write(ctx context.Context, c change) error {
 		options.PrevExist = new(true)
 		_, err = s.client.Set(ctx, key, "", &options)
 	}
-	if errors.Is(err, client.ErrNotFile) || isMissing(err) {
+	if errors.Is(err, client.ErrNotFile) || client.IsMissing(err) {
 		return fmt.Errorf("%w: %w", errDiverged, err)
 	}
 	return err
@@ -93,7 +93,7 @@ func (s *side) has(ctx context.Context, c change) (bool, error) {
 		return false, nil
 	}
 	r, err := s.client.Get(ctx, s.absolute(c.key), &client.GetOptions{Quorum: true, Limit: 1, Base64: true})
-	if isMissing(err) {
+	if client.IsMissing(err) {
 		return false, nil
 	}
 	return err == nil && compareNodes(c.node, newNode(r.Node)) == "", s.wrap(err)

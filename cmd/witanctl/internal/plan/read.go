@@ -1,9 +1,7 @@
 package plan
 
 import (
-	"cmp"
 	"context"
-	"errors"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
@@ -13,23 +11,13 @@ import (
 // after the index at, or as they are now if at is 0. It returns the index that
 // it has read at.
 func Walk(ctx context.Context, c *client.Client, root string, at uint64, visit func(treefile.Node) error) (uint64, error) {
-	after := ""
-	for page, err := range c.Pages(ctx, root, &client.GetOptions{Recursive: true, Hidden: true, Base64: true, Quorum: true, AtIndex: at}) {
-		if err != nil {
-			return 0, err
+	opts := client.GetOptions{Recursive: true, Hidden: true, Base64: true, Quorum: true, AtIndex: at}
+	return c.Walk(ctx, root, &opts, func(n *client.Node) error {
+		if n.Key == "" { // the root of the key space
+			return nil
 		}
-		for n := range page.Node.All() {
-			// A page repeats the directories that lead to its first node.
-			if n.Key == "" || n.Dir && treefile.Within(after, n.Key) {
-				continue
-			}
-			if err := visit(NodeOf(n)); err != nil {
-				return 0, err
-			}
-		}
-		after, at = page.After, cmp.Or(at, page.Index)
-	}
-	return at, nil
+		return visit(NodeOf(n))
+	})
 }
 
 // Read returns what Walk visits. A root that does not exist gives an empty tree.
@@ -39,8 +27,8 @@ func Read(ctx context.Context, c *client.Client, root string, at uint64) (t *tre
 		t.Nodes[n.Key] = n
 		return nil
 	})
-	if errors.Is(err, client.ErrKeyNotFound) || errors.Is(err, client.ErrNotDir) {
-		err = nil
+	if client.IsMissing(err) {
+		return treefile.New(root), nil
 	}
 	return t, err
 }

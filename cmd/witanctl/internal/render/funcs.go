@@ -36,8 +36,8 @@ func generalFuncs() template.FuncMap {
 		"trimSuffix":     strings.TrimSuffix,
 		"atoi":           strconv.Atoi,
 		"parseBool":      strconv.ParseBool,
-		"parseInt":       strconv.Atoi,
-		"parseFloat":     func(s string) (float64, error) { return strconv.ParseFloat(s, 64) },
+		"parseInt":       func(s string) (int, error) { return strconv.Atoi(cmp.Or(s, "0")) },
+		"parseFloat":     func(s string) (float64, error) { return strconv.ParseFloat(cmp.Or(s, "0"), 64) },
 		"base64":         base64Encode,
 		"base64Encode":   base64Encode,
 		"base64Decode":   func(s string) (string, error) { return text(base64.StdEncoding.DecodeString(s)) },
@@ -52,8 +52,11 @@ func generalFuncs() template.FuncMap {
 		"map":            newMap,
 		"seq":            seq,
 		"reverse":        reverse,
-		"sortByLength":   sortBy(func(s string) int { return len(s) }),
-		"sortKVByLength": sortBy(func(p pair) int { return len(p.Key) }),
+		"sortByLength":   sortByLength,
+		"sortKVByLength": sortByLength,
+		"createMap":      func() mutableMap { return mutableMap{} },
+		"createSet":      func() stringSet { return stringSet{} },
+		"mapValue":       mapValue,
 		"add":            func(a, b int) int { return a + b },
 		"sub":            func(a, b int) int { return a - b },
 		"mul":            func(a, b int) int { return a * b },
@@ -111,12 +114,6 @@ func reverse(items any) (any, error) {
 		reversed = reflect.Append(reversed, list.Index(i))
 	}
 	return reversed.Interface(), nil
-}
-
-func sortBy[T any](rank func(T) int) func([]T) []T {
-	return func(list []T) []T {
-		return slices.SortedStableFunc(slices.Values(list), func(a, b T) int { return rank(a) - rank(b) })
-	}
 }
 
 func fileExists(name string) bool {

@@ -25,12 +25,24 @@ func TestFunctions(t *testing.T) {
 		`{{getenv "NO_SUCH_VARIABLE" "d"}}`:                           "d",
 		`{{lookupIPV4 "127.0.0.1"}} {{lookupIPV6 "127.0.0.1"}}`:       "[127.0.0.1] []",
 
-		`{{getv "/no"}}`:       "error",
-		`{{gets "/no/["}}`:     "error",
-		`{{json "{"}}`:         "error",
-		`{{div 1 0}}`:          "error",
-		`{{map "a"}}`:          "error",
-		`{{seq 0 2000000000}}`: "error",
+		`{{$m := createMap}}{{$m.Set "a" 1}}{{$m.Set "b" 2}}{{$m.Remove "b"}}{{$m.Get "a"}} {{toJSON $m}}`:  `1 {"a":1}`,
+		`{{$s := createSet}}{{$s.Append 2}}{{$s.Append 1}}{{$s.Append "2"}}{{toJSON $s}} {{$s.Contains 1}}`: `["1","2"] true`,
+		`{{$s := createSet}}{{$s.Append "a"}}{{toYAML $s}}{{$s.Remove "a"}}{{toJSON $s}}`:                   "- a\n[]",
+		`{{map "a" 1 | mapValue "a"}} [{{map "a" 1 | mapValue "b" | mapValue "c"}}]`:                        "1 []",
+		`{{(index (sortByLength getallkvs) 0).Key}} {{parseInt ""}} {{parseFloat ""}}`:                      "/sx 0 0",
+
+		"\ufeffa\r\n":   "a\r\n",
+		"\xff\xfea\x00": "a",
+		"Latin-1: \xe9": "Latin-1: \xe9",
+
+		`{% if exists("/sx") %}a{% endif %}`: "error",
+		`{{.s_a}}`:                           "error",
+		`{{getv "/no"}}`:                     "error",
+		`{{gets "/no/["}}`:                   "error",
+		`{{json "{"}}`:                       "error",
+		`{{div 1 0}}`:                        "error",
+		`{{map "a"}}`:                        "error",
+		`{{seq 0 2000000000}}`:               "error",
 	} {
 		if err := os.WriteFile(r.Src, []byte(source), 0o600); err != nil {
 			t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 )
 
@@ -67,13 +68,13 @@ func reloadMarker(dest string) string {
 
 // replace writes a hidden file beside the destination, checks it and renames it.
 func (in *installer) replace(ctx context.Context, r resource, content []byte, p permissions) error {
-	f, err := os.CreateTemp(filepath.Dir(r.Dest), "."+filepath.Base(r.Dest)+".*")
+	f, err := atomicfile.Create(filepath.Dir(r.Dest))
 	if err != nil {
-		return fmt.Errorf("cannot create a file in %s: %w", filepath.Dir(r.Dest), errors.Unwrap(err))
+		return err
 	}
-	defer os.Remove(f.Name())
+	defer f.Discard()
 	_, err = f.Write(content)
-	if err := cmp.Or(err, f.Chown(p.uid, p.gid), f.Chmod(p.mode), f.Sync(), f.Close()); err != nil {
+	if err := cmp.Or(err, f.Chown(p.uid, p.gid), f.Chmod(p.mode), f.Close()); err != nil {
 		return err
 	}
 	if r.Check != "" {
@@ -86,7 +87,7 @@ func (in *installer) replace(ctx context.Context, r resource, content []byte, p 
 			return err
 		}
 	}
-	return os.Rename(f.Name(), r.Dest)
+	return f.Commit(r.Dest)
 }
 
 // createMarker does not follow a link that somebody has put at the predictable name.

@@ -5,13 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"text/template"
 
 	"github.com/BurntSushi/toml"
 	"go.yaml.in/yaml/v4"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // resource is one template with its destination. The fields are confd's.
@@ -29,9 +33,23 @@ type resource struct {
 	Reload string   `toml:"reload_cmd" yaml:"reload_cmd"`
 }
 
+// pongoCall matches a call of a key function in remco's syntax, which a Go template would copy to the file or reject obscurely.
+var pongoCall = regexp.MustCompile(`{[{%][^{}"]*\b(exists|getv?s?|getallkvs|ls|lsdir)\(`)
+
+// noData is the dot of a template. With nil, {{.db_host}} of early confd would put "<no value>" into the file.
+type noData struct{}
+
 // parse reads the template. It is read for each rendering, so an edit needs no restart.
 func (r resource) parse(ctx context.Context, values map[string]string) (*template.Template, error) {
-	return template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keyFuncs(values)).ParseFiles(r.Src)
+	source, err := cli.ReadTextFile(r.Src)
+	if err != nil {
+		return nil, err
+	}
+	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keyFuncs(values)).Parse(source)
+	if call := pongoCall.FindString(source); call != "" && (err != nil || !strings.Contains(source, "{{")) {
+		return nil, fmt.Errorf("%s: %q is remco's syntax; docs/templates.md says how to convert it", r.Src, call)
+	}
+	return t, err
 }
 
 func (r resource) render(ctx context.Context, values map[string]string) ([]byte, error) {
@@ -40,7 +58,9 @@ func (r resource) render(ctx context.Context, values map[string]string) ([]byte,
 		return nil, err
 	}
 	var out bytes.Buffer
-	err = t.Execute(&out, nil)
+	if err = t.Execute(&out, noData{}); err != nil && strings.Contains(err.Error(), fmt.Sprintf("%T", noData{})) {
+		err = fmt.Errorf(`%w; keys are read with functions, such as {{getv "/db/host"}}`, err)
+	}
 	return out.Bytes(), err
 }
 
@@ -60,22 +80,24 @@ func (r *resource) resolve(srcDir, destDir string) error {
 
 // loadConfig reads a TOML or YAML file with a list of templates.
 func loadConfig(name string) ([]resource, error) {
-	data, err := os.ReadFile(name) //nolint:gosec // the user names the file
+	source, err := cli.ReadTextFile(name)
 	if err != nil {
 		return nil, err
 	}
 	var config struct {
 		Templates []resource `toml:"templates" yaml:"templates"`
 	}
-	if filepath.Ext(name) == ".toml" {
+	if strings.EqualFold(filepath.Ext(name), ".toml") {
 		var meta toml.MetaData
-		if meta, err = toml.Decode(string(data), &config); err == nil && len(meta.Undecoded()) > 0 {
+		if meta, err = toml.Decode(source, &config); err == nil && len(meta.Undecoded()) > 0 {
 			err = fmt.Errorf("unknown field %s; use [[templates]] with confd's fields, or --confdir for confd's files", meta.Undecoded()[0])
 		}
 	} else {
-		decoder := yaml.NewDecoder(bytes.NewReader(data))
+		decoder := yaml.NewDecoder(strings.NewReader(source))
 		decoder.KnownFields(true)
-		err = decoder.Decode(&config)
+		if err = decoder.Decode(&config); errors.Is(err, io.EOF) {
+			return nil, nil
+		}
 	}
 	for i := 0; err == nil && i < len(config.Templates); i++ {
 		err = config.Templates[i].resolve(filepath.Dir(name), filepath.Dir(name))
@@ -96,8 +118,12 @@ func loadConfdir(dir string, warnf func(string, ...any)) (all []resource, _ erro
 		if err != nil || filepath.Ext(name) != ".toml" {
 			return err
 		}
+		source, err := cli.ReadTextFile(name)
+		if err != nil {
+			return err
+		}
 		var file struct{ Template resource }
-		meta, err := toml.DecodeFile(name, &file)
+		meta, err := toml.Decode(source, &file)
 		if err == nil {
 			err = file.Template.resolve(filepath.Join(dir, "templates"), ".")
 		}

@@ -1,9 +1,9 @@
 package render
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -51,21 +51,19 @@ func readSnapshot(ctx context.Context, c *client.Client, prefix string, keys ...
 // read adds the values of one root, which need not exist, and returns their index.
 func (s *snapshot) read(ctx context.Context, prefix, root string, opts client.GetOptions) (index uint64, _ error) {
 	opts.Recursive, opts.Base64 = true, true
-	for page, err := range s.client.Pages(ctx, root, &opts) {
-		if e, ok := errors.AsType[*client.Error](err); ok && (e.Code == client.ErrKeyNotFound || e.Code == client.ErrNotDir) {
-			return e.Index, nil
+	index, err := s.client.Walk(ctx, root, &opts, func(n *client.Node) error {
+		if !n.Dir {
+			s.values[client.CleanKey(strings.TrimPrefix(n.Key, prefix))] = n.Value
 		}
-		if err != nil {
-			return 0, err
-		}
-		index = cmp.Or(index, page.Index)
-		for n := range page.Node.All() {
-			if !n.Dir {
-				s.values[client.CleanKey(strings.TrimPrefix(n.Key, prefix))] = n.Value
-			}
-		}
+		return nil
+	})
+	if errors.Is(err, client.ErrUnauthorized) {
+		return 0, fmt.Errorf("%w; the user must be able to read all of %s, or choose a narrower prefix", err, root)
 	}
-	return index, nil
+	if client.IsMissing(err) {
+		err = nil
+	}
+	return index, err
 }
 
 // awaitChange returns nil when the snapshot may be out of date, or after limit unless that is 0.

@@ -13,15 +13,15 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // Parse reads a dump or a plain document, each in JSON or YAML. In a plain
 // document, maps and lists are directories and everything else is a value;
 // its root is "/". The text is UTF-8, or UTF-16 with a byte order mark.
 func Parse(data []byte) (*Tree, error) {
-	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	data, err := cli.DecodeText(data)
 	if err != nil || !utf8.Valid(data) {
 		return nil, errors.New("not text in UTF-8 or UTF-16; for a backup use 'witanctl restore'")
 	}

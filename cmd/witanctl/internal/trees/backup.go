@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
@@ -75,17 +76,17 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file s
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(dir, ".witanctl-*.tmp")
+	temp, err := atomicfile.Create(dir)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name())
+	defer temp.Discard()
 	info, err := download(ctx, app, c, temp)
-	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
+	if err != nil {
 		return err
 	}
 	file = cmp.Or(file, filepath.Join(dir, fmt.Sprintf("witan-%s-%d.wbk", filepath.Base(info.ClusterID), info.Index)))
-	if err := os.Rename(temp.Name(), file); err != nil {
+	if err := temp.Commit(file); err != nil {
 		return err
 	}
 	return app.Result(map[string]any{"file": file, "clusterID": info.ClusterID, "index": info.Index, "nodes": info.Nodes},
