@@ -55,7 +55,7 @@ type Error struct {
 	Index   uint64 `json:"index"`        // the index at which the request failed
 	Op      *int   `json:"op,omitempty"` // the position of the operation that failed a batch
 
-	outcomeUnknown bool
+	outcomeUnknown, needsWitan bool
 }
 
 // Error has the form that etcd's clients print: "100: Key not found (/a) [7]".
@@ -66,9 +66,9 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%d: %s (%s) [%d]", int(e.Code), e.Message, e.Cause, e.Index)
 }
 
-// Is matches the error's [Code], and [ErrOutcomeUnknown] where that applies.
+// Is matches the error's [Code], and [ErrOutcomeUnknown] or [ErrNeedsWitan] where that applies.
 func (e *Error) Is(target error) bool {
-	return target == e.Code || target == ErrOutcomeUnknown && e.outcomeUnknown
+	return target == e.Code || target == ErrOutcomeUnknown && e.outcomeUnknown || target == ErrNeedsWitan && e.needsWitan
 }
 
 // UnavailableError says that no endpoint has answered. A write has had no effect.
@@ -114,6 +114,9 @@ func CheckResponse(resp *http.Response) error {
 	if json.Unmarshal(body, e) != nil || e.Message == "" {
 		text := strings.Join(strings.Fields(string(body)), " ")
 		e.Message = strings.TrimSuffix(fmt.Sprintf("%s: %.200s", resp.Status, text), ": ")
+		if route := missingRoute(resp); route != "" {
+			e.Message, e.needsWitan = route+" "+ErrNeedsWitan.Error(), true
+		}
 	}
 	return e
 }

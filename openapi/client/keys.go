@@ -71,7 +71,15 @@ func keyParam(key string) string { return CleanKey(key)[1:] }
 
 // Get reads a key or lists a directory. For large directories use [Client.List].
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {
-	return c.keyCall(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), orZero(opts).params())))
+	o := orZero(opts)
+	r, err := c.keyCall(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(key), o.params())))
+	// etcd ignores AtIndex, and answers with the present.
+	if o.AtIndex > 0 && (IsMissing(err) || err == nil && r.Index != o.AtIndex) {
+		if err := c.requireWitan(ctx, "reading at an index"); err != nil {
+			return nil, err
+		}
+	}
+	return r, err
 }
 
 // Set writes a key, and creates the directories above it. A condition that is

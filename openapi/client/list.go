@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
@@ -104,9 +105,12 @@ func (c *Client) List(ctx context.Context, dir string, opts *GetOptions) iter.Se
 func (c *Client) Count(ctx context.Context, dir string, opts *GetOptions) (int64, error) {
 	p := orZero(opts).params()
 	p.Count = new(true)
-	var answer struct{ Count int64 }
+	var answer struct{ Count *int64 }
 	_, err := c.call(ctx, generated(api.NewGetKeyRequest(anyEndpoint, keyParam(dir), p)), &answer)
-	return answer.Count, err
+	if err == nil && answer.Count == nil {
+		err = fmt.Errorf("counting %w", ErrNeedsWitan)
+	}
+	return orZero(answer.Count), err
 }
 
 // SearchOptions narrow a search. Nil means the zero value.

@@ -27,6 +27,7 @@ type benchmark struct {
 	clients, valueSize int
 	duration           time.Duration
 	quorum             bool
+	stream             bool // not with etcd, where a stream that begins in the history gets only one event
 	dir                string
 	client             *client.Client
 }
@@ -66,6 +67,9 @@ func (b *benchmark) run(ctx context.Context, workloads []string) (err error) {
 		return cli.Usagef("--clients must be 1 to %d, --value-size 0 to %d, and --duration positive", maxClients, maxValueSize)
 	}
 	if b.client, err = b.app.BulkClient(ctx); err != nil {
+		return err
+	}
+	if b.stream, err = b.client.IsWitan(ctx); err != nil {
 		return err
 	}
 	b.dir = path.Join(b.dir, "_bench-"+rand.Text())

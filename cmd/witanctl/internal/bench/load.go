@@ -47,9 +47,7 @@ func (b *benchmark) measure(ctx context.Context, workload string) (result, error
 	var clients sync.WaitGroup
 	for i := range b.clients {
 		clients.Go(func() {
-			// Requests are not cancelled: a put that arrived after the removal
-			// of the directory would create it again.
-			if err := b.drive(context.WithoutCancel(ctx), workload, fmt.Sprintf("%s/%d", b.dir, i), record); err != nil {
+			if err := b.drive(ctx, workload, fmt.Sprintf("%s/%d", b.dir, i), record); err != nil {
 				fail(err)
 			}
 		})
@@ -64,20 +62,22 @@ func (b *benchmark) drive(ctx context.Context, workload, key string, record func
 	random := make([]byte, b.valueSize) // a repeated letter would compress to nothing
 	_, _ = rand.Read(random)
 	value := base64.RawURLEncoding.EncodeToString(random)[:b.valueSize]
-	first, err := b.client.Set(ctx, key, value, nil)
+	// A cancelled put could arrive after the removal of the directory, and create it again.
+	uncancelled := context.WithoutCancel(ctx)
+	first, err := b.client.Set(uncancelled, key, value, nil)
 	if err != nil {
 		return err
 	}
 	// The first call of nextEvent opens the stream.
 	nextEvent, stop := iter.Pull2(b.client.Watch(ctx, key, &client.WatchOptions{
-		Since: first.Node.ModifiedIndex + 1, Stream: true, Retry: func(error) bool { return false },
+		Since: first.Node.ModifiedIndex + 1, Stream: b.stream, Retry: func(error) bool { return false },
 	}))
 	defer stop()
 	for {
 		sent := time.Now()
 		if workload == "get" {
 			_, err = b.client.Get(ctx, key, &client.GetOptions{Quorum: b.quorum})
-		} else if _, err = b.client.Set(ctx, key, value, nil); err == nil && workload == "watch" {
+		} else if _, err = b.client.Set(uncancelled, key, value, nil); err == nil && workload == "watch" {
 			_, err, _ = nextEvent()
 		}
 		if err != nil || !record(time.Since(sent)) {

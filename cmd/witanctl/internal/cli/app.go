@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -66,6 +67,11 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
+// v3Commands maps commands of etcdctl v3 to the nearest one here.
+var v3Commands = map[string]string{
+	"put": "set", "del": "rm", "txn": "batch", "lease": "set --ttl", "snapshot": "backup", "make-mirror": "mirror", "endpoint status": "status",
+}
+
 // rejectUnknownCommands makes a mistyped subcommand an error at every level.
 // By default cobra prints the help of the parent and reports success.
 func rejectUnknownCommands(cmd *cobra.Command) {
@@ -80,6 +86,9 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return cmd.Help()
+		}
+		if ours, known := v3Commands[strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "witanctl ")]; known {
+			return Failf(ExitUnknownCommand, "%q is a command of etcdctl v3; try 'witanctl %s'", args[0], ours)
 		}
 		try := "--help"
 		if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {

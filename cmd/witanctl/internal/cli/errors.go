@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
@@ -65,6 +66,17 @@ func Plain(err error) error {
 // Plainf is Plain for a new error.
 func Plainf(format string, args ...any) error { return Plain(fmt.Errorf(format, args...)) }
 
+// renamedFlagsError is an error of a connection that has flags of its own.
+type renamedFlagsError struct {
+	error
+	names *strings.Replacer
+}
+
+func (e renamedFlagsError) Unwrap() error { return e.error }
+
+// WithFlagNames makes the hint for err name other flags than the global ones.
+func WithFlagNames(err error, names *strings.Replacer) error { return renamedFlagsError{err, names} }
+
 // report prints err and returns the exit code.
 func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 	_, answered := errors.AsType[*client.Error](err)
@@ -87,6 +99,9 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 	}
 	// Scripts get the server's errors exactly as etcdctl prints them.
 	if hint := hintFor(cmd, err); hint != "" && (!answered || IsTerminal(a.Stderr)) {
+		if renamed, ok := errors.AsType[renamedFlagsError](err); ok {
+			hint = renamed.names.Replace(hint)
+		}
 		line += "; " + hint
 	}
 	a.Warnf("%s", line)
@@ -107,12 +122,16 @@ func hintFor(cmd *cobra.Command, err error) string {
 		return "check the result before you try again"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "try 'witanctl doctor', or a longer --total-timeout"
+	case client.IsTemporary(err) && errors.Is(err, io.EOF):
+		return "the server closed the connection; check http or https in --endpoints"
 	case client.IsTemporary(err) && !answered:
 		return "check that the cluster runs, and --endpoints and the TLS flags"
 	case !answered:
 		return ""
 	case answer.Status == http.StatusUnauthorized:
 		return "check --username and the user's roles"
+	case answer.Status == http.StatusNotFound && strings.HasSuffix(answer.Message, "page not found"):
+		return "--endpoints needs client URLs, not peer URLs, and etcd 3.4 needs --enable-v2"
 	case answer.Status >= http.StatusInternalServerError:
 		return "try 'witanctl doctor'"
 	case answer.Code == client.ErrNotFile && cmd.Name() == "rm":

@@ -14,14 +14,15 @@ import (
 
 // watcher is what watch and exec-watch have in common.
 type watcher struct {
-	app               *cli.App
-	after             uint64
-	recursive, resync bool
+	app                       *cli.App
+	after                     uint64
+	recursive, hidden, resync bool
 }
 
 func (w *watcher) bind(cmd *cobra.Command) {
 	cmd.Flags().Uint64Var(&w.after, "after-index", 0, "begin with the first change after this `index` (default: now)")
 	cmd.Flags().BoolVarP(&w.recursive, "recursive", "r", false, "also watch everything below KEY")
+	cmd.Flags().BoolVarP(&w.hidden, "hidden", "a", false, "also watch keys that begin with an underscore")
 	cmd.Flags().BoolVar(&w.resync, "resync", false, `report the current values as action "get", at the start and after missed changes`)
 }
 
@@ -78,7 +79,7 @@ func (w *watcher) run(ctx context.Context, key string, yield func(*client.Respon
 		return err
 	}
 	warned := false // since the last change
-	opts := client.WatchOptions{Recursive: w.recursive, Snapshot: w.resync, Retry: func(err error) bool {
+	opts := client.WatchOptions{Recursive: w.recursive, Hidden: w.hidden, Snapshot: w.resync, Retry: func(err error) bool {
 		_, unreachable := errors.AsType[*client.UnavailableError](err)
 		if unreachable && c.Index() == 0 {
 			return false // it has never worked, so the endpoints are probably wrong

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,12 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
+)
+
+// Hints name the global flags; each side has its own.
+var (
+	sourceFlags      = strings.NewReplacer("--endpoints", "--from", "--ca-file", "--from-ca-file", "--username", "--from-username")
+	destinationFlags = strings.NewReplacer("--endpoints", "--to")
 )
 
 // listTimeout is the least time that a server gets to answer: etcd builds a
@@ -74,8 +81,8 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		m := &mirror{options: *o, app: app, progress: app.Progress(), warned: map[string]bool{}}
-		m.source = side{name: "source", prefix: client.CleanKey(path.Join(args...))}
-		m.destination = side{name: "destination", prefix: client.CleanKey(cmp.Or(toPrefix, m.source.prefix))}
+		m.source = side{name: "source", flags: sourceFlags, prefix: client.CleanKey(path.Join(args...))}
+		m.destination = side{name: "destination", flags: destinationFlags, prefix: client.CleanKey(cmp.Or(toPrefix, m.source.prefix))}
 		to := app.Connection
 		if len(toEndpoints) > 0 {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""

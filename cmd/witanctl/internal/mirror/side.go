@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,13 +10,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 // side is the source or the destination of a copy. Keys are relative to its
 // prefix: "/" is the prefix itself.
 type side struct {
-	name   string // for messages
+	name   string            // for messages
+	flags  *strings.Replacer // from the global flags to those of this side
 	client *client.Client
 	prefix string
 
@@ -26,12 +27,10 @@ type side struct {
 }
 
 // probe finds out which cluster this is, and of which kind.
-func (s *side) probe(ctx context.Context) error {
-	_, err := s.client.Events(ctx, s.prefix, 0, nil)
-	if e, ok := errors.AsType[*client.Error](err); err != nil && (!ok || e.Status != http.StatusNotFound) {
+func (s *side) probe(ctx context.Context) (err error) {
+	if s.witan, err = s.client.IsWitan(ctx); err != nil {
 		return s.wrap(err)
 	}
-	s.witan = err == nil
 	_, err = s.index(ctx)
 	return err
 }
@@ -64,7 +63,7 @@ func (s *side) wrap(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", s.name, err)
+	return cli.WithFlagNames(fmt.Errorf("%s: %w", s.name, err), s.flags)
 }
 
 func (s *side) absolute(key string) string { return path.Join(s.prefix, key) }

@@ -90,8 +90,6 @@ func ApplyAtomically(ctx context.Context, c *client.Client, changes []Change) er
 		return explain(err, ops[*answer.Op].Key)
 	case answer.Status == http.StatusRequestEntityTooLarge || answer.Code == client.ErrInvalidForm:
 		return ErrTooLarge
-	case answer.Status == http.StatusNotFound:
-		return fmt.Errorf("this command needs witan's /v2/batch: %w", err)
 	}
 	return err
 }

@@ -38,14 +38,17 @@ func readSnapshot(ctx context.Context, c *client.Client, prefix string, keys ...
 	if indexes[0] == newest {
 		return s, nil
 	}
-	clear(s.values)
+	aligned := &snapshot{client: c, values: map[string]string{}, indexes: s.indexes}
 	for root := range s.indexes {
-		// etcd ignores the indexes; Quorum keeps its answer from being older than the first.
-		if _, err := s.read(ctx, prefix, root, client.GetOptions{Quorum: true, MinIndex: newest, AtIndex: newest}); err != nil {
+		_, err := aligned.read(ctx, prefix, root, client.GetOptions{Quorum: true, MinIndex: newest, AtIndex: newest})
+		if errors.Is(err, client.ErrNeedsWitan) {
+			return s, nil
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
-	return s, nil
+	return aligned, nil
 }
 
 // read adds the values of one root, which need not exist, and returns their index.

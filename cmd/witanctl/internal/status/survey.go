@@ -62,6 +62,9 @@ func survey(ctx context.Context, c *cli.Cluster) ([]*member, error) {
 	if err != nil {
 		return nil, cli.Failf(cli.ExitConnection, "%w", err)
 	}
+	if witan, err := c.IsWitan(ctx); err == nil && !witan {
+		return nil, fmt.Errorf("this command %w; try 'witanctl cluster-health'", client.ErrNeedsWitan)
+	}
 	members := make([]*member, len(list))
 	var asking sync.WaitGroup
 	for i, m := range list {

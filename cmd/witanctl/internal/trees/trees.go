@@ -14,7 +14,7 @@ import (
 // Commands returns the commands for browsing and changing trees.
 func Commands(app *cli.App) []*cobra.Command {
 	return []*cobra.Command{
-		treeCommand(app), findCommand(app), cpCommand(app), mvCommand(app), editCommand(app),
+		treeCommand(app), findCommand(app), cpCommand(app), mvCommand(app), editCommand(app), batchCommand(app),
 		historyCommand(app), diffCommand(app), rollbackCommand(app),
 	}
 }

@@ -1,0 +1,18 @@
+//go:build e2e
+
+package main
+
+import (
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EExtensionsAgainstEtcd(t *testing.T) {
+	t.Parallel()
+	params := scriptParams(witantest.StartEtcd(t).URL)
+	params.Files = []string{"testdata/etcd.txtar"}
+	testscript.Run(t, params)
+}
