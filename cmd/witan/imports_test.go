@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"cmd/witan/internal/s3", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
+			ours:   []string{"cmd/witan/internal/s3", "cmd/witan/internal/workdir", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -45,7 +45,8 @@ func rooms() map[string]room {
 			ours:   []string{"openapi/client", "openapi/client/api", "openapi/client/recipe"},
 			reason: "it uses the public API only",
 		},
-		"cmd/witan/internal/s3": {reason: "it stores files and need not know what is in them"},
+		"cmd/witan/internal/workdir": {reason: "it must be initialized before all else"},
+		"cmd/witan/internal/s3":      {reason: "it stores files and need not know what is in them"},
 		"httpapi": {
 			ours:   []string{"httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},

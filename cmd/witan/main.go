@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"os"
+
+	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 )
 
 // Set by the linker (see the Makefile); plain `go build` leaves them alone.
