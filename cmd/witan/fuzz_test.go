@@ -18,6 +18,7 @@ func FuzzConfig(f *testing.F) {
 	f.Add(etcd, "--name a --groups=4", "ETCD_CORS=* # all")
 	f.Add([]byte("name: &a [*a]\nclient-transport-security: {auto-tls: 3}\n"), "--experimental-x", "WITAN_MEMORY_LIMIT=1GiB")
 	f.Add([]byte("initial-cluster: a=http://[::1]:1,b\n"), "-addr :1 --", "ETCD_=")
+	f.Add([]byte("experimental-x=1: 2\n-x-timeout: 1\n"), "", "")
 	path := filepath.Join(f.TempDir(), "witan.yml")
 	f.Fuzz(func(t *testing.T, file []byte, flags, variable string) {
 		if strings.Contains(flags, "config-file") {

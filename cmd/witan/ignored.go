@@ -69,7 +69,7 @@ func belongs(name, known string) bool {
 // something. bare says that no value follows.
 func (t *flagTable) accept(name string, bare bool) (knownFlag, bool) {
 	f, ok := familyOf(name)
-	if !ok || t.isSlip(name) {
+	if !ok || t.isSlip(name) || strings.Contains(name, "=") { // a key in a file may have one; package flag panics for it
 		return knownFlag{}, false
 	}
 	note := "flag --" + name + " is accepted but has no effect"
