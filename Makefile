@@ -23,6 +23,9 @@ PKG  ?= ./...
 
 # For how long, or how often (1000000x), make fuzz tries each target.
 FUZZTIME ?= 1m
+# The inputs that earlier runs found, thousands of small files. make fuzz starts from them and adds to them.
+CORPUS    := scripts/fuzz-corpus.tar.gz
+FUZZCACHE  = $(shell go env GOCACHE)/fuzz/github.com/witan-kv/witan
 
 # How much of the long programs `make check` runs.
 SEEDS     ?= 2
@@ -48,14 +51,14 @@ build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
-# make vet is a step of its own.
+# -short draws fewer random cases and skips the five longest tests; make race runs it all.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	go test -timeout 10m -p 4 -parallel 4 -vet=off $(PKG)
+	go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
-	go test -race -vet=off -timeout 15m $(PKG)
+	go test -race -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
 e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
@@ -64,11 +67,13 @@ e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/
 
 .PHONY: fuzz
 fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
+	@mkdir -p "$(FUZZCACHE)" && tar -xzf $(CORPUS) -C "$(FUZZCACHE)"
 	@grep -rl --include='*_test.go' '^func Fuzz' $(patsubst %/...,%,$(PKG)) | sort | while read -r file; do \
 	  for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' "$$file"); do \
 	    echo "== $$target"; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "./$$(dirname "$$file")"; \
 	  done; \
 	done
+	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
 check: fmt vet lint imports spec generated manifests conformance torture race e2e ## all that must pass before a change goes in
