@@ -102,7 +102,7 @@ func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
 
 // writeNow writes as much of out as the socket takes, and never waits.
 func (b *buffer) writeNow(fd uintptr) bool {
-	n, err := ignoringInterrupts(syscall.Write, fd, b.out)
+	n, err := ignoringInterrupts(transmit, fd, b.out)
 	if errors.Is(err, syscall.EAGAIN) {
 		err = nil
 	}

@@ -40,6 +40,7 @@ func (c *conn) handOver(read []byte) {
 	c.lot.remove(c)
 	_ = c.net.SetReadDeadline(time.Time{}) // a replay begins without
 	re := &replay{Conn: c.net, early: append([]byte(nil), read...), writeTimeout: c.lot.config.WriteTimeout}
+	re.direct.use(c.raw)
 	select {
 	case c.lot.handover.conns <- httpserver.WithTLSState(re, c.net):
 	case <-c.lot.handover.done:

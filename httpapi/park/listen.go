@@ -80,7 +80,7 @@ func (c *conn) read() (*buffer, error) {
 // end of the connection as io.EOF.
 func (c *conn) readNow(fd uintptr) bool {
 	b := takeBuffer()
-	n, err := ignoringInterrupts(syscall.Read, fd, b.b[:cap(b.b)])
+	n, err := ignoringInterrupts(receive, fd, b.b[:cap(b.b)])
 	if errors.Is(err, syscall.EAGAIN) {
 		b.release()
 		return false

@@ -27,6 +27,7 @@ import (
 // does, and moved when it has run out.
 type replay struct {
 	net.Conn
+	direct  directIO
 	early   []byte
 	asked   atomic.Bool // for a single byte at last
 	ahead   sync.Mutex  // held by who reads while a handler may run: net/http or OnDisconnect
@@ -71,7 +72,7 @@ func (r *replay) readInTime(p []byte) (int, error) {
 		if err := r.begin(); err != nil {
 			return 0, err
 		}
-		n, err := r.Conn.Read(p)
+		n, err := r.direct.read(r.Conn, p)
 		if again := r.end(n == 0 && errors.Is(err, os.ErrDeadlineExceeded)); !again {
 			return n, err
 		}
@@ -120,7 +121,7 @@ func (r *replay) SetReadDeadline(t time.Time) error {
 func (r *replay) Write(p []byte) (int, error) {
 	r.asked.Store(false)
 	r.limitWrite()
-	return r.Conn.Write(p)
+	return r.direct.write(r.Conn, p)
 }
 
 // limitWrite gives a write at least writeTimeout, so that a client that asks and

@@ -1,0 +1,26 @@
+//go:build (amd64 || arm64) && !race
+
+package park
+
+import (
+	"syscall"
+	"unsafe"
+)
+
+// receive and transmit read and write a socket without ever waiting. So they need
+// not tell the scheduler, which for an ordinary system call wakes its monitor
+// thread and may give the processor to another thread.
+func receive(fd int, p []byte) (int, error) { return socketCall(syscall.SYS_RECVFROM, fd, p, 0) }
+
+func transmit(fd int, p []byte) (int, error) {
+	return socketCall(syscall.SYS_SENDTO, fd, p, syscall.MSG_NOSIGNAL)
+}
+
+func socketCall(call uintptr, fd int, p []byte, flags uintptr) (int, error) {
+	//nolint:gosec // the kernel uses len(p) bytes of p, during the call only
+	n, _, errno := syscall.RawSyscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), flags|syscall.MSG_DONTWAIT, 0, 0)
+	if errno != 0 {
+		return -1, errno
+	}
+	return int(n), nil
+}
