@@ -14,6 +14,9 @@ info:
 
     **Parameters** of a change may stand in the query or in a form body; the body's win. An empty `ttl` means none.
 
+    **Request ids.** Any request may have an `X-Request-Id` header. The answer repeats it, and the access log, the audit log and traces
+    show it. The server makes one for a request that it logs or traces and that has none.
+
     **Errors** have a code that tells more than the status:
 
     | code | status | meaning |
