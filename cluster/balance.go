@@ -24,12 +24,12 @@ func (n *Node) runBalance(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			n.balance()
+			n.balance(ctx)
 		}
 	}
 }
 
-func (n *Node) balance() {
+func (n *Node) balance(ctx context.Context) {
 	leads := make(map[uint64]int)
 	var mine *group
 	for _, g := range n.groups {
@@ -47,8 +47,20 @@ func (n *Node) balance() {
 		if target == n.id.MemberID || !alive || time.Since(since) < balanceSettled*n.cfg.ElectionTimeout || leads[n.id.MemberID] < leads[target]+2 {
 			continue
 		}
+		if !n.answersProbe(ctx, target) {
+			continue
+		}
 		moved := n.transfer(&mine.raftGroup, target, n.cfg.ElectionTimeout)
 		mine.log.Info().Str("to", n.nameOf(target)).Bool("moved", moved).Msg("leadership given away to spread the load")
 		return
 	}
+}
+
+// answersProbe reports whether a member accepts a connection right now. One that
+// has stopped counts as alive for five more seconds, and a leader drops proposals
+// for as long as it tries to hand over.
+func (n *Node) answersProbe(ctx context.Context, member uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, balanceEvery*n.cfg.ElectionTimeout)
+	defer cancel()
+	return n.transport.Probe(ctx, member) == nil
 }
