@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -15,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // product is one of the two servers under comparison.
@@ -44,6 +44,7 @@ type server struct {
 	others []*server // the other members, nil but for the one that leads
 	cmd    *exec.Cmd
 	dir    string
+	ports  []func()      // each releases a reserved port
 	done   chan struct{} // closed when the process has ended; err is then set
 	err    error
 }
@@ -108,22 +109,21 @@ func (s *server) findLeader() (*server, error) {
 
 // prepare finds addresses and a directory for the n-th member of a cluster.
 func prepare(p product, n int) (*server, error) {
-	client, err := freeAddress()
-	if err != nil {
-		return nil, err
-	}
-	peer, err := freeAddress()
-	if err != nil {
-		return nil, err
-	}
 	dir, err := os.MkdirTemp("", "conformance-"+p.name+"-")
 	if err != nil {
 		return nil, err
 	}
-	return &server{
-		product: p, addr: client, dir: dir,
-		self: identity{name: "m" + strconv.Itoa(n), client: "http://" + client, peer: "http://" + peer},
-	}, nil
+	s := &server{product: p, dir: dir}
+	var client, peer string
+	for _, address := range []*string{&client, &peer} {
+		var release func()
+		if *address, release, err = freeport.Reserve("127.0.0.1"); err != nil {
+			return nil, errors.Join(err, s.stop())
+		}
+		s.ports = append(s.ports, release)
+	}
+	s.addr, s.self = client, identity{name: "m" + strconv.Itoa(n), client: "http://" + client, peer: "http://" + peer}
+	return s, nil
 }
 
 func (s *server) run(ctx context.Context, cluster string) error {
@@ -157,25 +157,6 @@ func (s *server) run(ctx context.Context, cluster string) error {
 }
 
 func (s *server) logFile() string { return filepath.Join(s.dir, "log") }
-
-// Ports below those that the kernel gives to outgoing connections, so that
-// none of these takes one between freeAddress and the server's start.
-const lowestPort, highestPort = 20000, 32000
-
-// freeAddress returns a loopback address nobody listens on just now.
-func freeAddress() (string, error) {
-	for {
-		address := net.JoinHostPort("127.0.0.1", strconv.Itoa(lowestPort+rand.IntN(highestPort-lowestPort)))
-		l, err := net.Listen("tcp", address)
-		if errors.Is(err, syscall.EADDRINUSE) {
-			continue
-		}
-		if err != nil {
-			return "", err
-		}
-		return address, l.Close()
-	}
-}
 
 // ready polls until the cluster version is settled, which is the last thing a
 // fresh member writes by itself, and a quorum read is answered.
@@ -249,6 +230,9 @@ func (s *server) tail() string {
 // stop ends the processes, by force if they do not go by themselves, waits for
 // them and removes their data.
 func (s *server) stop() error {
+	for _, release := range s.ports {
+		defer release()
+	}
 	var errs []error
 	for _, m := range append(s.others, s) {
 		if m.cmd != nil {
