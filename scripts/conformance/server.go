@@ -230,9 +230,6 @@ func (s *server) tail() string {
 // stop ends the processes, by force if they do not go by themselves, waits for
 // them and removes their data.
 func (s *server) stop() error {
-	for _, release := range s.ports {
-		defer release()
-	}
 	var errs []error
 	for _, m := range append(s.others, s) {
 		if m.cmd != nil {
@@ -241,6 +238,9 @@ func (s *server) stop() error {
 	}
 	for _, m := range append(s.others, s) {
 		m.end()
+		for _, release := range m.ports {
+			release()
+		}
 		errs = append(errs, os.RemoveAll(m.dir))
 	}
 	return errors.Join(errs...)
