@@ -24,3 +24,6 @@ func (n *Node) FreezeMeta() (thaw func()) {
 	n.meta.mu.Lock()
 	return n.meta.mu.Unlock
 }
+
+// LocalPatience is how long a plain read of the root waits for the other groups.
+const LocalPatience = localPatience

@@ -168,8 +168,11 @@ func TestRootOverGroups(t *testing.T) {
 		var last uint64
 		for i := range 20 {
 			a := mustPut(t, c.Nodes[i%3], fmt.Sprintf("/k%d", i), "v")
+			begun := time.Now()
 			got := mustGet(t, c.Nodes[i%3], cluster.Read{Key: store.ParseKey("/")})
-			if len(got.Event.Node.Nodes) < i+1 && i%3 == 0 || got.Index < a.Index {
+			// A plain read shows the member's own write, unless it has waited for it in vain.
+			shown := slices.ContainsFunc(got.Event.Node.Nodes, func(n *store.Node) bool { return n.Key == a.Event.Node.Key })
+			if shown != (got.Index >= a.Index) || !shown && time.Since(begun) < cluster.LocalPatience {
 				t.Fatalf("after write %d at %d the root shows %d nodes at %d", i, a.Index, len(got.Event.Node.Nodes), got.Index)
 			}
 			last = max(last, a.Index)
