@@ -62,7 +62,9 @@ func TestScheduledBackups(t *testing.T) {
 	p := startProcess(t, data, flags...)
 	put(t, p.url, "/k", "v")
 	first := awaitBackups(t, dir, 2, "")
-	for _, name := range first {
+	p.stop(t, syscall.SIGKILL) // first, or it deletes old backups while they are verified
+	left := ownBackups(t, dir)
+	for _, name := range left {
 		if !strings.HasPrefix(name, "a%2Fb-") {
 			t.Errorf("the name of the member is not in %s", name)
 		}
@@ -70,10 +72,8 @@ func TestScheduledBackups(t *testing.T) {
 			t.Errorf("%s: %v\n%s", name, err, out)
 		}
 	}
-	p.stop(t, syscall.SIGKILL)
 
 	// What others have put there stays, what the killed one has begun does not.
-	left := ownBackups(t, dir)
 	newest := left[len(left)-1]
 	unfinished := newest + ".tmp"
 	for _, name := range []string{"other-1-2-20260101T000000Z.wbk", "notes.txt", unfinished} {
