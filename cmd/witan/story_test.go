@@ -331,7 +331,8 @@ func (s *story) ends(name string) {
 	fmt.Fprintf(&s.out, "%s ends: %v\n", name, n.process.ProcessState)
 	for line := range strings.Lines(n.log.String()) {
 		var entry struct{ Message, Error string }
-		if strings.Contains(line, "removed from the cluster") && json.Unmarshal([]byte(line), &entry) == nil {
+		// It may or may not have logged a peer's refusal before it ends; that line lacks "permanently".
+		if strings.Contains(line, "permanently removed from the cluster") && json.Unmarshal([]byte(line), &entry) == nil {
 			fmt.Fprintln(&s.out, "  "+s.masked(strings.TrimSpace(entry.Message+" "+entry.Error)))
 		}
 	}
