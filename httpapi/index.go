@@ -2,7 +2,8 @@ package httpapi
 
 import (
 	"net/http"
-	"strings"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
 // index is the answer to GET /: where to go from here.
@@ -20,7 +21,7 @@ type index struct {
 // handleIndex sends a browser to the API pages, and tells other clients the main paths.
 func handleIndex(w http.ResponseWriter, r *http.Request) {
 	w.Header().Add("Vary", "Accept")
-	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+	if httpserver.Accepts(r, "text/html") {
 		redirectToDocs(w, r)
 		return
 	}
