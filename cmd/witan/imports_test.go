@@ -122,7 +122,7 @@ func rooms() map[string]room {
 		"internal/freeport":   {reason: "it knows sockets only"},
 		"openapi/openapitest": {ours: []string{"openapi"}, reason: "it compares the document with what it is shown"},
 		"scripts": {
-			ours:   []string{"internal/freeport", "openapi", "openapi/openapitest", "openapi/client"},
+			ours:   []string{"internal/freeport", "openapi", "openapi/openapitest", "openapi/client", "scripts/internal/procs", "scripts/internal/links", "scripts/internal/secure"},
 			reason: "scripts see the server from outside, as users do",
 		},
 	}

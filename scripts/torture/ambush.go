@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // propose asks a random member for the change, without waiting for the answer.

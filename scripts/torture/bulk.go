@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // bulk is data beside that of the load, so that members have files of all kinds: hidden from listings and from watches, and never changed.

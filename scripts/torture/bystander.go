@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // bystanders write to every key group through every member, one after the other and not too fast. Those that wrote through members that

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // grow adds one member through a random one and starts it.

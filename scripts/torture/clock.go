@@ -7,7 +7,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // needsSeam says that a release cannot be asked for it.

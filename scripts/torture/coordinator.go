@@ -5,7 +5,7 @@ import (
 	"flag"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 func coordinatorScenario() scenario {

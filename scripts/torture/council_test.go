@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // councilOf is a council with one member, whose "server" is a shell script: enough to leave, to stay and to say something.

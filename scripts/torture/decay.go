@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // decayHarms are what becomes of data on a disk while its member is down: bits flip, files are cut, or are gone.

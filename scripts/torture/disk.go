@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // diskHarms are what befalls disks under members that run: the power fails, they are slow, they fail, they run full.

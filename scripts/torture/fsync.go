@@ -7,9 +7,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 func fsyncScenario() scenario {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 func killScenario() scenario {

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // entry is one run in the ledger, a line of JSON.

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // limitHarms take from a member what it runs on: processor time, memory, descriptors.

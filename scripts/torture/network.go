@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/links"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/links"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // network is what befalls the links between members.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // memberHarms change who the members are, in the middle of everything else: one loses its disk and takes its own place, one comes and goes.

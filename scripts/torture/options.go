@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // options are the flags of all scenarios; each scenario registers the ones it heeds.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/links"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/links"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 func partitionScenario() scenario {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // processHarms are what befalls processes: they die, are stopped, hang, and all die at once.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // replicas waits until all members have applied the same and compares them: by running hash where the server

@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // rival proposes a second change, which must wait for the first or be refused: a member that never starts. One

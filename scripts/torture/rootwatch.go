@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 func rootwatchScenario() scenario {

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
 )
 
 // shelf holds the disks of the members there are at first, by their numbers.

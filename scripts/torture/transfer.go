@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // leadershipHarms move leaders about that nothing is wrong with.

@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // trial is one run of a scenario: its cluster, what its clients recorded, and what was found.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // skew is what is done to clocks while keys wait to expire: to those of the members that lead, and to those of the others.

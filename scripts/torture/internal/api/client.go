@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/secure"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
 )
 
 // Node is a key or a directory as the API shows it.

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // Member is one entry of /v2/members. Name is empty until it has started.

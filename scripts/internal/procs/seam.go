@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // seamVariable tells a member that was built for this suite where to listen for it.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/links"
+	"github.com/witan-kv/witan/scripts/internal/links"
 )
 
 // Kind is the server under test.

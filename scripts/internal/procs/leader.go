@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // ErrNoLeader says no member could name a leader that is one of ours.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // front puts the links between a member and its peers, if there are any: it listens at another port than the one it advertises.

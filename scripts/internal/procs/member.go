@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/witan-kv/witan/scripts/torture/internal/secure"
+	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // Member is one server process and where it lives.
