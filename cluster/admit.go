@@ -64,7 +64,7 @@ func (n *Node) instance(member uint64) uint64 {
 func (n *Node) refused(by uint64, err error) {
 	switch {
 	case errors.Is(err, peer.ErrExpelled):
-		n.expel()
+		n.life.MarkRemoved()
 	case errors.Is(err, peer.ErrOtherCluster):
 		// Somebody else has moved in where a member was, or founds another cluster: runStrangers tells.
 		select {
@@ -72,23 +72,18 @@ func (n *Node) refused(by uint64, err error) {
 		default:
 		}
 	default:
-		n.fail(fmt.Errorf("cluster: refused where member %x should be: %w", by, err))
+		n.life.Fail(fmt.Errorf("cluster: refused where member %x should be: %w", by, err))
 	}
-}
-
-// expel notes that this member was removed from the cluster.
-func (n *Node) expel() {
-	n.expelling.Do(func() { close(n.expelled) })
 }
 
 // Removed is closed when the member has learned that it was removed from the
 // cluster. The program is to close the node and exit: it is never asked again.
-func (n *Node) Removed() <-chan struct{} { return n.expelled }
+func (n *Node) Removed() <-chan struct{} { return n.life.Removed() }
 
 // behind hears that the leader of a group knows this member to have had more
 // of the log than there is.
 func (n *Node) behind(shard, last, expected uint64) {
-	n.fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
+	n.life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
 		groupNames([]uint64{shard})[0], last, expected, rejoinAdvice))
 }
 
@@ -102,7 +97,7 @@ func (n *Node) runPeers(ctx context.Context) {
 		n.contacts.forget(n.meta.removed)
 		self, known := n.meta.record(n.id.MemberID)
 		if n.meta.removed(n.id.MemberID) || known && self.Leaving && n.probe(ctx) {
-			n.expel()
+			n.life.MarkRemoved()
 			return
 		}
 		var again <-chan time.Time

@@ -12,6 +12,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -31,7 +32,7 @@ func openAside(c *Config, id *identity) (*aside, error) {
 		latency: newLatencies(),
 		cfg:     *c, started: time.Now(), log: c.Logger.With().Str("component", "cluster").Logger(),
 		id: &copied, meta: newMeta(&copied),
-		failed: make(chan error, 1), expelled: make(chan struct{}), stopping: make(chan struct{}), stop: stop,
+		life: lifecycle.New(), stop: stop,
 	}}
 	a.transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Addresses: func(uint64) []string { return nil }, Logger: a.log,
@@ -110,7 +111,7 @@ func (a *aside) await(ctx context.Context, shard uint64, applied func() uint64) 
 	for applied() < last {
 		select {
 		case <-ticker.C:
-		case err := <-a.failed:
+		case err := <-a.life.Failed():
 			return err
 		case <-ctx.Done():
 			return context.Cause(ctx)

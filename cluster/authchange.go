@@ -74,7 +74,7 @@ func (n *Node) awaitAuthSeen(ctx context.Context, version uint64, limit time.Dur
 			return behind, nil
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
-		case <-n.stopping:
+		case <-n.life.Stopped():
 			return nil, ErrStopped
 		}
 	}

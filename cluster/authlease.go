@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
 // Requests are authorized from the local replica of the meta group, yet once a
@@ -54,7 +55,7 @@ func (n *Node) readAuth(ctx context.Context) (*auth.Table, error) {
 // What fails for lack of a quorum is tried again in the next round.
 func (n *Node) runAuth(ctx context.Context) {
 	select {
-	case <-n.caughtUp:
+	case <-n.life.Entered(lifecycle.Serving):
 	case <-ctx.Done():
 		return
 	}

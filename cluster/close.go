@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
 const (
@@ -21,18 +23,18 @@ func (n *Node) Close() error {
 }
 
 func (n *Node) close() error {
-	if n.halted.Load() != nil {
+	if n.life.HaltErr() != nil {
 		return n.abandon() // others of Dragonboat's goroutines may meet the error only now: they halt, too
 	}
 	if n.lock != nil {
 		if err := checkLocked(n.cfg.DataDir, n.lock); err != nil {
-			n.halted.Store(&err)
+			n.life.Halt(err)
 			return errors.Join(err, n.abandon())
 		}
 	}
 	n.leavePanics()
 	n.handOver()
-	n.endWaits()
+	n.life.Enter(lifecycle.Closing)
 	n.stop()
 	for _, g := range n.groups {
 		g.hub.Close()
@@ -86,7 +88,7 @@ func (n *Node) abandon() error {
 // handOver moves the leaderships this member has to others, as far as that
 // goes quickly, so that nobody has to wait for an election.
 func (n *Node) handOver() {
-	if n.nh == nil || !n.caught.Load() {
+	if !n.life.Reached(lifecycle.Serving) {
 		return
 	}
 	deadline := time.Now().Add(handOverTimeout)

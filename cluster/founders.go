@@ -92,7 +92,7 @@ func (n *Node) runStrangers(ctx context.Context) {
 		pause := strangersAgain
 		if !n.published.Load() {
 			if err != nil {
-				n.fail(err)
+				n.life.Fail(err)
 				return
 			}
 			pause = askTimeout

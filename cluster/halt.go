@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
 // halt reports an error after which nothing of this member may be written any
@@ -20,20 +22,15 @@ import (
 //
 // A node that serves nobody does not halt: there the error is returned, or panicked with.
 func (n *Node) halt(err error) {
-	if !n.halts {
+	if !n.life.Reached(lifecycle.OpeningLog) {
 		return
 	}
 	if lost := checkLocked(n.cfg.DataDir, n.lock); lost != nil {
 		err = lost // and whatever failed did so for that
 	}
-	n.halted.CompareAndSwap(nil, &err)
-	n.endWaits()
-	n.fail(err)
+	n.life.Halt(err)
 	select {}
 }
-
-// endWaits ends what waits inside.
-func (n *Node) endWaits() { n.ending.Do(func() { close(n.stopping) }) }
 
 // unlessHalted does a part of opening the node. If the disk fails meanwhile it
 // returns why, and leaves the rest of that part waiting for ever.
@@ -42,12 +39,12 @@ func (n *Node) unlessHalted(part func() error) error {
 	go func() { done <- part() }()
 	select {
 	case err := <-done:
-		if n.halted.Load() == nil {
+		if n.life.HaltErr() == nil {
 			return err
 		}
-	case <-n.stopping:
+	case <-n.life.Stopped():
 	}
-	return *n.halted.Load()
+	return n.life.HaltErr()
 }
 
 // diskError says what is to be done when the disk has failed or is full, or no more files may be open.
@@ -91,7 +88,7 @@ func (n *Node) takePanics() {
 // raftPanicked says what to do when Dragonboat cannot go on. At start that is damage more often than not.
 func (n *Node) raftPanicked(text string) error {
 	err := errors.New(firstLine(text))
-	if !n.caught.Load() && !ofTheDisk(text) {
+	if !n.life.Reached(lifecycle.Serving) && !ofTheDisk(text) {
 		return n.logDamaged("the raft log", err)
 	}
 	return diskError("raft", err)

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // takeInWhenCaught is takeIn for the peer port, which is open before the
 // member can answer for its cluster.
 func (n *Node) takeInWhenCaught(ctx context.Context, j peer.JoinRequest) (peer.JoinAnswer, error) {
-	if !n.caught.Load() {
+	if !n.life.Reached(lifecycle.Serving) {
 		return peer.JoinAnswer{}, errors.New("cluster: this member has not caught up with its cluster yet; try another one or again")
 	}
 	return n.takeIn(ctx, j)

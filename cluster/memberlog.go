@@ -7,6 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -14,7 +15,7 @@ import (
 // whoever was asked to change them, until ctx ends.
 func (n *Node) runMemberLog(ctx context.Context) {
 	select {
-	case <-n.caughtUp: // until then the table goes through what was told long ago
+	case <-n.life.Entered(lifecycle.Serving): // until then the table goes through what was told long ago
 	case <-ctx.Done():
 		return
 	}

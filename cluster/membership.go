@@ -159,7 +159,7 @@ func (n *Node) awaitChange(ctx context.Context, id, member uint64, remove bool) 
 			return &UnfinishedError{Member: member, Remove: remove, Groups: groupNames(c.Left)}
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-n.stopping:
+		case <-n.life.Stopped():
 			return ErrStopped
 		}
 	}

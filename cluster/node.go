@@ -14,6 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
 )
@@ -23,6 +24,7 @@ type Node struct {
 	cfg     Config
 	log     zerolog.Logger
 	started time.Time
+	life    *lifecycle.State
 	id      *identity
 	lock    *os.File // holds the data directory
 
@@ -42,30 +44,19 @@ type Node struct {
 	server    *peer.Server
 	nh        *nodeHost
 	raftLog   *witnessedLog
-	raft      atomic.Pointer[nodeHost] // nh, for those who do not wait until it is set
-	boot      uint64                   // a random number of this process
+	boot      uint64 // a random number of this process
 
 	latency   latencies
 	raftUsage diskUsage
 
-	failed    chan error
-	published atomic.Bool   // the cluster has taken the member in with its data
-	expelled  chan struct{} // closed when the member learns that it was removed
-	expelling sync.Once
-	// stopping ends what waits inside; it is closed before anything else closes.
-	stopping chan struct{}
-	ending   sync.Once
-	halts    bool                  // on an error of the disk
-	halted   atomic.Pointer[error] // why nothing is written any more
-	panics   *func(string)         // see takePanics
-	stop     context.CancelFunc    // of the background work
-	wg       sync.WaitGroup
-	caught   atomic.Bool
-	caughtUp chan struct{} // closed when caught becomes true
-	readOnly atomic.Bool   // the disk is nearly full
-	space    *space
-	closing  sync.Once
-	closeErr error
+	published atomic.Bool        // the cluster has taken the member in with its data
+	panics    *func(string)      // see takePanics
+	stop      context.CancelFunc // of the background work
+	wg        sync.WaitGroup
+	readOnly  atomic.Bool // the disk is nearly full
+	space     *space
+	closing   sync.Once
+	closeErr  error
 }
 
 // Open starts a member: for the first time, as Join says, or again from its
@@ -90,14 +81,10 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 		cfg.Now = time.Now
 	}
 	n := &Node{
-		cfg: cfg, started: time.Now(),
-		log:      cfg.Logger.With().Str("component", "cluster").Logger(),
-		boot:     rand.Uint64(),
-		failed:   make(chan error, 1),
-		expelled: make(chan struct{}),
-		stopping: make(chan struct{}),
-		caughtUp: make(chan struct{}),
-		dials:    make(chan dial, 16), strangers: make(chan refusal, 1),
+		cfg: cfg, started: time.Now(), life: lifecycle.New(),
+		log:   cfg.Logger.With().Str("component", "cluster").Logger(),
+		boot:  rand.Uint64(),
+		dials: make(chan dial, 16), strangers: make(chan refusal, 1),
 		stop: func() {}, latency: newLatencies(),
 	}
 	defer func() {
@@ -114,16 +101,16 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 	if err := n.openStores(ctx); err != nil {
 		return nil, err
 	}
-	n.halts = true
+	n.life.Enter(lifecycle.OpeningLog)
 	if err := n.unlessHalted(n.startRaft); err != nil {
 		return nil, err
 	}
+	n.life.Enter(lifecycle.CatchingUp)
 	n.startBackground()
 	if err := n.unlessHalted(func() error { return n.catchUp(ctx) }); err != nil {
 		return nil, err
 	}
-	n.caught.Store(true)
-	close(n.caughtUp)
+	n.life.Enter(lifecycle.Serving)
 	return n, nil
 }
 
@@ -210,7 +197,7 @@ func (n *Node) openPeerPort() error {
 		}
 		n.wg.Go(func() {
 			if err := n.server.Serve(l); err != nil {
-				n.fail(fmt.Errorf("cluster: serve peers on %s: %w", port.URL, err))
+				n.life.Fail(fmt.Errorf("cluster: serve peers on %s: %w", port.URL, err))
 			}
 		})
 	}
@@ -224,7 +211,7 @@ func (n *Node) openStores(ctx context.Context) error {
 	if err := n.space.check(); err != nil {
 		return err
 	}
-	handle := raftGroup{timeout: n.cfg.requestTimeout(), tick: newTiming(&n.cfg).tick, stopped: n.stopping}
+	handle := raftGroup{timeout: n.cfg.requestTimeout(), tick: newTiming(&n.cfg).tick, stopped: n.life.Stopped()}
 	n.metaGroup = handle.of(metaShard)
 	_, size, err := freeSpace(n.cfg.DataDir)
 	if err != nil {
@@ -312,17 +299,9 @@ func (n *Node) waits(what string) {
 	}
 }
 
-// fail reports what the member cannot go on after.
-func (n *Node) fail(err error) {
-	select {
-	case n.failed <- err:
-	default:
-	}
-}
-
 // Failed delivers the first error the member cannot go on after. The program
 // is to log it, close the node and exit.
-func (n *Node) Failed() <-chan error { return n.failed }
+func (n *Node) Failed() <-chan error { return n.life.Failed() }
 
 // ClusterID returns the id of the cluster.
 func (n *Node) ClusterID() uint64 { return n.id.ClusterID }

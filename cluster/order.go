@@ -98,7 +98,7 @@ func (o *order) catchUp(ctx context.Context, index uint64) error {
 		case <-moved:
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-o.n.stopping:
+		case <-o.n.life.Stopped():
 			return ErrStopped
 		}
 	}

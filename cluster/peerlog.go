@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -80,7 +81,7 @@ func (n *Node) follow(ctx context.Context, member uint64, o *outage) bool {
 		return false
 	}
 	what := outageOf(err)
-	if what == o.told || ctx.Err() != nil || !n.caught.Load() { // until then the line about the quorum names who is missing
+	if what == o.told || ctx.Err() != nil || !n.life.Reached(lifecycle.Serving) { // until then the line about the quorum names who is missing
 		return true
 	}
 	o.told = what

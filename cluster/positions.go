@@ -7,6 +7,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -67,7 +68,7 @@ var _ peer.Replicas = replicas{}
 
 // Position implements peer.Replicas.
 func (r replicas) Position(shard uint64) (peer.Position, bool) {
-	if r.n.raft.Load() == nil {
+	if !r.n.life.Reached(lifecycle.StartingReplicas) {
 		return peer.Position{}, false // raft does not run yet
 	}
 	return r.n.raftLog.positions.get(shard)
@@ -75,11 +76,10 @@ func (r replicas) Position(shard uint64) (peer.Position, bool) {
 
 // Log implements peer.Replicas.
 func (r replicas) Log(shard, index uint64) (last, term uint64, ok bool) {
-	nh := r.n.raft.Load()
-	if nh == nil {
+	if !r.n.life.Reached(lifecycle.StartingReplicas) {
 		return 0, 0, false
 	}
-	log, err := nh.GetLogReader(shard)
+	log, err := r.n.nh.GetLogReader(shard)
 	if err != nil {
 		return 0, 0, false
 	}

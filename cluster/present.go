@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -59,7 +60,7 @@ func (n *Node) absent(ctx context.Context, others []Member) []absence {
 // knows those it was told of until it has the table. All have a name.
 func (n *Node) otherMembers() []Member {
 	var out []Member
-	if len(n.id.Contacts) > 0 && !n.caught.Load() {
+	if len(n.id.Contacts) > 0 && !n.life.Reached(lifecycle.Serving) {
 		for _, c := range n.id.Contacts {
 			out = append(out, Member{ID: c.ID, Name: c.Name, PeerURLs: c.PeerURLs})
 		}

@@ -48,7 +48,7 @@ func (n *Node) awaitExpulsion(wanted context.Context) error {
 		case <-time.After(reconcileRetry):
 		case <-wanted.Done():
 			return context.Cause(wanted)
-		case <-n.stopping:
+		case <-n.life.Stopped():
 			return ErrStopped
 		}
 	}
@@ -90,9 +90,9 @@ func (n *Node) whileWanted(ctx context.Context) (context.Context, context.Cancel
 	go func() {
 		defer close(watching)
 		select {
-		case <-n.expelled:
+		case <-n.life.Removed():
 			cancel(n.expelledError())
-		case err := <-n.failed:
+		case err := <-n.life.Failed():
 			cancel(err)
 		case <-ctx.Done():
 		}

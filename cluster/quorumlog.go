@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -34,7 +35,7 @@ type quorumLog struct {
 
 // look is called while a group has no leader, and given since when if that is for the log to tell.
 func (q *quorumLog) look(ctx context.Context, since time.Time) {
-	starting, pause := !q.n.caught.Load(), absentAgain
+	starting, pause := !q.n.life.Reached(lifecycle.Serving), absentAgain
 	if starting {
 		pause = absentStarting
 	}

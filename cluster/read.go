@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -187,7 +188,7 @@ func (n *Node) Healthy(ctx context.Context) error {
 }
 
 // Caught reports whether the member has caught up with its cluster since it started.
-func (n *Node) Caught() bool { return n.caught.Load() }
+func (n *Node) Caught() bool { return n.life.Reached(lifecycle.Serving) }
 
 // ReadOnly reports whether writes are refused with ErrReadOnly.
 func (n *Node) ReadOnly() bool { return n.readOnly.Load() }

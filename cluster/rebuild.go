@@ -13,6 +13,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
 )
@@ -134,7 +135,7 @@ func (n *Node) elsewhere() []string {
 
 // sendStore writes a store for a member that has lost its own.
 func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) error {
-	if n.raft.Load() == nil {
+	if !n.life.Reached(lifecycle.StartingReplicas) {
 		return errors.New("cluster: this member has not opened its stores yet; try another one or again")
 	}
 	if q.Group < 0 || q.Group >= len(n.groups) {
@@ -142,7 +143,7 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 	}
 	// Only one that has started before has had a store: it is known by its data directory, unless this member has not read the table yet.
 	switch r, _ := n.meta.record(q.Member); {
-	case r.Instance == 0 && !n.caught.Load():
+	case r.Instance == 0 && !n.life.Reached(lifecycle.Serving):
 		return errors.New("cluster: this member does not know all members yet; try another one or again")
 	case r.Instance == 0:
 		return &peer.RefusedError{Reason: "cluster: no member that has started has this id"}
@@ -152,7 +153,7 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 	}
 	g := n.groups[q.Group]
 	// What a quorum has is enough for any log. Without a quorum this one's may be, and who asks finds out.
-	if n.caught.Load() {
+	if n.life.Reached(lifecycle.Serving) {
 		if err := g.readIndex(ctx); err != nil {
 			n.log.Warn().Err(err).Int("group", g.id).Msg("a store is given away that may be behind")
 		}

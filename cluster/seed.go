@@ -63,7 +63,7 @@ func (n *Node) sealLog(ctx context.Context, g *group) error {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-n.stopping:
+		case <-n.life.Stopped():
 			return ErrStopped
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -30,8 +31,7 @@ func (n *Node) openLog() (timing, error) {
 		return timing{}, n.logNotOpened(err)
 	}
 	n.raftLog = witnessed.made
-	n.raft.Store(n.nh)
-	if n.halts {
+	if n.life.Reached(lifecycle.OpeningLog) {
 		n.takePanics()
 	}
 	return t, n.checkLogs(n.raftLog)
@@ -44,6 +44,7 @@ func (n *Node) startRaft() error {
 	if err != nil {
 		return err
 	}
+	n.life.Enter(lifecycle.StartingReplicas)
 	if err := n.startMeta(t); err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ func (n *Node) WaitIndex(ctx context.Context, key store.Key, index uint64, timeo
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-n.stopping:
+		case <-n.life.Stopped():
 			return ErrStopped
 		}
 	}
