@@ -134,7 +134,6 @@ linters:
             - {pkg: net/http$, desc: the store knows no network}
             - {pkg: math/rand, desc: the same log must give the same tree on every member}
             - {pkg: crypto/rand, desc: the same log must give the same tree on every member}
-            - {pkg: github.com/witan-kv/witan, desc: the store calls nobody of ours}
         watch:
           files: ["**/watch/*.go", "!**/httpapi/**", "!$test"]
           deny:

@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/rs/zerolog"
-	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // lockFileName is in the data directory. While a member runs it holds the lock of that file, and the file is where it was.
@@ -20,7 +21,7 @@ const CertificatesDir = "fixtures"
 func makeDataDir(dir string) error {
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
-		err = syncDir(filepath.Dir(dir))
+		err = durable.Sync(filepath.Dir(dir))
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: make the data directory: %w", err)
@@ -31,13 +32,12 @@ func makeDataDir(dir string) error {
 // lockDataDir makes sure that no other process uses a data directory until the
 // file is closed.
 func lockDataDir(dir string) (*os.File, error) {
-	lock, err := os.OpenFile(filepath.Join(dir, lockFileName), os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err := durable.Lock(filepath.Join(dir, lockFileName))
+	if errors.Is(err, durable.ErrLocked) {
+		return nil, fmt.Errorf("cluster: the data directory %s is %w", dir, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster: open the data directory: %w", err)
-	}
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		lock.Close()
-		return nil, fmt.Errorf("cluster: the data directory %s is in use by another process", dir)
 	}
 	return lock, nil
 }

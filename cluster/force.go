@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -66,14 +67,14 @@ func (n *Node) completeAlone() error {
 	if err := os.RemoveAll(filepath.Join(dir, raftDir)); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
-	if err := syncDir(dir); err != nil {
+	if err := durable.Sync(dir); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	if err := os.Rename(filepath.Join(dir, nextFile), filepath.Join(dir, identityFile)); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	n.id = next
-	return syncDir(dir)
+	return durable.Sync(dir)
 }
 
 func reseed(o store.Options, seed string) error {

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // identity says whose data a data directory holds. It is written and synced
@@ -196,35 +197,8 @@ func (id *identity) saveAs(dir, name string) error {
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
-	if err := writeFileSync(dir, name, append(b, '\n')); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, name), append(b, '\n')); err != nil {
 		return fmt.Errorf("cluster: write the identity: %w", err)
 	}
 	return nil
-}
-
-// writeFileSync replaces a file in dir by way of a temporary one, with both
-// the content and the directory entry on disk when it returns.
-func writeFileSync(dir, name string, content []byte) error {
-	tmp := filepath.Join(dir, name+".tmp")
-	f, err := os.OpenFile(tmp, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(tmp, filepath.Join(dir, name)); err != nil {
-		return err
-	}
-	return syncDir(dir)
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

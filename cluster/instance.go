@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // instanceFile keeps the random number of a data directory from before the
@@ -40,7 +41,7 @@ func loadInstance(dir string) (uint64, error) {
 		return 0, fmt.Errorf("cluster: %w", err)
 	}
 	instance := newInstance()
-	if err := writeFileSync(dir, instanceFile, []byte(strconv.FormatUint(instance, 16)+"\n")); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, instanceFile), []byte(strconv.FormatUint(instance, 16)+"\n")); err != nil {
 		return 0, fmt.Errorf("cluster: %w", err)
 	}
 	return instance, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/lni/dragonboat/v4/config"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 const raftDir = "raft"
@@ -145,5 +146,5 @@ func adoptHostName(dir string) error {
 			return fmt.Errorf("cluster: %w", err)
 		}
 	}
-	return syncDir(dir)
+	return durable.Sync(dir)
 }

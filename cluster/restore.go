@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -134,10 +135,10 @@ func claimEmpty(dir string) (_ *os.File, err error) {
 			lock.Close()
 		}
 	}()
-	if err := writeFileSync(dir, restoringFile, []byte("witan restore has not finished here\n")); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, restoringFile), []byte("witan restore has not finished here\n")); err != nil {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
-	return lock, syncDir(filepath.Dir(dir))
+	return lock, durable.Sync(filepath.Dir(dir))
 }
 
 // refuseUnfinished refuses what a restore that was cut short has left.
@@ -166,7 +167,7 @@ func removeSync(dir, name string) error {
 	if err := os.Remove(filepath.Join(dir, name)); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return durable.Sync(dir)
 }
 
 // filler spreads the nodes of a backup over the stores of the new groups.

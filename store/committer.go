@@ -28,14 +28,14 @@ type committer struct {
 	trimmed    uint64 // no stretch of the history ends below this index
 
 	mu      sync.Mutex
-	moved   sync.Cond // durable, err or pending has changed
-	durable durable
+	moved   sync.Cond // flushed, err or pending has changed
+	flushed flushed
 	err     error
 	failed  chan struct{} // closed when err is set by something that broke
 }
 
-// durable is what is certainly on the disk.
-type durable struct {
+// flushed is what is certainly on the disk.
+type flushed struct {
 	head   head
 	ledger []byte
 }
@@ -117,18 +117,18 @@ func (c *committer) finish() {
 }
 
 // reached notes what is on the disk now.
-func (c *committer) reached(d durable, written int64) {
+func (c *committer) reached(d flushed, written int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.durable = d
+	c.flushed = d
 	c.pending.Add(-written)
 	c.moved.Broadcast()
 }
 
-func (c *committer) last() durable {
+func (c *committer) last() flushed {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.durable
+	return c.flushed
 }
 
 func (c *committer) reason() error {
@@ -173,12 +173,12 @@ func (s *Store) writePending() {
 	l, g := s.ledgerLocked(), s.kv.rotate()
 	record := l.encode()
 	s.applyMu.Unlock()
-	s.writeGeneration(g, durable{head: l.head, ledger: record})
+	s.writeGeneration(g, flushed{head: l.head, ledger: record})
 }
 
 // writeGeneration makes a generation and the ledger of its end durable, and
 // drops it from the overlay. The caller holds committing.
-func (s *Store) writeGeneration(g *generation, d durable) {
+func (s *Store) writeGeneration(g *generation, d flushed) {
 	c := &s.commit
 	if d.head == c.last().head {
 		s.kv.drop(d.head.newest)

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // The databases of a store are numbered: Restore fills a new one beside the
@@ -28,18 +30,15 @@ func openLock(dir string) (_ *os.File, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := durable.Lock(filepath.Join(dir, lockName))
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, fmt.Errorf("store: %s: %w", dir, err)
 	}
 	defer func() {
 		if err != nil {
 			f.Close()
 		}
 	}()
-	if err := lockFile(f); err != nil {
-		return nil, fmt.Errorf("store: %s: %w", dir, err)
-	}
 	if _, err := f.WriteAt(fmt.Appendf(nil, "%d\n", os.Getpid()), 0); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
@@ -155,38 +154,8 @@ func removeOthers(dir string, keep uint64) error {
 // writeCurrent makes CURRENT name the database seq, whatever the power does
 // meanwhile: it names the old one or the new one.
 func writeCurrent(dir string, seq uint64) error {
-	path := filepath.Join(dir, currentFile)
-	if err := writeSynced(path+".tmp", fmt.Appendf(nil, "db-%d\n", seq)); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, currentFile), fmt.Appendf(nil, "db-%d\n", seq)); err != nil {
 		return fmt.Errorf("store: %w", err)
-	}
-	if err := os.Rename(path+".tmp", path); err != nil {
-		return fmt.Errorf("store: %w", err)
-	}
-	return syncDir(dir)
-}
-
-func writeSynced(path string, b []byte) (err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if _, err := f.Write(b); err != nil {
-		return err
-	}
-	return f.Sync()
-}
-
-func syncDir(dir string) error { return syncFile(dir) }
-
-func syncFile(path string) (err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("store: %w", err)
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := f.Sync(); err != nil {
-		return fmt.Errorf("store: sync %s: %w", path, err)
 	}
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // damagedFile stands in the directory of a store that must not be used again,
@@ -18,10 +20,12 @@ func Condemn(dir, reason string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
-	if err := writeSynced(filepath.Join(dir, damagedFile), []byte(reason+"\n")); err != nil {
+	// Not durable.WriteFile: on a full disk an empty file must remain, which is mark enough.
+	path := filepath.Join(dir, damagedFile)
+	if err := os.WriteFile(path, []byte(reason+"\n"), 0o600); err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
-	return syncDir(dir)
+	return errors.Join(durable.Sync(path), durable.Sync(dir))
 }
 
 // Acquit undoes Condemn, when the store has been rebuilt.
@@ -29,7 +33,7 @@ func (s *Store) Acquit() error {
 	if err := os.Remove(filepath.Join(s.opt.Dir, damagedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
 	}
-	return syncDir(s.opt.Dir)
+	return durable.Sync(s.opt.Dir)
 }
 
 // condemned returns ErrDamaged if the store in dir must not be used.
@@ -165,7 +169,7 @@ func SetAside(dir string) error {
 	if err := Condemn(dir, unfinished); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(dir))
+	return durable.Sync(filepath.Dir(dir))
 }
 
 const unfinished = "it is being rebuilt, which has not been finished"

@@ -15,6 +15,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // ErrDamaged says that there is a database but it cannot be opened or read as
@@ -139,7 +141,7 @@ func mendFiles(dir string, opt *Options) (manifest uint64, err error) {
 		return 0, err
 	}
 	// A crash may have come between a change and its fsync. The witness will be told of all tables that there are now.
-	if err := syncFile(manifestPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := durable.Sync(manifestPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, err
 	}
 	return manifest, nil

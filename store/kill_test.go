@@ -84,14 +84,14 @@ func TestKill(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
 	played := uint64(0)
 	for range 6 {
-		applied, durable := killOnce(t, dir, 100+rnd.IntN(3000))
+		applied, flushed := killOnce(t, dir, 100+rnd.IntN(3000))
 		s, err := store.Open(killOptions(dir))
 		if err != nil {
 			t.Fatal(err)
 		}
 		at := s.Applied()
-		if at < durable || at > applied {
-			t.Fatalf("opened at %d; %d was durable and %d applied", at, durable, applied)
+		if at < flushed || at > applied {
+			t.Fatalf("opened at %d; %d was flushed and %d applied", at, flushed, applied)
 		}
 		for ; played < at; played++ {
 			play(reference.Store, played+1)
@@ -106,7 +106,7 @@ func TestKill(t *testing.T) {
 }
 
 // killOnce runs a child, kills it after some lines, and returns what it said last.
-func killOnce(t *testing.T, dir string, lines int) (applied, durable uint64) {
+func killOnce(t *testing.T, dir string, lines int) (applied, flushed uint64) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -125,7 +125,7 @@ func killOnce(t *testing.T, dir string, lines int) (applied, durable uint64) {
 		if applied, err = strconv.ParseUint(first, 10, 64); err != nil {
 			t.Fatal(in.Text())
 		}
-		if durable, err = strconv.ParseUint(second, 10, 64); err != nil {
+		if flushed, err = strconv.ParseUint(second, 10, 64); err != nil {
 			t.Fatal(in.Text())
 		}
 		if n == lines {
@@ -136,7 +136,7 @@ func killOnce(t *testing.T, dir string, lines int) (applied, durable uint64) {
 	}
 	_ = cmd.Wait() // it was killed
 	// The child may have applied one entry more than it could tell of.
-	return applied + 1, durable
+	return applied + 1, flushed
 }
 
 func compareDigests(t *testing.T, a, b *store.Store) {

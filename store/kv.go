@@ -67,7 +67,7 @@ type kv struct {
 	active   *generation
 	flushing *generation // being written to disk; nil when nothing is
 	recent   recent
-	durable  uint64 // the last event that is not in the overlay
+	flushed  uint64 // the last event that is not in the overlay
 	drops    uint64 // generations dropped
 	db       *database
 	closed   bool
@@ -110,7 +110,7 @@ func (s *kv) rotate() *generation {
 
 // drop forgets the generation that was written to disk, but for the newest
 // versions of its nodes. durable is the last event that is on the disk now.
-func (s *kv) drop(durable uint64) {
+func (s *kv) drop(flushed uint64) {
 	var nodes []*chain
 	for place, c := range s.flushing.chains {
 		if place[0] == spaceNode {
@@ -124,7 +124,7 @@ func (s *kv) drop(durable uint64) {
 	s.remember(nodes)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.flushing, s.durable = nil, durable
+	s.flushing, s.flushed = nil, flushed
 	s.drops++
 }
 
@@ -151,7 +151,7 @@ func (s *kv) replace(db *database, h head) *database {
 	defer s.mu.Unlock()
 	old := s.db
 	s.db, s.head = db, h
-	s.active, s.flushing, s.recent, s.durable = newGeneration(), nil, newRecent(s.recent.bytes), h.newest
+	s.active, s.flushing, s.recent, s.flushed = newGeneration(), nil, newRecent(s.recent.bytes), h.newest
 	s.drops++
 	return old
 }
@@ -234,7 +234,7 @@ func (v *view) getStored(place []byte, at uint64) (value string, index uint64, f
 	if known {
 		return p.value, p.index, !p.gone, nil
 	}
-	value, index, found, err = v.db.get(bytes.Clone(place), at, v.end(at, now.durable)) // a clone, so that callers can look up from their stack
+	value, index, found, err = v.db.get(bytes.Clone(place), at, v.end(at, now.flushed)) // a clone, so that callers can look up from their stack
 	if err == nil {
 		err = v.db.heard.compactions.complete()
 	}
@@ -248,8 +248,8 @@ func (v *view) getStored(place []byte, at uint64) (value string, index uint64, f
 // at one index, for a place of which the overlay had nothing that old at a
 // moment when it had everything after durable. Only what was written before that
 // moment can hide it in a pack with something newer.
-func (v *view) end(at, durable uint64) uint64 {
-	if at >= durable {
+func (v *view) end(at, flushed uint64) uint64 {
+	if at >= flushed {
 		return at
 	}
 	if at < v.window.from || at > v.window.to {
@@ -264,7 +264,7 @@ func (v *view) end(at, durable uint64) uint64 {
 // moment is what tells whether something has changed.
 type moment struct {
 	frontier uint64
-	durable  uint64
+	flushed  uint64
 	drops    uint64
 }
 
@@ -274,7 +274,7 @@ func (v *view) known(place []byte, at uint64) (_ version, known bool, now moment
 	v.kv.mu.RLock()
 	defer v.kv.mu.RUnlock()
 	if v.kv.db != v.db {
-		return version{}, false, moment{durable: math.MaxUint64}
+		return version{}, false, moment{flushed: math.MaxUint64}
 	}
 	for _, g := range []*generation{v.kv.active, v.kv.flushing} {
 		if g == nil {
@@ -289,7 +289,7 @@ func (v *view) known(place []byte, at uint64) (_ version, known bool, now moment
 	if p, ok := v.kv.recent.get(place); ok && p.index <= at {
 		return p, true, moment{}
 	}
-	return version{}, false, moment{frontier: v.kv.head.frontier, durable: v.kv.durable, drops: v.kv.drops}
+	return version{}, false, moment{frontier: v.kv.head.frontier, flushed: v.kv.flushed, drops: v.kv.drops}
 }
 
 // learn enters what was read of a place, the newest version at a moment with

@@ -10,6 +10,8 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // ErrBadSnapshot says that what Restore was given is no complete, undamaged
@@ -53,7 +55,7 @@ func (s *Store) switchTo(db *database, l ledger, seq uint64) error {
 		return err
 	}
 	now := s.ledgerLocked()
-	s.writeGeneration(s.kv.rotate(), durable{head: now.head, ledger: now.encode()})
+	s.writeGeneration(s.kv.rotate(), flushed{head: now.head, ledger: now.encode()})
 	if err := c.reason(); err != nil {
 		return err
 	}
@@ -94,7 +96,7 @@ func (s *Store) fill(dir string, r io.Reader, interrupted func() error) (err err
 		db.retire(false)
 		<-db.closed
 		if err = errors.Join(err, db.err); err == nil {
-			err = syncDir(s.opt.Dir)
+			err = durable.Sync(s.opt.Dir)
 		}
 	}()
 	if err := copyVersions(db, in, &l.head, interrupted); err != nil {

@@ -30,8 +30,8 @@ func (v *view) scanSince(from, to string, at, since uint64, each func(place stri
 // scanStored is scanSince without regard to removals; some of what is older than since is told, too.
 func (v *view) scanStored(from, to string, at, since uint64, each func(place string, p version) bool) error {
 	for bite := firstBite; ; bite = bestBite {
-		pending, upTo, durable := v.collect(from, to, at, bite)
-		disk := v.db.seek(from, upTo, at, v.end(at, durable), since)
+		pending, upTo, flushed := v.collect(from, to, at, bite)
+		disk := v.db.seek(from, upTo, at, v.end(at, flushed), since)
 		disk.tombstones = v.tombstones
 		goOn, err := merge(pending, disk, each)
 		disk.close()
@@ -84,7 +84,7 @@ func (v *view) pendingHistory(from uint64) (older, newer []past) {
 // collect copies what the overlay has of [from, to), at most about limit
 // places of it, and returns up to where it is complete, and the last event
 // that is not in the overlay.
-func (v *view) collect(from, to string, at uint64, limit int) (pending []mutation, end string, durable uint64) {
+func (v *view) collect(from, to string, at uint64, limit int) (pending []mutation, end string, flushed uint64) {
 	v.kv.mu.RLock()
 	defer v.kv.mu.RUnlock()
 	if v.kv.db != v.db {
@@ -96,7 +96,7 @@ func (v *view) collect(from, to string, at uint64, limit int) (pending []mutatio
 		end = newer[len(newer)-1].place + "\x00"
 	}
 	if v.kv.flushing == nil {
-		return newer, end, v.kv.durable
+		return newer, end, v.kv.flushed
 	}
 	older, more := v.kv.flushing.collect(from, end, at, limit, nil)
 	if more {
@@ -105,7 +105,7 @@ func (v *view) collect(from, to string, at uint64, limit int) (pending []mutatio
 			newer = newer[:len(newer)-1]
 		}
 	}
-	return mergeMutations(newer, older), end, v.kv.durable
+	return mergeMutations(newer, older), end, v.kv.flushed
 }
 
 // merge calls each for the union of pending and what the disk has. The overlay

@@ -277,7 +277,7 @@ func (s *Store) adopt(db *database, l ledger) *database {
 	s.repeats, s.upcoming = l.repeats, nil
 	s.commit.trimmed = l.trimmed
 	old := s.kv.replace(db, l.head)
-	s.commit.reached(durable{head: l.head, ledger: l.encode()}, s.commit.pending.Load())
+	s.commit.reached(flushed{head: l.head, ledger: l.encode()}, s.commit.pending.Load())
 	signal(s.removed)
 	return old
 }
@@ -344,7 +344,7 @@ func (s *Store) Flush() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Restore may go back, so that the target is never reached any more.
-	for c.durable.head.raftIndex < min(target, s.kv.current().raftIndex) {
+	for c.flushed.head.raftIndex < min(target, s.kv.current().raftIndex) {
 		if c.err != nil {
 			return c.err
 		}

@@ -7,11 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 const (
-	// unfinishedEnd is added to the name of a backup until it is complete and on the disk.
-	unfinishedEnd = ".tmp"
+	// durable.TempSuffix is added to the name of a backup until it is complete and on the disk.
 	// checkSpaceEvery is after how many bytes to look whether the disk has room left.
 	checkSpaceEvery = 16 << 20
 )
@@ -42,7 +43,7 @@ func (d backupDir) List(_ context.Context, prefix string) (names []string, err e
 func (d backupDir) RemoveUnfinished(ctx context.Context, prefix string) error {
 	names, err := d.List(ctx, prefix)
 	for _, name := range names {
-		if strings.HasSuffix(name, backupSuffix+unfinishedEnd) {
+		if strings.HasSuffix(name, backupSuffix+durable.TempSuffix) {
 			err = errors.Join(err, d.Remove(ctx, name))
 		}
 	}
@@ -57,21 +58,15 @@ func (d backupDir) Save(_ context.Context, name string, write func(io.Writer) er
 		return err
 	}
 	path := d.Path(name)
-	f, err := os.OpenFile(path+unfinishedEnd, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := durable.Create(path)
 	if err != nil {
 		return err
 	}
-	err = write(&careful{w: f, check: func() error { return d.checkSpace(d.dir) }})
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path+unfinishedEnd))
-	}
-	if err := os.Rename(path+unfinishedEnd, path); err != nil {
+	defer f.Discard()
+	if err := write(&careful{w: f, check: func() error { return d.checkSpace(d.dir) }}); err != nil {
 		return err
 	}
-	return syncDir(d.dir)
+	return f.Commit(path)
 }
 
 // careful stops writing before the disk is full.
@@ -89,12 +84,4 @@ func (c *careful) Write(p []byte) (int, error) {
 		}
 	}
 	return c.w.Write(p)
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }

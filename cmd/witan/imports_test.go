@@ -119,6 +119,7 @@ func rooms() map[string]room {
 			ours:   []string{"openapi/client", "openapi/client/api", "internal/freeport"},
 			reason: "a program that imports the client gets nothing of the server",
 		},
+		"internal/durable":    {reason: "it knows files only"},
 		"internal/freeport":   {reason: "it knows sockets only"},
 		"openapi/openapitest": {ours: []string{"openapi"}, reason: "it compares the document with what it is shown"},
 		"scripts": {
@@ -146,7 +147,7 @@ func TestImports(t *testing.T) {
 		}
 		for _, imported := range p.Imports {
 			if own, isOurs := strings.CutPrefix(imported, module); isOurs {
-				if !slices.Contains(r.ours, own) && !sameScript(path, own) {
+				if own != "internal/durable" && !slices.Contains(r.ours, own) && !sameScript(path, own) {
 					t.Errorf("%s must not import %s: %s", path, own, r.reason)
 				}
 				continue

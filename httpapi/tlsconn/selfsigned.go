@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // The files in Config.AutoDir, named as etcd names them.
@@ -92,8 +94,5 @@ func (c *Config) selfSign(old *tls.Certificate, now time.Time) (cert, key []byte
 
 // writeBlock replaces a PEM file in one step.
 func writeBlock(path, kind string, der []byte) error {
-	if err := os.WriteFile(path+".tmp", pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".tmp", path)
+	return durable.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }

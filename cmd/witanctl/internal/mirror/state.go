@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -87,7 +87,7 @@ func (m *mirror) saveState(ctx context.Context, index uint64) error {
 	case m.stateKey != "":
 		_, err = m.destination.client.Set(ctx, m.stateKey, string(data), nil)
 	case m.stateFile != "":
-		err = atomicfile.Write(m.stateFile, append(data, '\n'))
+		err = durable.WriteFile(m.stateFile, append(data, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // srcPlaceholder stands for the rendered file in a command. The command is not
@@ -68,7 +68,7 @@ func reloadMarker(dest string) string {
 
 // replace writes a hidden file beside the destination, checks it and renames it.
 func (in *installer) replace(ctx context.Context, r resource, content []byte, p permissions) error {
-	f, err := atomicfile.Create(filepath.Dir(r.Dest))
+	f, err := durable.CreateIn(filepath.Dir(r.Dest))
 	if err != nil {
 		return err
 	}

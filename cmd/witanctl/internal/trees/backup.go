@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/atomicfile"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -76,7 +76,7 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file s
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	temp, err := atomicfile.Create(dir)
+	temp, err := durable.CreateIn(dir)
 	if err != nil {
 		return err
 	}
