@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +19,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 var (
@@ -119,17 +120,13 @@ func newStory(t *testing.T) *story {
 // address finds an address for a member and gives it a name in the transcript.
 func (s *story) address(format string, i int) string {
 	s.t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer l.Close()
+	address := freeport.Address(s.t)
 	name := format
 	if i > 0 {
 		name = fmt.Sprintf(format, i)
 	}
-	s.names[l.Addr().String()] = name
-	return "http://" + l.Addr().String()
+	s.names[address] = name
+	return "http://" + address
 }
 
 func (s *story) node(name string) *storyNode { return s.nodes[name] }

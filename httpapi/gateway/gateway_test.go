@@ -17,6 +17,8 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // patience is how long anything may take before a test gives up.
@@ -65,12 +67,7 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 // gone returns a URL where nobody listens.
 func gone(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return "http://" + l.Addr().String()
+	return "http://" + freeport.Address(t)
 }
 
 // startGateway returns a gateway whose line is urls and its own URL.

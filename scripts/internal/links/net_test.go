@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // site is three members a, b and c: listeners that hand over the connections made to them, each behind a front.
@@ -359,12 +361,7 @@ func TestUnknown(t *testing.T) {
 // TestNobodyListens: a member that does not run refuses.
 func TestNobodyListens(t *testing.T) {
 	s := newSite(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
-	if err := s.Front("d", "127.0.0.1:0", l.Addr().String()); err != nil {
+	if err := s.Front("d", "127.0.0.1:0", freeport.Address(t)); err != nil {
 		t.Fatal(err)
 	}
 	s.fronts["d"] = s.Net.fronts["d"][0].Addr().String()
