@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -20,7 +20,7 @@ const eventsPatience = 500 * time.Millisecond
 
 // handleEvents answers with one page of the changes below a prefix.
 func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
-	if park.IsTrial(w) {
+	if longpoll.IsTrial(w) {
 		return
 	}
 	w.Header()[headerClusterID] = s.clusterID

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -26,7 +26,7 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 		s.write(w, r, key, &p)
 	case p.wait && !p.quorum && p.read == readOptions{}:
 		s.watch(w, r, key, &p)
-	case p.wait && park.IsTrial(w): // it will not be parked, so it comes again
+	case p.wait && longpoll.IsTrial(w): // it will not be parked, so it comes again
 	case p.wait && !p.quorum:
 		s.watchWithOptions(w, r, key, &p)
 	default:

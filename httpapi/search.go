@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -29,7 +29,7 @@ type searchQuery struct {
 
 // handleSearch answers with one page of the nodes below a prefix that match.
 func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
-	if park.IsTrial(w) {
+	if longpoll.IsTrial(w) {
 		return
 	}
 	w.Header()[headerClusterID] = s.clusterID

@@ -17,8 +17,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/httpapi/park"
 	"github.com/witan-kv/witan/httpapi/password"
 )
 
@@ -131,7 +131,7 @@ type Server struct {
 	closing context.Context
 	close   context.CancelFunc
 
-	parked      *park.Lot // watches
+	parked      *longpoll.Lot // watches
 	serveParked sync.Once
 	serving     sync.WaitGroup // of what comes back from parked
 
@@ -183,7 +183,7 @@ func newServer(c Config) *Server {
 	s.cut = cut
 	s.failures = s.log.Sample(&zerolog.BurstSampler{Burst: maxFailures, Period: failuresPeriod})
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveNow))
-	s.parked = park.New(park.Config{
+	s.parked = longpoll.New(longpoll.Config{
 		Handler:       handler,
 		Context:       base,
 		Encode:        encodeEvent,

@@ -171,7 +171,7 @@ func TestPanic(t *testing.T) {
 	if resp, _ := request(t, address, "GET", "/v2/keys/", ""); resp.StatusCode != http.StatusOK {
 		t.Errorf("afterwards: %s", resp.Status)
 	}
-	if log := out.String(); !strings.Contains(log, "told to panic") || !strings.Contains(log, "member_test.go") || strings.Contains(log, "secret") {
+	if log := out.String(); !strings.Contains(log, "told to panic") || !strings.Contains(log, "fixture_test.go") || strings.Contains(log, "secret") {
 		t.Errorf("the log says %s", log)
 	}
 }

@@ -48,7 +48,7 @@ func rooms() map[string]room {
 		"cmd/witan/internal/workdir": {reason: "it must be initialized before all else"},
 		"cmd/witan/internal/s3":      {reason: "it stores files and need not know what is in them"},
 		"httpapi": {
-			ours:   []string{"httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/park", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
+			ours:   []string{"httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/longpoll", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
@@ -56,7 +56,7 @@ func rooms() map[string]room {
 		"httpapi/v3compat": {reason: "it knows a member or a gateway by its http.Handler only"},
 		"httpapi/budget":   {reason: "it counts bytes and need not know of what"},
 		"httpapi/tlsconn":  {reason: "it encrypts connections and need not know what they carry"},
-		"httpapi/park": {
+		"httpapi/longpoll": {
 			ours:   []string{"httpapi/tlsconn", "store", "watch", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "github.com/go-chi/": "it serves requests through one http.Handler"},
 			reason: "it moves events from watchers to connections and need not know what they mean",

@@ -42,7 +42,7 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 }
 
 // tentative is a ResponseWriter whose answer may be thrown away. The request is
-// then served again, and is recorded that second time. See package park.
+// then served again, and is recorded that second time. See package longpoll.
 type tentative interface{ Discarded() bool }
 
 // finish records a request and releases rec.

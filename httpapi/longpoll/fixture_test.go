@@ -1,4 +1,4 @@
-package park_test
+package longpoll_test
 
 import (
 	"bufio"
@@ -17,7 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/store"
@@ -32,7 +32,7 @@ const patience = time.Minute
 type stand struct {
 	t       *testing.T
 	hub     *watch.Hub
-	lot     *park.Lot
+	lot     *longpoll.Lot
 	http    *http.Server
 	address string
 	tls     *tls.Config // of clients, nil for plain HTTP
@@ -56,7 +56,7 @@ const (
 var ways = []way{admitted, taken, bare, encrypted}
 
 // newStand starts a server that ends with the test.
-func newStand(t *testing.T, c park.Config, by way) *stand {
+func newStand(t *testing.T, c longpoll.Config, by way) *stand {
 	t.Helper()
 	st, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()})
 	if err != nil {
@@ -85,7 +85,7 @@ func newStand(t *testing.T, c park.Config, by way) *stand {
 	if c.IdleTimeout == 0 {
 		c.IdleTimeout = patience
 	}
-	s.lot = park.New(c)
+	s.lot = longpoll.New(c)
 	s.http = &http.Server{Handler: c.Handler, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -130,7 +130,7 @@ func (s *stand) close(t *testing.T) {
 	if n := s.lot.Watches(); n != 0 {
 		t.Errorf("%d watches are still counted", n)
 	}
-	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/park.(") })
+	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/longpoll.(") })
 }
 
 // encrypt returns l with mutual TLS.

@@ -59,7 +59,7 @@ func (s *Server) auditRequests(next http.Handler) http.Handler {
 	})
 }
 
-// servedAgain reports whether the answer is thrown away because package park
+// servedAgain reports whether the answer is thrown away because package longpoll
 // hands the request on to net/http.
 func servedAgain(w http.ResponseWriter) bool {
 	for {
@@ -121,5 +121,5 @@ func (a *audited) WriteHeader(status int) {
 	a.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap lets http.ResponseController and package park reach the connection.
+// Unwrap lets http.ResponseController and package longpoll reach the connection.
 func (a *audited) Unwrap() http.ResponseWriter { return a.ResponseWriter }

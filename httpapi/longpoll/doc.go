@@ -1,4 +1,4 @@
-// Package park keeps watches whose clients wait, at little cost.
+// Package longpoll keeps watches whose clients wait, at little cost.
 //
 // A request that waits inside net/http holds a handler's stack, two buffers of
 // 4 KiB, a request, its contexts and a goroutine that reads ahead. A watch may
@@ -38,4 +38,4 @@
 //
 // CPU times are medians and vary by a third. Two fifths of what is left is the
 // kernel's, for three system calls.
-package park
+package longpoll

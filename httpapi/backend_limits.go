@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -25,7 +25,7 @@ func (s *Server) limitRate(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A trial might be served again and count twice, so it is left to net/http at once.
-		if !park.IsTrial(w) && s.limiter.AllowRate(w, r, userOf(r.Context())) {
+		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, userOf(r.Context())) {
 			next.ServeHTTP(w, r)
 		}
 	})

@@ -1,4 +1,4 @@
-package park_test
+package longpoll_test
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 )
 
 // value is of an event that is not copied.
@@ -25,7 +25,7 @@ func jam(t *testing.T, s *stand) (c *client, written int) {
 	eventually(t, "the stream is stuck", func() bool {
 		s.set("/a", value)
 		written++
-		return strings.Contains(stacks(), "park.(*conn).writeSlowly(")
+		return strings.Contains(stacks(), "longpoll.(*conn).writeSlowly(")
 	})
 	return c, written
 }
@@ -33,7 +33,7 @@ func jam(t *testing.T, s *stand) (c *client, written int) {
 // One who does not read holds up nobody, and gets everything, or the end.
 func TestOneDoesNotRead(t *testing.T) {
 	for _, by := range ways {
-		t.Run(string(by), func(t *testing.T) { oneDoesNotRead(t, newStand(t, park.Config{}, by)) })
+		t.Run(string(by), func(t *testing.T) { oneDoesNotRead(t, newStand(t, longpoll.Config{}, by)) })
 	}
 }
 
@@ -73,7 +73,7 @@ func oneDoesNotRead(t *testing.T, s *stand) {
 
 // One who never reads is cut off in time.
 func TestWriteTimeout(t *testing.T) {
-	s := newStand(t, park.Config{WriteTimeout: 100 * time.Millisecond}, admitted)
+	s := newStand(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, admitted)
 	s.dial(t).send(get("/a?wait=true&stream=true"))
 	s.waiting(t, 1)
 	eventually(t, "it is cut off", func() bool {
@@ -85,7 +85,7 @@ func TestWriteTimeout(t *testing.T) {
 
 // Those who cannot be told in time are cut off.
 func TestCloseCutsOff(t *testing.T) {
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	jam(t, s)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -99,7 +99,7 @@ func TestCloseCutsOff(t *testing.T) {
 // before their time is up; others get theirs.
 func TestManyDoNotRead(t *testing.T) {
 	const clients, size = 8, 8 << 20 // more than sockets take
-	s := newStand(t, park.Config{MaxStalled: 2 * size, WriteTimeout: time.Hour}, admitted)
+	s := newStand(t, longpoll.Config{MaxStalled: 2 * size, WriteTimeout: time.Hour}, admitted)
 	for i := range clients {
 		c := s.dial(t)
 		c.send(get(fmt.Sprintf("/%d?wait=true&stream=true", i)))
@@ -120,7 +120,7 @@ func TestManyDoNotRead(t *testing.T) {
 
 // Answers that are too small for a deadline of their own fill the socket, too.
 func TestAsksAndNeverReads(t *testing.T) {
-	c := newStand(t, park.Config{WriteTimeout: 100 * time.Millisecond}, admitted).dial(t)
+	c := newStand(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, admitted).dial(t)
 	err := c.SetWriteDeadline(time.Now().Add(patience))
 	for err == nil {
 		_, err = io.WriteString(c, get("/"+value[:16<<10]))

@@ -1,4 +1,4 @@
-package park_test
+package longpoll_test
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -118,7 +118,7 @@ func TestConversations(t *testing.T) {
 	for name, steps := range conversations {
 		for _, by := range ways {
 			t.Run(fmt.Sprint(name, ", ", by), func(t *testing.T) {
-				s := newStand(t, park.Config{}, by)
+				s := newStand(t, longpoll.Config{}, by)
 				c := s.dial(t)
 				index := 4
 				for _, step := range steps {
@@ -151,7 +151,7 @@ func TestConversations(t *testing.T) {
 func TestRefusedWhileSending(t *testing.T) {
 	for _, by := range []way{admitted, taken} {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, park.Config{}, by)
+			s := newStand(t, longpoll.Config{}, by)
 			c := s.dial(t)
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)
@@ -170,7 +170,7 @@ func TestRefusedWhileSending(t *testing.T) {
 // and gets nothing twice while somebody writes.
 func TestOneConnection(t *testing.T) {
 	const writes = 500
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	writing.Go(func() {
@@ -192,7 +192,7 @@ func TestOneConnection(t *testing.T) {
 // An event that comes at the moment in which a watch parks is not lost.
 func TestEventWhileParking(t *testing.T) {
 	const rounds = 500
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	c := s.dial(t)
 	for i := 4; i < 4+rounds; i++ {
 		var writing sync.WaitGroup
@@ -206,7 +206,7 @@ func TestEventWhileParking(t *testing.T) {
 // Thousands wait, get their event, and leave nothing behind.
 func TestMany(t *testing.T) {
 	const clients = 2000
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	s.set("/a", "v")
 	c := s.dial(t)
 	c.send(get("/x"))
@@ -244,7 +244,7 @@ func stacks() string {
 // A connection without a request ends, and one that waits does not.
 func TestIdleTimeout(t *testing.T) {
 	const limit = time.Second // in which the next request has to come, on a busy machine too
-	s := newStand(t, park.Config{IdleTimeout: limit}, admitted)
+	s := newStand(t, longpoll.Config{IdleTimeout: limit}, admitted)
 	patient, idle := s.dial(t), s.dial(t)
 	for _, c := range []*client{patient, idle} {
 		c.send(get("/a?wait=true"))
@@ -267,14 +267,14 @@ func TestIdleTimeout(t *testing.T) {
 func TestNoRequest(t *testing.T) {
 	for _, by := range ways {
 		t.Run(string(by), func(t *testing.T) {
-			newStand(t, park.Config{HeaderTimeout: 50 * time.Millisecond}, by).dial(t).expectEnd()
+			newStand(t, longpoll.Config{HeaderTimeout: 50 * time.Millisecond}, by).dial(t).expectEnd()
 		})
 	}
 }
 
 // Half a request after a watch has as much time as half a first request.
 func TestHalfARequest(t *testing.T) {
-	s := newStand(t, park.Config{HeaderTimeout: time.Second}, admitted)
+	s := newStand(t, longpoll.Config{HeaderTimeout: time.Second}, admitted)
 	c := s.dial(t)
 	c.send(get("/a?wait=true"))
 	c.expect(chunkedHead)
@@ -299,7 +299,7 @@ func TestHalfARequest(t *testing.T) {
 
 // Close ends what waits with an empty body and cuts what is idle.
 func TestClose(t *testing.T) {
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	var waiting []*client
 	for _, target := range []string{"/a?wait=true", "/b?wait=true", "/b?wait=true&stream=true"} {
 		for range 20 {
@@ -328,7 +328,7 @@ func TestClose(t *testing.T) {
 // Close comes while clients park and come back: everybody gets an end.
 func TestCloseInTheMiddle(t *testing.T) {
 	for range 20 {
-		s := newStand(t, park.Config{}, admitted)
+		s := newStand(t, longpoll.Config{}, admitted)
 		var clients, writing sync.WaitGroup
 		var stop atomic.Bool
 		writing.Go(func() {
@@ -367,7 +367,7 @@ func TestCloseInTheMiddle(t *testing.T) {
 
 // A panic of a sender costs its connection and nothing else.
 func TestPanicWhileSending(t *testing.T) {
-	s := newStand(t, park.Config{Encode: func(e *store.Event) []byte {
+	s := newStand(t, longpoll.Config{Encode: func(e *store.Event) []byte {
 		if e.Node.Value == "bad" {
 			panic("told to")
 		}
@@ -387,7 +387,7 @@ func TestPanicWhileSending(t *testing.T) {
 
 // A watcher that has to look back again, because a snapshot came, does so.
 func TestLookBackWhileParked(t *testing.T) {
-	s := newStand(t, park.Config{}, admitted)
+	s := newStand(t, longpoll.Config{}, admitted)
 	c := s.dial(t)
 	c.send(get("/a?wait=true&stream=true"))
 	c.expect(chunkedHead)

@@ -1,4 +1,4 @@
-package park_test
+package longpoll_test
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 )
 
 // A client that leaves is noticed, whatever it has sent after its request and
@@ -27,7 +27,7 @@ func TestClientLeaves(t *testing.T) {
 	}
 	for _, by := range ways {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, park.Config{}, by)
+			s := newStand(t, longpoll.Config{}, by)
 			for what, text := range said {
 				for how, leave := range leave {
 					c := s.dial(t)
@@ -49,7 +49,7 @@ func TestClientLeaves(t *testing.T) {
 func TestEarlyRequestInPieces(t *testing.T) {
 	for _, by := range ways {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, park.Config{}, by)
+			s := newStand(t, longpoll.Config{}, by)
 			c := s.dial(t)
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)

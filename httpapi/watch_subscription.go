@@ -7,13 +7,13 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/httpapi/park"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
 // subscription is a watch that its handler serves, because it needs timers or
-// its own encoding. Plain v2 watches are served by package park, at less cost.
+// its own encoding. Plain v2 watches are served by package longpoll, at less cost.
 type subscription struct {
 	watcher  *watch.Watcher
 	answer   cluster.Answer // the positions when the watch began
@@ -93,7 +93,7 @@ func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
 			return e, err
 		}
 		if sub.request != nil { // only now: a client that has half-closed still gets past events
-			sub.cancel, sub.request = park.OnDisconnect(sub.request, sub.cancel), nil
+			sub.cancel, sub.request = longpoll.OnDisconnect(sub.request, sub.cancel), nil
 		}
 		select {
 		case <-sub.wake:

@@ -1,4 +1,4 @@
-package park
+package longpoll
 
 import (
 	"bufio"
@@ -67,7 +67,7 @@ type answer struct {
 	parked bool
 }
 
-var errNotHere = errors.New("park: the request has to be served by net/http")
+var errNotHere = errors.New("longpoll: the request has to be served by net/http")
 
 func (a *answer) Header() http.Header       { return a.header }
 func (a *answer) WriteHeader(int)           {}
