@@ -70,3 +70,9 @@ type Membership interface {
 	// UpdateMember changes the peer URLs of a member.
 	UpdateMember(ctx context.Context, id uint64, peerURLs []string) error
 }
+
+func closeTree(a cluster.Answer) {
+	if a.Tree != nil {
+		a.Tree.Close()
+	}
+}

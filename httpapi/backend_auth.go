@@ -184,9 +184,3 @@ func redact(grant auth.Grant, e *store.Event) *store.Event {
 	}
 	return shown
 }
-
-func closeTree(a cluster.Answer) {
-	if a.Tree != nil {
-		a.Tree.Close()
-	}
-}

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -17,19 +15,6 @@ const (
 	MaxKeyBytes = store.MaxKeyBytes
 	MaxKeyDepth = store.MaxDepth
 )
-
-// limitRate is middleware that bounds the requests per second. It belongs behind guard, which finds the user.
-func (s *Server) limitRate(next http.Handler) http.Handler {
-	if s.config.Admission.Rate == 0 {
-		return next
-	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// A trial might be served again and count twice, so it is left to net/http at once.
-		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, userOf(r.Context())) {
-			next.ServeHTTP(w, r)
-		}
-	})
-}
 
 // keyLimitBackend refuses writes to keys above the configured limits. Such keys
 // can still be read and deleted: they may be older than the limits.

@@ -1,21 +1,14 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/http"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
 )
 
 const defaultMaxBatchBytes = 1 << 20
-
-// batchTooLargeError refuses a batch, or a value in it, that is longer than the server allows.
-type batchTooLargeError struct{ answer *store.Error }
-
-func (e *batchTooLargeError) Error() string { return e.answer.Error() }
 
 // handleBatch does several operations at once, all or none.
 func (s *Server) handleBatch(w http.ResponseWriter, r *http.Request) {
@@ -72,36 +65,4 @@ func (s *Server) batchCommand(body []byte, base64 bool) (store.Command, error) {
 		}
 	}
 	return cmd, nil
-}
-
-// appendOpenEvent appends an event without the brace that ends it.
-func appendOpenEvent(b []byte, e *store.Event, base64 bool) []byte {
-	b = appendEventAs(b, e, base64)
-	return b[:len(b)-len("}\n")]
-}
-
-// writeEventList answers with an object of the given fields, the index and n events.
-// open appends event i as appendOpenEvent does. A long answer is sent as it is encoded.
-func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields string, n int, open func(b []byte, i int) []byte) {
-	buf, share := takeBuffer(), s.memory.Share()
-	defer buf.release()
-	defer share.Close()
-	buf.b = fmt.Appendf(buf.b, `{%s"index":%d,"events":[`, fields, a.Index)
-	startAnswer(w.Header(), a, -1)
-	for i := range n {
-		if i > 0 {
-			buf.b = append(buf.b, ',')
-		}
-		if buf.b = append(open(buf.b, i), '}'); len(buf.b) > writeChunk {
-			share.Force(cap(buf.b) - share.Held())
-			writeBody(w, buf.b)
-			buf.b = buf.b[:0]
-		}
-	}
-	buf.b = append(buf.b, "]}\n"...)
-	if share.Held() == 0 { // nothing is sent yet
-		writeAnswer(w, http.StatusOK, a, buf.b)
-		return
-	}
-	writeBody(w, buf.b)
 }

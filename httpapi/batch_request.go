@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -43,10 +42,6 @@ var batchOps = map[string]struct {
 	"delete":           {store.OpDelete, []string{"dir", "recursive"}},
 	"compareAndDelete": {store.OpCompareAndDelete, []string{"prevValue", "prevIndex"}},
 	"check":            {store.OpCheck, []string{"prevValue", "prevIndex", "prevExist"}},
-}
-
-func refusal(code store.Code, format string, args ...any) *store.Error {
-	return &store.Error{Code: code, Cause: fmt.Sprintf(format, args...)}
 }
 
 // parseBatch returns the command that the body of POST /v2/batch asks for. With

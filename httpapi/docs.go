@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"io"
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/openapi"
 )
 
 // index is the answer to GET /: where to go from here.
@@ -37,4 +39,16 @@ func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Location", "docs/")
 	w.Header().Set(headerContentLength, "0")
 	w.WriteHeader(http.StatusFound)
+}
+
+// handleDocument serves the OpenAPI document as it was written.
+func (s *Server) handleDocument(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set(headerContentType, "application/yaml")
+	_, _ = io.WriteString(w, openapi.YAML())
+}
+
+// handleDocumentJSON serves it in JSON, for tools that read no YAML.
+func (s *Server) handleDocumentJSON(w http.ResponseWriter, _ *http.Request) {
+	w.Header()[headerContentType] = jsonType
+	_, _ = io.WriteString(w, openapi.JSON())
 }

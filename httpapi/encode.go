@@ -67,6 +67,12 @@ func appendEventAs(b []byte, e *store.Event, inBase64 bool) []byte {
 	return append(b, "}\n"...)
 }
 
+// appendOpenEvent appends an event without the brace that ends it.
+func appendOpenEvent(b []byte, e *store.Event, base64 bool) []byte {
+	b = appendEventAs(b, e, base64)
+	return b[:len(b)-len("}\n")]
+}
+
 // appendNode appends a node, without what is in it (listing.go).
 func appendNode(b []byte, n *store.Node, format valueFormat) []byte {
 	b = append(b, '{')

@@ -22,6 +22,15 @@ func (e *tooLargeError) Error() string {
 	return fmt.Sprintf("the %s is %d bytes, more than --max-value-bytes %d allows", paramNames[e.param], e.size, e.limit)
 }
 
+// batchTooLargeError refuses a batch, or a value in it, that is longer than the server allows.
+type batchTooLargeError struct{ answer *store.Error }
+
+func (e *batchTooLargeError) Error() string { return e.answer.Error() }
+
+func refusal(code store.Code, format string, args ...any) *store.Error {
+	return &store.Error{Code: code, Cause: fmt.Sprintf(format, args...)}
+}
+
 // statusOf is the one table from error codes to HTTP (contract §3.1).
 func statusOf(c store.Code) int {
 	switch c {

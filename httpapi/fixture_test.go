@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net"
+	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -259,3 +263,103 @@ func (m *member) Healthy(context.Context) error { return m.failing() }
 func (m *member) ReadOnly() bool { return errors.Is(m.failing(), cluster.ErrReadOnly) }
 
 func (m *member) Caught() bool { return m.failing() == nil }
+
+// addedID is the id of the members that a test adds.
+const addedID = 0x0282b16e923af92f // with a leading zero, which is not shown
+
+func founders() []cluster.Member {
+	return []cluster.Member{
+		{ID: 0x2dec428604ddde4d, PeerURLs: []string{"http://127.0.0.1:2390"}},
+		{
+			ID: testMemberID, Name: "default", PeerURLs: []string{"http://127.0.0.1:2380"},
+			ClientURLs: []string{"http://127.0.0.1:2379", "http://127.0.0.1:4001"},
+		},
+	}
+}
+
+func (m *member) Members() []cluster.Member {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.members)
+}
+
+func (m *member) AddMember(_ context.Context, peerURLs []string) (cluster.Member, error) {
+	if err := m.failing(); err != nil {
+		return cluster.Member{}, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	added := cluster.Member{ID: addedID, PeerURLs: peerURLs}
+	m.members = slices.Insert(m.members, 0, added)
+	return added, nil
+}
+
+func (m *member) RemoveMember(_ context.Context, id uint64) error {
+	return m.change(id, func(i int) { m.members = slices.Delete(m.members, i, i+1) })
+}
+
+func (m *member) UpdateMember(_ context.Context, id uint64, peerURLs []string) error {
+	return m.change(id, func(i int) { m.members[i].PeerURLs = peerURLs })
+}
+
+func (m *member) change(id uint64, do func(i int)) error {
+	if err := m.failing(); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	i := slices.IndexFunc(m.members, func(o cluster.Member) bool { return o.ID == id })
+	if i < 0 {
+		return cluster.ErrNoMember
+	}
+	do(i)
+	return nil
+}
+
+// request sends one request and returns its answer with the body read.
+func request(t *testing.T, address, method, target, body string, headers ...string) (*http.Response, string) {
+	t.Helper()
+	c, err := dial(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	resp, err := c.do(method, target, body, headers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := checkDocumented(openapitest.Request{Method: method, Target: target, Header: headers, Body: body}, resp, text); err != nil {
+		t.Error(err)
+	}
+	return resp, string(text)
+}
+
+// eventually waits until ok.
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited in vain: %s", what)
+		}
+	}
+}
+
+func set(m *member, key, value string) {
+	m.apply(store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value})
+}
+
+// openConn dials or fails the test.
+func openConn(t *testing.T, address string) *conn {
+	t.Helper()
+	c, err := dial(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.close)
+	return c
+}

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
@@ -242,4 +245,53 @@ func (f *form) seconds(p param) (ttl int64, given bool) {
 		return 0, false
 	}
 	return int64(n), true
+}
+
+// number returns an integer from 1 to high, 0 if it is not given.
+func (f *form) number(p param, high int) int {
+	if !f.given[p] {
+		return 0
+	}
+	n, err := strconv.Atoi(f.values[p])
+	if err != nil || n < 1 || n > high {
+		f.fail(store.CodeInvalidField, fmt.Sprintf("invalid value for %s: use a number from 1 to %d", p.quoted(), high))
+	}
+	return n
+}
+
+// duration returns a duration in Go's syntax or in seconds. It is 0 only if the
+// parameter is not given: an explicit zero becomes a nanosecond.
+func (f *form) duration(p param) time.Duration {
+	if !f.given[p] {
+		return 0
+	}
+	text := f.values[p]
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		text += "s"
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		f.fail(store.CodeInvalidField, "invalid value for "+p.quoted()+": use a duration such as 30s or 1m30s, or a number of seconds")
+	}
+	return max(d, time.Nanosecond)
+}
+
+// choice returns one of the allowed words, "" if the parameter is not given.
+func (f *form) choice(p param, allowed ...string) string {
+	if f.given[p] && !slices.Contains(allowed, f.values[p]) {
+		f.fail(store.CodeInvalidField, "invalid value for "+p.quoted()+": use "+strings.Join(allowed, " or "))
+	}
+	return f.values[p]
+}
+
+// base64 reports whether values are in base64.
+func (f *form) base64() bool { return f.choice(paramEncoding, "base64") != "" }
+
+// key returns a key, the root if it is not given.
+func (f *form) key(p param) store.Key {
+	k := store.ParseKey(f.values[p])
+	if refused := k.Check(); refused != nil {
+		f.fail(refused.Code, "invalid value for "+p.quoted()+": "+refused.Cause)
+	}
+	return k
 }

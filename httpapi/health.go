@@ -53,9 +53,6 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	)
 }
 
-// Drain moves clients to other members before Close. See httpserver.Drainer.
-func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
-
 // encodeVersions returns the answer to /version.
 func encodeVersions(server string) []byte {
 	b, err := json.Marshal(cluster.VersionsOf(server))

@@ -30,6 +30,9 @@ const (
 
 	// piece is how much of a value is encoded at a time.
 	piece = 4 << 10
+
+	// slotWork is how much of store.Tree.Work a listing does before it yields its encoding slot.
+	turnWork = 1 << 20
 )
 
 // errHeadDone ends the making of an answer to HEAD when it is known that its
@@ -86,9 +89,7 @@ func (l *listing) close() {
 	l.endTurn()
 	l.share.Close()
 	l.buf.release()
-	if l.answer.Tree != nil {
-		l.answer.Tree.Close()
-	}
+	closeTree(l.answer)
 }
 
 // write makes the answer and sends it.
@@ -143,6 +144,32 @@ func (l *listing) nodes() error {
 			return err
 		}
 	}
+}
+
+// selectDirectory applies the options to what was read, which must be a directory.
+func (l *listing) selectDirectory() error {
+	if l.answer.Tree == nil {
+		return &store.Error{Code: store.CodeNotDir, Cause: l.answer.Event.Node.Key.String(), Index: l.answer.Index}
+	}
+	var err error
+	l.entered, err = l.answer.Tree.Select(l.options.selection())
+	return err
+}
+
+// work returns what the answer has cost so far, in the units of store.Tree.Work.
+func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
+
+// next returns the next entry of the tree, nil at its end. An answer that reads
+// much and sends little takes turns with the others here.
+func (l *listing) next() (*store.Entry, error) {
+	if work := l.work(); work-l.turnStart >= turnWork {
+		l.turnStart = work
+		l.endTurn()
+		if err := l.takeTurn(); err != nil {
+			return nil, err
+		}
+	}
+	return l.answer.Tree.Next()
 }
 
 // add begins the object of an entry inside that of its directory.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/store"
 )
@@ -100,17 +99,4 @@ func escapeParameter(s string) string {
 		}
 	}
 	return string(b)
-}
-
-// charge takes from share what a buffer has grown by since it had *charged
-// bytes. Small buffers are free.
-func (b *buffer) charge(share *budget.Share, charged *int) error {
-	if len(b.b) < writeChunk || cap(b.b) == *charged {
-		return nil
-	}
-	if !share.Take(cap(b.b) - *charged) {
-		return budget.ErrExhausted
-	}
-	*charged = cap(b.b)
-	return nil
 }

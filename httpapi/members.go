@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
@@ -87,4 +88,13 @@ func (s *Server) handleMachines(w http.ResponseWriter, _ *http.Request) {
 	slices.Sort(urls)
 	w.Header().Set(headerContentType, "text/plain; charset=utf-8")
 	_, _ = io.WriteString(w, strings.Join(urls, ", "))
+}
+
+// formatID writes an id as clients read it: lower-case hex without leading
+// zeros, nothing for an id that is not known.
+func formatID(id uint64) string {
+	if id == 0 {
+		return ""
+	}
+	return strconv.FormatUint(id, 16)
 }

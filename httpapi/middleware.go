@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -48,5 +49,18 @@ func (s *Server) allowOrigins(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		next.ServeHTTP(w, r)
+	})
+}
+
+// limitRate is middleware that bounds the requests per second. It belongs behind guard, which finds the user.
+func (s *Server) limitRate(next http.Handler) http.Handler {
+	if s.config.Admission.Rate == 0 {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A trial might be served again and count twice, so it is left to net/http at once.
+		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, userOf(r.Context())) {
+			next.ServeHTTP(w, r)
+		}
 	})
 }

@@ -1,10 +1,8 @@
 package httpapi
 
 import (
-	"math"
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/witan-kv/witan/store"
 )
@@ -100,68 +98,4 @@ func (s *Server) checkSizes(p *params) error {
 		return &tooLargeError{param: paramPrevValue, size: len(p.prevValue), limit: limit}
 	}
 	return nil
-}
-
-// command returns what a PUT, POST or DELETE asks for. The operation is
-// decided here and nowhere else (contract §1.2).
-func (p *params) command(method string, key store.Key, now time.Time) store.Command {
-	switch method {
-	case http.MethodDelete:
-		return p.deletion(key)
-	case http.MethodPost:
-		return p.creation(store.OpCreateInOrder, key, now)
-	}
-	switch {
-	case p.hasPrevExist && !p.prevExist: // other conditions do not matter
-		return p.creation(store.OpCreate, key, now)
-	case p.conditional():
-		c := p.write(store.OpCompareAndSwap, key, now)
-		c.PrevIndex, c.PrevValue, c.Refresh = p.prevIndex, p.prevValue, p.refresh
-		return c
-	case p.prevExist:
-		c := p.write(store.OpUpdate, key, now)
-		c.Refresh = p.refresh
-		return c
-	default:
-		c := p.creation(store.OpSet, key, now)
-		c.Refresh = p.refresh
-		return c
-	}
-}
-
-func (p *params) conditional() bool { return p.prevIndex != 0 || p.prevValue != "" }
-
-func (p *params) deletion(key store.Key) store.Command {
-	if p.conditional() {
-		return store.Command{Op: store.OpCompareAndDelete, Key: key, PrevIndex: p.prevIndex, PrevValue: p.prevValue}
-	}
-	return store.Command{Op: store.OpDelete, Key: key, Dir: p.dir || p.recursive, Recursive: p.recursive}
-}
-
-// creation is a write that makes a directory if it is asked for one.
-func (p *params) creation(op store.Op, key store.Key, now time.Time) store.Command {
-	c := p.write(op, key, now)
-	if p.dir {
-		c.Dir, c.Value = true, ""
-	}
-	return c
-}
-
-func (p *params) write(op store.Op, key store.Key, now time.Time) store.Command {
-	c := store.Command{Op: op, Key: key, Value: p.value}
-	if p.hasTTL {
-		c.HasTTL, c.TTL, c.Expiration = true, p.ttl, expiration(now, p.ttl)
-	}
-	return c
-}
-
-// expiration returns now plus ttl seconds in Unix nanoseconds. What is after
-// the last moment that 64 bits can express, in the year 2262, is shown as that
-// moment.
-func expiration(now time.Time, ttl int64) int64 {
-	start := now.UnixNano()
-	if ttl > (math.MaxInt64-start)/int64(time.Second) {
-		return math.MaxInt64
-	}
-	return start + ttl*int64(time.Second)
 }

@@ -15,12 +15,7 @@ import (
 
 // hasRawBody reports whether the body of a PUT or POST is the value and not a form.
 func hasRawBody(r *http.Request) bool {
-	if !strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) {
-		return false
-	}
-	value, _ := httpserver.Parameter(r.URL.RawQuery, paramNames[paramRaw])
-	raw, _ := strconv.ParseBool(value) // parseKeyWrite refuses what is neither
-	return raw
+	return strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) && httpserver.IsOn(r, paramNames[paramRaw])
 }
 
 // takeRawBody reads the parameters of a request whose body is the value.

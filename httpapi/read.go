@@ -1,29 +1,42 @@
 package httpapi
 
 import (
-	"context"
-	"errors"
 	"net/http"
-	"strconv"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/store"
 )
 
-const (
-	// maxIndexWait is the longest wait for minIndex, whatever the client allows.
-	maxIndexWait = time.Minute
+// maxIndexWait is the longest wait for minIndex, whatever the client allows.
+const maxIndexWait = time.Minute
 
-	// countTimeout bounds count=true, which reads every node that it counts.
-	countTimeout = 30 * time.Second
+func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
+	answer, err := s.get(r, key, p)
+	switch {
+	case err != nil:
+		s.writeError(w, r, err)
+	case p.read.raw:
+		s.readRaw(w, r, answer)
+	case !p.read.count && isNotModified(r, answer.Event.Node):
+		writeEmpty(w, http.StatusNotModified, answer)
+	case answer.Tree != nil || len(answer.Event.Node.Value) > longValue || p.read != readOptions{}:
+		s.list(w, r, answer, &p.read)
+	default:
+		writeNode(w, answer)
+	}
+}
 
-	// turnWork is how much of store.Tree.Work a request does before other long
-	// answers get their turn.
-	turnWork = 1 << 20
-)
-
-var errCountTimeout = errors.New("there are too many nodes to count in one request; list them in pages with keysOnly=true and limit")
+// writeNode answers a plain read of a short value.
+func writeNode(w http.ResponseWriter, answer cluster.Answer) {
+	// A read's event is this answer's alone, so its bytes need not outlive it.
+	buf := takeBuffer()
+	defer buf.release()
+	buf.b = slices.Grow(buf.b, sizeHint(answer.Event.Node))
+	buf.b = appendEvent(buf.b, answer.Event)
+	writeAnswer(w, http.StatusOK, answer, buf.b)
+}
 
 // get reads a node for a GET, a count or a search. The caller closes the answer's Tree.
 func (s *Server) get(r *http.Request, key store.Key, p *params) (cluster.Answer, error) {
@@ -50,60 +63,4 @@ func (s *Server) awaitIndex(r *http.Request, key store.Key, o *readOptions) erro
 	ctx, cancel := s.untilClose(r)
 	defer cancel()
 	return s.backend.WaitIndex(ctx, key, o.minIndex, min(o.timeout, maxIndexWait))
-}
-
-// untilClose returns a context that ends with the request, or when the server begins to close.
-func (s *Server) untilClose(r *http.Request) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(r.Context())
-	stop := context.AfterFunc(s.closing, func() { cancel(cluster.ErrStopped) })
-	return ctx, func() { stop(); cancel(nil) }
-}
-
-// selectDirectory applies the options to what was read, which must be a directory.
-func (l *listing) selectDirectory() error {
-	if l.answer.Tree == nil {
-		return &store.Error{Code: store.CodeNotDir, Cause: l.answer.Event.Node.Key.String(), Index: l.answer.Index}
-	}
-	var err error
-	l.entered, err = l.answer.Tree.Select(l.options.selection())
-	return err
-}
-
-// work returns what the answer has cost so far, in the units of store.Tree.Work.
-func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
-
-// next returns the next entry of the tree, nil at its end. An answer that reads
-// much and sends little takes turns with the others here.
-func (l *listing) next() (*store.Entry, error) {
-	if work := l.work(); work-l.turnStart >= turnWork {
-		l.turnStart = work
-		l.endTurn()
-		if err := l.takeTurn(); err != nil {
-			return nil, err
-		}
-	}
-	return l.answer.Tree.Next()
-}
-
-// writeCount answers with the number of nodes that a listing would show.
-func (l *listing) writeCount() error {
-	if err := l.selectDirectory(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeoutCause(l.r.Context(), countTimeout, errCountTimeout)
-	defer cancel()
-	var count int64
-	for ctx.Err() == nil {
-		switch e, err := l.next(); {
-		case err != nil:
-			return err
-		case e == nil:
-			l.buf.b = appendNode(append(l.buf.b, `{"action":"count","node":`...), l.answer.Event.Node, noValue)
-			l.buf.b = strconv.AppendInt(append(l.buf.b, `,"count":`...), count, 10)
-			return l.finish()
-		case !e.Skipped:
-			count++
-		}
-	}
-	return context.Cause(ctx)
 }

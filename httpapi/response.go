@@ -1,9 +1,10 @@
 package httpapi
 
 import (
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"strconv"
-	"sync"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -71,6 +72,32 @@ func startAnswer(h http.Header, a cluster.Answer, length int) {
 	h[headerContentType] = jsonType
 }
 
+// writeEventList answers with an object of the given fields, the index and n events.
+// open appends event i as appendOpenEvent does. A long answer is sent as it is encoded.
+func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields string, n int, open func(b []byte, i int) []byte) {
+	buf, share := takeBuffer(), s.memory.Share()
+	defer buf.release()
+	defer share.Close()
+	buf.b = fmt.Appendf(buf.b, `{%s"index":%d,"events":[`, fields, a.Index)
+	startAnswer(w.Header(), a, -1)
+	for i := range n {
+		if i > 0 {
+			buf.b = append(buf.b, ',')
+		}
+		if buf.b = append(open(buf.b, i), '}'); len(buf.b) > writeChunk {
+			share.Force(cap(buf.b) - share.Held())
+			writeBody(w, buf.b)
+			buf.b = buf.b[:0]
+		}
+	}
+	buf.b = append(buf.b, "]}\n"...)
+	if share.Held() == 0 { // nothing is sent yet
+		writeAnswer(w, http.StatusOK, a, buf.b)
+		return
+	}
+	writeBody(w, buf.b)
+}
+
 // writeEmpty sends the headers of an answer with a status that has no body.
 func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
 	startAnswer(w.Header(), a, -1)
@@ -81,10 +108,6 @@ func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
 // writeBody sends body in pieces, each of which has the connection's write timeout.
 // A client that is gone is of no interest, so errors are not either.
 func writeBody(w http.ResponseWriter, body []byte) {
-	if len(body) <= writeChunk {
-		_, _ = w.Write(body)
-		return
-	}
 	for len(body) > 0 {
 		n := min(len(body), writeChunk)
 		if _, err := w.Write(body[:n]); err != nil {
@@ -94,21 +117,27 @@ func writeBody(w http.ResponseWriter, body []byte) {
 	}
 }
 
-// buffer is scratch space for one request.
-type buffer struct{ b []byte }
+// message is the error shape of everything but the key space (contract §3.2).
+type message struct {
+	Message string `json:"message"`
+}
 
-// maxPooled is the largest buffer kept for later requests.
-const maxPooled = 128 << 10
+// writeMessage answers with an error outside the key space.
+func writeMessage(w http.ResponseWriter, status int, text string) {
+	writeJSON(w, status, message{text}, "")
+}
 
-// buffers is a free list and nothing more: what was in a buffer is never seen again.
-var buffers = sync.Pool{New: func() any { return new(buffer) }}
-
-func takeBuffer() *buffer { return buffers.Get().(*buffer) }
-
-// release gives the buffer back. Nothing of it may be used afterwards.
-func (b *buffer) release() {
-	if cap(b.b) <= maxPooled {
-		b.b = b.b[:0]
-		buffers.Put(b)
+// writeJSON answers with v, which must be of a type that always encodes, and
+// end: etcd ends some of its documents with a newline and others with nothing.
+func writeJSON(w http.ResponseWriter, status int, v any, end string) {
+	body, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // recoverPanic tells
 	}
+	body = append(body, end...)
+	h := w.Header()
+	h[headerContentType] = jsonType
+	h[headerContentLength] = []string{strconv.Itoa(len(body))}
+	w.WriteHeader(status)
+	writeBody(w, body)
 }

@@ -1,11 +1,13 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/http"
 	"runtime"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/go-playground/validator/v10"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/budget"
@@ -148,15 +151,9 @@ func NewServer(b Backend, c Config) *Server {
 }
 
 func newServer(c Config) *Server {
-	if c.MaxValueBytes == 0 {
-		c.MaxValueBytes = defaultMaxValueBytes
-	}
-	if c.MaxBatchBytes == 0 {
-		c.MaxBatchBytes = defaultMaxBatchBytes
-	}
-	if c.Version == "" {
-		c.Version = defaultVersion
-	}
+	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
+	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
+	c.Version = cmp.Or(c.Version, defaultVersion)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -198,6 +195,31 @@ func newServer(c Config) *Server {
 	return s
 }
 
+// Start makes a Server serve b, which must know its cluster's id already. Connections
+// that were accepted before go on. It is called once.
+func (s *Server) Start(b Backend) {
+	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
+	s.guest = &caller{users: b}
+	s.backend = &guardedBackend{Backend: b, guest: s.guest}
+	users, _ := b.LocalAuth()
+	s.warnOfOpenGuest(users)
+	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
+	s.handle(s.routes())
+}
+
+// handle makes h answer the requests that come from now on.
+func (s *Server) handle(h http.Handler) { s.handler.Store(&h) }
+
+// serveNow answers a request as the member can at that moment.
+func (s *Server) serveNow(w http.ResponseWriter, r *http.Request) {
+	if s.drainer.Draining() {
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refusal does not reach the routes
+	}
+	if s.drainer.Admit(w, r) {
+		(*s.handler.Load()).ServeHTTP(w, r)
+	}
+}
+
 // Checks returns what answers /health and its like, and nothing else. See httpserver.Checks.
 func (s *Server) Checks() http.Handler { return httpserver.Checks(s.http.Handler) }
 
@@ -214,6 +236,9 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
+// Drain moves clients to other members before Close. See httpserver.Drainer.
+func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
+
 // Close refuses new connections, ends all watches and waits for the other
 // requests to finish. When ctx ends first, what is left is cut off and the
 // error is ctx's.
@@ -228,4 +253,11 @@ func (s *Server) Close(ctx context.Context) error {
 	}
 	s.serving.Wait()
 	return errors.Join(err, <-watches)
+}
+
+// untilClose returns a context that ends with the request, or when the server begins to close.
+func (s *Server) untilClose(r *http.Request) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	stop := context.AfterFunc(s.closing, func() { cancel(cluster.ErrStopped) })
+	return ctx, func() { stop(); cancel(nil) }
 }

@@ -11,49 +11,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 )
-
-// request sends one request and returns its answer with the body read.
-func request(t *testing.T, address, method, target, body string, headers ...string) (*http.Response, string) {
-	t.Helper()
-	c, err := dial(address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.close()
-	resp, err := c.do(method, target, body, headers)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := checkDocumented(openapitest.Request{Method: method, Target: target, Header: headers, Body: body}, resp, text); err != nil {
-		t.Error(err)
-	}
-	return resp, string(text)
-}
-
-// eventually waits until ok.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
 
 // gate is a member whose writes wait for leave.
 type gate struct {

@@ -21,33 +21,8 @@ func NewStartingServer(c Config) *Server {
 	return s
 }
 
-// Start makes a Server serve b, which must know its cluster's id already. Connections
-// that were accepted before go on. It is called once.
-func (s *Server) Start(b Backend) {
-	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
-	s.guest = &caller{users: b}
-	s.backend = &guardedBackend{Backend: b, guest: s.guest}
-	users, _ := b.LocalAuth()
-	s.warnOfOpenGuest(users)
-	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
-	s.handle(s.routes())
-}
-
 // Waiting notes what the start waits for, for people.
 func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
-
-// handle makes h answer the requests that come from now on.
-func (s *Server) handle(h http.Handler) { s.handler.Store(&h) }
-
-// serveNow answers a request as the member can at that moment.
-func (s *Server) serveNow(w http.ResponseWriter, r *http.Request) {
-	if s.drainer.Draining() {
-		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refusal does not reach the routes
-	}
-	if s.drainer.Admit(w, r) {
-		(*s.handler.Load()).ServeHTTP(w, r)
-	}
-}
 
 func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 	path := routePath(r.URL.Path)

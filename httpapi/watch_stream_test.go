@@ -151,3 +151,27 @@ func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
 		eventually(t, target+" has ended", func() bool { return m.hub.Watchers() == 0 })
 	}
 }
+
+// A watch that its handler serves ends with its client, and loses no request that is sent behind it.
+func TestUnparkedWatchEndsWithClient(t *testing.T) {
+	m := newMember(t)
+	c := openConn(t, serve(t, m, httpapi.Config{}))
+	const watch = "GET /v2/keys/a?wait=true&hidden=true HTTP/1.1\r\nHost: h\r\n\r\n"
+	_, _ = io.WriteString(c, watch)
+	for range 20 {
+		resp, err := http.ReadResponse(c.r, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = io.WriteString(c, watch)
+		set(m, "/a", "1")
+		if body, err := io.ReadAll(resp.Body); !strings.Contains(string(body), `"set"`) {
+			t.Fatalf("got %q, %v", body, err)
+		}
+	}
+	if _, err := http.ReadResponse(c.r, nil); err != nil {
+		t.Fatal(err)
+	}
+	c.close()
+	eventually(t, "the watch has ended", func() bool { return m.hub.Watchers() == 0 })
+}

@@ -17,23 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/store"
 )
-
-func set(m *member, key, value string) {
-	m.apply(store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value})
-}
-
-// openConn dials or fails the test.
-func openConn(t *testing.T, address string) *conn {
-	t.Helper()
-	c, err := dial(address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.close)
-	return c
-}
 
 // The head is on the wire before anything has happened, letter by letter.
 func TestWatchHeadIsFlushed(t *testing.T) {

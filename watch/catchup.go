@@ -14,38 +14,6 @@ const (
 	pageBytes  = 64 << 10 // of keys and values in a page from the Source, unless it is one event
 )
 
-// Watch accepts a watcher. Whatever happens from req.From on, or after
-// Index if that is 0, will reach it. The caller closes it.
-//
-// The error is a *store.Error with CodeEventIndexCleared when req.From lies
-// before the history (contract §2.3), ErrEnded when the hub is closed, or the
-// wrapped error of the Source. Only for a From in the past is the Source
-// asked, once, whether it still has that index.
-func (h *Hub) Watch(req Request) (*Watcher, error) {
-	if last := h.Last(); req.From != 0 && req.From <= last {
-		if err := h.checkKept(req.From, last); err != nil {
-			return nil, err
-		}
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.closed {
-		return nil, ErrEnded
-	}
-	w := &Watcher{hub: h, req: req, index: h.last, pos: req.From}
-	if req.From == 0 {
-		w.pos = h.last + 1
-	}
-	h.all[w] = struct{}{}
-	if req.Stream {
-		h.stats.Streams++
-	}
-	if w.pos > h.last {
-		h.goLiveLocked(w)
-	}
-	return w, nil
-}
-
 // checkKept returns an error if the history no longer has from. The tail is
 // not asked although it may have more: what counts as cleared must be the same
 // on every member and after every restart.

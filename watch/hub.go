@@ -45,6 +45,38 @@ func NewHub(src Source, last uint64, tailBytes int) *Hub {
 	}
 }
 
+// Watch accepts a watcher. Whatever happens from req.From on, or after
+// Index if that is 0, will reach it. The caller closes it.
+//
+// The error is a *store.Error with CodeEventIndexCleared when req.From lies
+// before the history (contract §2.3), ErrEnded when the hub is closed, or the
+// wrapped error of the Source. Only for a From in the past is the Source
+// asked, once, whether it still has that index.
+func (h *Hub) Watch(req Request) (*Watcher, error) {
+	if last := h.Last(); req.From != 0 && req.From <= last {
+		if err := h.checkKept(req.From, last); err != nil {
+			return nil, err
+		}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.closed {
+		return nil, ErrEnded
+	}
+	w := &Watcher{hub: h, req: req, index: h.last, pos: req.From}
+	if req.From == 0 {
+		w.pos = h.last + 1
+	}
+	h.all[w] = struct{}{}
+	if req.Stream {
+		h.stats.Streams++
+	}
+	if w.pos > h.last {
+		h.goLiveLocked(w)
+	}
+	return w, nil
+}
+
 // Publish passes on events, which must be all there are above Last and at or
 // below frontier, in order of their indexes. An event at or below Last is a
 // repetition and passed over. Publish neither waits nor does I/O; a watcher
@@ -91,7 +123,9 @@ func (h *Hub) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.closed = true
-	h.endAllLocked()
+	for w := range h.all {
+		h.endLocked(w, cut)
+	}
 	h.tail.restart(h.last + 1)
 }
 
@@ -185,10 +219,4 @@ func (h *Hub) end(w *Watcher, why ending) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(w, why)
-}
-
-func (h *Hub) endAllLocked() {
-	for w := range h.all {
-		h.endLocked(w, cut)
-	}
 }

@@ -18,17 +18,3 @@ func (r Request) scope() store.Scope {
 
 // wants reports whether e is to be shown to the watcher. It does not look at From.
 func (r Request) wants(e *store.Event) bool { return r.scope().Includes(e) }
-
-// eventOverhead is what an event costs beside its keys and values: the Event,
-// its two nodes, and the punctuation of its wire form. In bytes, roughly.
-const eventOverhead = 512
-
-// weight is the memory an event keeps alive, in bytes, for bounding buffers.
-// Keys and values count twice because the wire form repeats them.
-func weight(e *store.Event) int {
-	n := len(e.Node.Key.String()) + len(e.Node.Value)
-	if e.Prev != nil {
-		n += len(e.Prev.Key.String()) + len(e.Prev.Value)
-	}
-	return eventOverhead + 2*n
-}

@@ -76,3 +76,17 @@ func (t *tail) page(i int, buf []*store.Event) []*store.Event {
 	}
 	return buf[:n]
 }
+
+// eventOverhead is what an event costs beside its keys and values: the Event,
+// its two nodes, and the punctuation of its wire form. In bytes, roughly.
+const eventOverhead = 512
+
+// weight is the memory an event keeps alive, in bytes, for bounding buffers.
+// Keys and values count twice because the wire form repeats them.
+func weight(e *store.Event) int {
+	n := len(e.Node.Key.String()) + len(e.Node.Value)
+	if e.Prev != nil {
+		n += len(e.Prev.Key.String()) + len(e.Prev.Value)
+	}
+	return eventOverhead + 2*n
+}

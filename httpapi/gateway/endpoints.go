@@ -87,3 +87,12 @@ func (l *line) empty() bool {
 func (l *line) indexLocked(u url.URL) int {
 	return slices.IndexFunc(l.endpoints, func(e endpoint) bool { return e.url == u })
 }
+
+// texts returns URLs as they are written.
+func texts(urls []url.URL) []string {
+	all := make([]string, len(urls))
+	for i, u := range urls {
+		all[i] = u.String()
+	}
+	return all
+}

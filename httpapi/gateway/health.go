@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,11 +116,7 @@ func (g *Gateway) ask(ctx context.Context, members []url.URL) map[url.URL]condit
 
 // health returns nil if a member is well.
 func (g *Gateway) health(ctx context.Context, member url.URL) error {
-	timeout := g.config.healthTimeout
-	if timeout == 0 {
-		timeout = defaultHealthTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
 	defer cancel()
 	member.Path = "/health"
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, member.String(), nil)

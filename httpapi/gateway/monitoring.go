@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/netip"
 
@@ -26,4 +27,20 @@ func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	g.config.Observer.ServeLogLevel(w, r)
+}
+
+// showEndpoints lists the members that requests go to, the first one first.
+func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(struct { // a client that is gone is of no interest
+		Endpoints []string `json:"endpoints"`
+	}{texts(g.line.candidates())})
+}
+
+// showReady says whether clients should be sent here, and if not, why.
+func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
+	httpserver.WriteProbe(w, r,
+		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),
+		httpserver.Require("members", !g.line.empty(), "no member is known yet"),
+	)
 }

@@ -94,10 +94,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	if r.ContentLength > int64(limit) && r.Header["Expect"] != nil {
 		return errTooLarge // the client has not begun to send
 	}
-	grace := rc.Grace
-	if grace == 0 {
-		grace = defaultGrace
-	}
+	grace := cmp.Or(rc.Grace, defaultGrace)
 	client := http.NewResponseController(w)
 	begun := time.Now()
 	_ = client.SetReadDeadline(begun.Add(grace)) // a writer without a connection has none

@@ -1,8 +1,10 @@
 package httpserver
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
+	"net/http"
 )
 
 // Conn is a connection as the server of New needs it.
@@ -32,3 +34,16 @@ type tlsConn struct {
 
 // Unwrap is for handlers that hijack the connection.
 func (c *tlsConn) Unwrap() net.Conn { return c.Conn }
+
+type connKey struct{}
+
+// keepConn is an http.Server's ConnContext.
+func keepConn(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// ConnOf returns the connection from which a server of New has read r, or nil.
+func ConnOf(r *http.Request) net.Conn {
+	c, _ := r.Context().Value(connKey{}).(net.Conn)
+	return c
+}

@@ -2,9 +2,7 @@ package httpserver
 
 import (
 	"io"
-	"mime"
 	"net/http"
-	"strconv"
 	"strings"
 )
 
@@ -18,30 +16,9 @@ const (
 // milliseconds to wait before it connects again.
 const EventStreamRetry = "retry: 1000\n"
 
-// Accepts reports whether the Accept header allows a media type. The type is given
-// with the ranges that include it, the most specific first; the first one that the
-// header names decides.
-func Accepts(r *http.Request, ranges ...string) bool {
-	for _, wanted := range ranges {
-		for item := range strings.SplitSeq(strings.Join(r.Header["Accept"], ","), ",") {
-			if name, _, _ := strings.Cut(item, ";"); strings.EqualFold(strings.TrimSpace(name), wanted) {
-				_, params, _ := mime.ParseMediaType(item) // malformed parameters count as none
-				quality, err := strconv.ParseFloat(params["q"], 64)
-				return err != nil || quality > 0
-			}
-		}
-	}
-	return false
-}
-
 // AcceptsEventStream reports whether r is a watch that asks for server-sent events.
 func AcceptsEventStream(r *http.Request) bool {
-	if r.Method != http.MethodGet || !Accepts(r, EventStreamType) {
-		return false
-	}
-	value, _ := Parameter(r.URL.RawQuery, "wait")
-	wait, _ := strconv.ParseBool(value)
-	return wait
+	return r.Method == http.MethodGet && Accepts(r, EventStreamType) && IsOn(r, "wait")
 }
 
 // StartEventStream sends the head of a stream of server-sent events.

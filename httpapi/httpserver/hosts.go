@@ -10,23 +10,6 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// sameOrigin judges by Sec-Fetch-Site, or else by Origin and Host.
-var sameOrigin http.CrossOriginProtection
-
-// IsForeignWrite reports whether r is a change that a browser sends for a page of
-// another origin, and c does not allow that. Browsers add client certificates and
-// remembered passwords to such requests by themselves.
-func (c CORS) IsForeignWrite(r *http.Request) bool {
-	return sameOrigin.Check(r) != nil && !c.AllowsWrite(r)
-}
-
-// AllowsWrite reports whether the origin of r may make this change. "*" does not
-// allow POST, the one change that a browser sends with credentials and without
-// asking first.
-func (c CORS) AllowsWrite(r *http.Request) bool {
-	return slices.Contains(c, r.Header.Get("Origin")) || r.Method != http.MethodPost && slices.Contains(c, "*")
-}
-
 // Hosts lists host names. No names, or "*" among them, means all.
 type Hosts []string
 

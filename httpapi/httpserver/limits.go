@@ -7,6 +7,29 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 )
 
+// The defaults of Limits. How many connections there are is bounded by the listener.
+const (
+	// HeaderTimeout is how long a new connection may stay without a request,
+	// and how long the head of a request may take from its first byte.
+	HeaderTimeout = 30 * time.Second
+
+	// IdleTimeout is how long a connection may wait for its next request. It is
+	// longer than the 90 s for which Go's own client keeps an idle connection,
+	// so that it is the client who closes: a server that closes first can cut
+	// off a write the client is about to send, and a client does not know
+	// whether that one may be repeated.
+	IdleTimeout = 3 * time.Minute
+
+	// WriteTimeout is how long a client may take to read one event, or one
+	// piece of a large answer, before its connection is given up. The deadline
+	// stays on until the connection is idle, so it covers what net/http writes
+	// last.
+	WriteTimeout = 10 * time.Second
+
+	// MaxHeaderBytes is the longest request line with its headers (contract §1.3).
+	MaxHeaderBytes = 1 << 20
+)
+
 // Limits bound the time and the memory that clients may take. A field that is 0
 // has its default: the constant of the same name.
 type Limits struct {

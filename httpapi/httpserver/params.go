@@ -1,6 +1,7 @@
 package httpserver
 
 import (
+	"mime"
 	"net/http"
 	"net/url"
 	"path"
@@ -56,4 +57,20 @@ func IsOn(r *http.Request, name string) bool {
 	value, _ := Parameter(r.URL.RawQuery, name)
 	on, err := strconv.ParseBool(value)
 	return err == nil && on
+}
+
+// Accepts reports whether the Accept header allows a media type. The type is given
+// with the ranges that include it, the most specific first; the first one that the
+// header names decides.
+func Accepts(r *http.Request, ranges ...string) bool {
+	for _, wanted := range ranges {
+		for item := range strings.SplitSeq(strings.Join(r.Header["Accept"], ","), ",") {
+			if name, _, _ := strings.Cut(item, ";"); strings.EqualFold(strings.TrimSpace(name), wanted) {
+				_, params, _ := mime.ParseMediaType(item) // malformed parameters count as none
+				quality, err := strconv.ParseFloat(params["q"], 64)
+				return err != nil || quality > 0
+			}
+		}
+	}
+	return false
 }

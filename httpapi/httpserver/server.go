@@ -13,29 +13,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// The defaults of Limits. How many connections there are is bounded by the listener.
-const (
-	// HeaderTimeout is how long a new connection may stay without a request,
-	// and how long the head of a request may take from its first byte.
-	HeaderTimeout = 30 * time.Second
-
-	// IdleTimeout is how long a connection may wait for its next request. It is
-	// longer than the 90 s for which Go's own client keeps an idle connection,
-	// so that it is the client who closes: a server that closes first can cut
-	// off a write the client is about to send, and a client does not know
-	// whether that one may be repeated.
-	IdleTimeout = 3 * time.Minute
-
-	// WriteTimeout is how long a client may take to read one event, or one
-	// piece of a large answer, before its connection is given up. The deadline
-	// stays on until the connection is idle, so it covers what net/http writes
-	// last.
-	WriteTimeout = 10 * time.Second
-
-	// MaxHeaderBytes is the longest request line with its headers (contract §1.3).
-	MaxHeaderBytes = 1 << 20
-)
-
 // New returns a server for h whose requests have contexts below base. What it serves
 // must count lengths, as the connections of CountLengths do. limits must have its defaults.
 func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base is no context of this call

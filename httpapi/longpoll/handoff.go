@@ -47,3 +47,12 @@ func (c *conn) handOver(read []byte) {
 		_ = c.net.Close()
 	}
 }
+
+// replayOf returns the replay that handOver gave to net/http as nc, nil if it did not.
+func replayOf(nc net.Conn) *replay {
+	if wrapper, ok := nc.(interface{ Unwrap() net.Conn }); ok {
+		nc = wrapper.Unwrap()
+	}
+	re, _ := nc.(*replay)
+	return re
+}

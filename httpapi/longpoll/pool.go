@@ -3,9 +3,11 @@ package longpoll
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -197,11 +199,7 @@ func (l *Lot) Close(ctx context.Context) error {
 func (l *Lot) all() []*conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	all := make([]*conn, 0, len(l.conns))
-	for c := range l.conns {
-		all = append(all, c)
-	}
-	return all
+	return slices.Collect(maps.Keys(l.conns))
 }
 
 // enter counts one more connection, if the lot is still open.
@@ -223,68 +221,4 @@ func (l *Lot) remove(c *conn) {
 		delete(l.conns, c)
 		l.running.Done()
 	}
-}
-
-// queue holds the connections that may have something to send, each once.
-type queue struct {
-	mu         sync.Mutex
-	head, tail *conn // linked by conn.next
-	idle       int   // senders that are not running
-}
-
-// Wake queues c for a sender.
-func (c *conn) Wake() {
-	q := &c.lot.queue
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if c.queued {
-		return
-	}
-	c.queued = true
-	if q.head == nil {
-		q.head = c
-	} else {
-		q.tail.next = c
-	}
-	q.tail = c
-	if q.idle > 0 {
-		q.idle--
-		c.lot.start(job{})
-	}
-}
-
-// handful is how many connections a sender takes from the queue at once.
-const handful = 16
-
-// take moves up to len(batch) connections from the queue into it. If there
-// are none, a sender has to end.
-func (q *queue) take(batch []*conn, sender bool) (n int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for n < len(batch) && q.head != nil {
-		c := q.head
-		q.head, c.next, c.queued = c.next, nil, false
-		batch[n] = c
-		n++
-	}
-	if n == 0 && sender {
-		q.idle++
-	}
-	return n
-}
-
-// send writes what there is for a handful of connections from the queue. It
-// reports whether there were any.
-func (l *Lot) send(sender bool) bool {
-	var batch [handful]*conn
-	n := l.queue.take(batch[:], sender)
-	if n == 0 {
-		return false
-	}
-	b := takeBuffer()
-	defer b.release()
-	for _, c := range batch[:n] {
-		c.deliver(b)
-	}
-	return true
 }

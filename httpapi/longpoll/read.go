@@ -96,3 +96,16 @@ func (c *conn) readNow(fd uintptr) bool {
 	c.in = b
 	return true
 }
+
+// readTLS is read for an encrypted connection. It waits for one byte, which
+// needs no buffer, and then takes the rest of that TLS record.
+func (c *conn) readTLS() (*buffer, error) {
+	var first [1]byte
+	if n, err := c.tls.Read(first[:]); n == 0 {
+		return nil, err
+	}
+	b := takeBuffer()
+	b.b = append(b.b, first[0])
+	b.b = b.b[:1+c.tls.ReadBuffered(b.b[1:cap(b.b)])]
+	return b, nil
+}

@@ -3,6 +3,7 @@ package longpoll
 import (
 	"bufio"
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"net/http"
 	"sync"
@@ -26,6 +27,14 @@ func (c *conn) serve(b *buffer) {
 		}
 	}
 	c.handOver(b.b)
+}
+
+// tlsState returns the value of Request.TLS.
+func (c *conn) tlsState() *tls.ConnectionState {
+	if c.tls == nil {
+		return nil
+	}
+	return new(c.tls.ConnectionState())
 }
 
 // parseWatch returns the request in text if text is the head of a plain

@@ -1,0 +1,116 @@
+package gateway
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+)
+
+// newProxy returns what carries requests and answers back and forth. That
+// httputil does all the rest was measured beside the least that can be written
+// by hand, see BenchmarkForward.
+func (g *Gateway) newProxy() *httputil.ReverseProxy {
+	return &httputil.ReverseProxy{
+		Rewrite:        g.rewrite,
+		Transport:      &forwarder{line: g.line, inflight: g.inflight, transport: g.transport, failed: g.lookSoon, log: g.log},
+		ModifyResponse: g.modify,
+		ErrorHandler:   g.explain,
+		ErrorLog:       httpserver.ErrorLog(g.log, zerolog.DebugLevel),
+		BufferPool:     &buffers{},
+	}
+}
+
+// rewrite makes of what a client has sent what a member gets: the same, but
+// for what concerns the connection, and with where it has been.
+func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
+	// Members read queries that the standard library would not.
+	p.Out.URL.RawQuery = p.In.URL.RawQuery
+	h := p.Out.Header
+	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+		if values := p.In.Header[name]; len(values) > 0 {
+			h[name] = slices.Clone(values)
+		}
+	}
+	if client, _, err := net.SplitHostPort(p.In.RemoteAddr); err == nil {
+		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
+	}
+	h.Add("Via", "1.1 "+g.name)                           // by this, members do not take the gateway's certificate for the client's
+	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) { // the members need not know the origin
+		h.Del("Origin")
+		h.Del("Sec-Fetch-Site")
+	}
+	// Members switch no protocols and send no trailers, the body is at hand, and
+	// net/http sends again what has these keys, which mean nothing to members.
+	for _, name := range []string{"Connection", "Te", "Upgrade", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {
+		h.Del(name)
+	}
+}
+
+// modify looks at an answer before the client gets it.
+func (g *Gateway) modify(resp *http.Response) error {
+	if resp.Request.Header[httpserver.HeaderRequestID] != nil {
+		delete(resp.Header, httpserver.HeaderRequestID) // the gateway has set it already
+	}
+	if len(g.config.CORS) > 0 {
+		httpserver.RemoveCORS(resp.Header) // ours are there already
+	}
+	return nil
+}
+
+// explain answers a request that no member has answered.
+func (g *Gateway) explain(w http.ResponseWriter, r *http.Request, err error) {
+	var nobody *unansweredError
+	var lost *lostError
+	switch {
+	case httpserver.AcceptsEventStream(r):
+		httpserver.RetryEventStream(w, err.Error())
+	case errors.Is(err, errNobody):
+		refuse(w, http.StatusServiceUnavailable, err.Error())
+	case errors.As(err, &nobody), errors.As(err, &lost):
+		refuse(w, http.StatusBadGateway, err.Error())
+	case g.closing.Err() != nil:
+		refuse(w, http.StatusServiceUnavailable, "proxy: the gateway is shutting down")
+	case r.Context().Err() != nil:
+		panic(http.ErrAbortHandler) // the client is gone
+	default:
+		g.log.Error().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Msg("a request was not forwarded")
+		refuse(w, http.StatusBadGateway, "proxy: the request cannot be forwarded")
+	}
+}
+
+// buffers lends out the space in which answers are copied.
+type buffers struct{ pool sync.Pool }
+
+// Get implements httputil.BufferPool.
+func (b *buffers) Get() []byte {
+	if p, ok := b.pool.Get().(*[]byte); ok {
+		return *p
+	}
+	return make([]byte, 32<<10)
+}
+
+// Put implements httputil.BufferPool.
+func (b *buffers) Put(p []byte) { b.pool.Put(&p) }
+
+// clientWriter gives the client some time for each piece of an answer.
+type clientWriter struct {
+	http.ResponseWriter
+	timeout time.Duration
+}
+
+func (w clientWriter) Write(p []byte) (int, error) {
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(w.timeout)) // a writer without a connection has none
+	return w.ResponseWriter.Write(p)
+}
+
+// Unwrap lets http.ResponseController flush.
+func (w clientWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
