@@ -88,8 +88,8 @@ var (
 	errForeignOrigin = errors.New("a page of another origin may not make changes while auth is enabled; name the origin in --cors to allow it")
 )
 
-// guard authenticates requests and enforces the rules.
-func (s *Server) guard(next http.Handler) http.Handler {
+// authorize authenticates requests and enforces the rules.
+func (s *Server) authorize(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if table, _ := s.backend.LocalAuth(); !table.Enabled {
 			next.ServeHTTP(w, r)
@@ -154,7 +154,7 @@ func (s *Server) refuseCaller(w http.ResponseWriter, r *http.Request, need acces
 		status, e.Cause = http.StatusTooManyRequests, err.Error()
 		w.Header()[headerRetryAfter] = retryAfter
 	default:
-		status, e = s.explain(r, err)
+		status, e = s.errorResponse(r, err)
 	}
 	if need != byKey {
 		writeMessage(w, status, e.Cause)

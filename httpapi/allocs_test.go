@@ -64,7 +64,7 @@ func TestHotPathAllocs(t *testing.T) {
 			if req.method == "PUT" {
 				_, _ = m.Do(t.Context(), store.Command{Op: store.OpSet, Key: key, Value: "value"}, 0)
 			} else {
-				_, _ = m.Get(t.Context(), cluster.Read{Key: store.ParseKey(strings.TrimPrefix(r(req.target), "/v2/keys"))})
+				_, _ = m.Get(t.Context(), cluster.Read{Key: store.ParseKey(strings.TrimPrefix(pathOf(req.target), "/v2/keys"))})
 			}
 		})
 		t.Logf("%s: %v allocations, %v of them below", req.name, all, below)
@@ -74,8 +74,8 @@ func TestHotPathAllocs(t *testing.T) {
 	}
 }
 
-// r returns the path of a target.
-func r(target string) string {
+// pathOf returns the path of a target.
+func pathOf(target string) string {
 	path, _, _ := strings.Cut(target, "?")
 	return path
 }

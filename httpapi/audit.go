@@ -14,17 +14,17 @@ import (
 // maxAuditText bounds the texts of an entry that a client chooses freely.
 const maxAuditText = 512
 
-// audited is a request that is being recorded. It wraps the response to see the
+// auditWriter is a request that is being recorded. It wraps the response to see the
 // status. Its set methods do nothing on nil, which is a request without audit.
-type audited struct {
+type auditWriter struct {
 	http.ResponseWriter
 	entry audit.Entry
 }
 
 type auditKey struct{}
 
-func auditOf(ctx context.Context) *audited {
-	a, _ := ctx.Value(auditKey{}).(*audited)
+func auditOf(ctx context.Context) *auditWriter {
+	a, _ := ctx.Value(auditKey{}).(*auditWriter)
 	return a
 }
 
@@ -39,7 +39,7 @@ func (s *Server) auditRequests(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		a := &audited{ResponseWriter: w, entry: audit.Entry{
+		a := &auditWriter{ResponseWriter: w, entry: audit.Entry{
 			Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
 			Address: r.RemoteAddr, ForwardedFor: clip(forwardedFor(r), maxAuditText),
 			Method: clip(r.Method, maxAuditText), Path: clip(routePath(r.URL.Path), maxAuditText),
@@ -88,25 +88,25 @@ func outcomeOf(status int) string {
 
 func clip(text string, limit int) string { return text[:min(len(text), limit)] }
 
-func (a *audited) setUser(name string) {
+func (a *auditWriter) setUser(name string) {
 	if a != nil {
 		a.entry.User = name
 	}
 }
 
-func (a *audited) setClaimedUser(name string) {
+func (a *auditWriter) setClaimedUser(name string) {
 	if a != nil {
 		a.entry.ClaimedUser = name
 	}
 }
 
-func (a *audited) setKey(k store.Key) {
+func (a *auditWriter) setKey(k store.Key) {
 	if a != nil {
 		a.entry.Key = clip(k.String(), store.MaxKeyBytes)
 	}
 }
 
-func (a *audited) setBatch(ops []store.Command) {
+func (a *auditWriter) setBatch(ops []store.Command) {
 	if a == nil {
 		return
 	}
@@ -116,10 +116,10 @@ func (a *audited) setBatch(ops []store.Command) {
 }
 
 // WriteHeader implements http.ResponseWriter.
-func (a *audited) WriteHeader(status int) {
+func (a *auditWriter) WriteHeader(status int) {
 	a.entry.Status = status
 	a.ResponseWriter.WriteHeader(status)
 }
 
 // Unwrap lets http.ResponseController and package longpoll reach the connection.
-func (a *audited) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (a *auditWriter) Unwrap() http.ResponseWriter { return a.ResponseWriter }

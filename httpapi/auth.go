@@ -101,7 +101,7 @@ func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err erro
 	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrUnusable):
 		writeMessage(w, http.StatusBadRequest, err.Error())
 	default:
-		status, e := s.explain(r, err)
+		status, e := s.errorResponse(r, err)
 		writeMessage(w, status, e.Cause)
 	}
 }

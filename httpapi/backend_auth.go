@@ -12,13 +12,13 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// guardedBackend checks the caller's permissions on every call that reads or
+// authBackend checks the caller's permissions on every call that reads or
 // writes keys. Handlers have no other Backend, so the key that is checked is the
 // one that the store gets, however the request spelled it.
 //
 // A request is allowed or refused as a whole. Nothing is filtered, so counts and
 // cursors cannot tell of keys outside the grant.
-type guardedBackend struct {
+type authBackend struct {
 	Backend
 	guest *caller
 }
@@ -31,7 +31,7 @@ func mayRead(reads auth.Coverage, recursive bool) bool {
 
 // Get returns a file or a history to who may read its key, and a directory to who may read
 // everything in it.
-func (b *guardedBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
+func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
 	auditOf(ctx).setKey(r.Key)
 	grant, err := callerOf(ctx, b.guest).grant(ctx)
 	if err != nil {
@@ -53,7 +53,7 @@ func (b *guardedBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answe
 }
 
 // WaitIndex lets nobody wait who will be refused afterwards.
-func (b *guardedBackend) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+func (b *authBackend) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
 	grant, err := callerOf(ctx, b.guest).grant(ctx)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (b *guardedBackend) WaitIndex(ctx context.Context, key store.Key, index uin
 }
 
 // Watch registers a watcher that ends when its caller loses the permission.
-func (b *guardedBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
+func (b *authBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
 	auditOf(ctx).setKey(req.Key)
 	c := callerOf(ctx, b.guest)
 	grant, err := c.grant(ctx)
@@ -85,7 +85,7 @@ func (b *guardedBackend) Watch(ctx context.Context, req watch.Request) (*watch.W
 }
 
 // Do makes a change. A caller who may write but not read gets no values back.
-func (b *guardedBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
+func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
 	auditOf(ctx).setBatch(cmd.Batch)
 	c := callerOf(ctx, b.guest)
 	grant, err := c.grant(ctx)
@@ -109,7 +109,7 @@ func (b *guardedBackend) Do(ctx context.Context, cmd store.Command, seen uint64)
 }
 
 // checkCommand is checkWrite for a command or for all operations of a batch.
-func (b *guardedBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
+func (b *authBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
 	if cmd.Op != store.OpBatch {
 		return b.checkWrite(ctx, grant, cmd, nil)
 	}
@@ -127,7 +127,7 @@ func (b *guardedBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd
 
 // checkWrite returns an error unless grant allows all that cmd can do after the
 // earlier operations of its batch.
-func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command, earlier []store.Command) error {
+func (b *authBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command, earlier []store.Command) error {
 	writes := grant.Writes(cmd.Key)
 	allowed := writes.Node
 	switch {
@@ -150,7 +150,7 @@ func (b *guardedBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *
 
 // denyDirectory returns an error if there is a directory at key, or if the earlier
 // operations can make one.
-func (b *guardedBackend) denyDirectory(ctx context.Context, key store.Key, earlier []store.Command) error {
+func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier []store.Command) error {
 	for i := range earlier {
 		op := &earlier[i]
 		creates := op.Op == store.OpSet || op.Op == store.OpCreate || op.Op == store.OpCreateInOrder

@@ -131,7 +131,7 @@ func checkGrantCases(t *testing.T, address string) {
 // kinds end without an event having to come, and those of others go on.
 func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 	t.Helper()
-	bystander := openStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", basic("app:pw"))
+	unaffected := openStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", basic("app:pw"))
 	for _, revocation := range []auth.Command{
 		{Op: auth.OpDeleteUser, Name: "u1"},
 		{Op: auth.OpPutUser, Name: "u2", Hash: "another"},
@@ -155,7 +155,7 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 		}
 	}
 	setKey(t, b, "/app/a", "still watched")
-	readThrough(t, bystander, "still watched")
+	readThrough(t, unaffected, "still watched")
 }
 
 func expectEnd(t *testing.T, watch io.Reader) {

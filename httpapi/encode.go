@@ -166,9 +166,9 @@ func appendName(b []byte, start int, name string) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// plain says which ASCII characters stand for themselves in a JSON string.
+// jsonSafe says which ASCII characters stand for themselves in a JSON string.
 // The three of HTML do not: answers may end up in a page.
-var plain = func() (t [utf8.RuneSelf]bool) {
+var jsonSafe = func() (t [utf8.RuneSelf]bool) {
 	for c := ' '; c < utf8.RuneSelf; c++ {
 		t[c] = c != '"' && c != '\\' && c != '<' && c != '>' && c != '&'
 	}
@@ -189,7 +189,7 @@ func appendEscaped(b []byte, s string) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
-			if !plain[c] {
+			if !jsonSafe[c] {
 				b = append(b, s[done:i]...)
 				b = appendEscape(b, c)
 				done = i + 1

@@ -51,7 +51,7 @@ func statusOf(c store.Code) int {
 
 // writeError answers a request to the key space that failed.
 func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
-	status, e := s.explain(r, err)
+	status, e := s.errorResponse(r, err)
 	buf := takeBuffer()
 	defer buf.release()
 	buf.b = appendError(buf.b, e)
@@ -66,11 +66,11 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	writeBody(w, buf.b)
 }
 
-// explain turns an error into a status and what the client is told.
+// errorResponse turns an error into a status and what the client is told.
 //
 // Everything that is not the client's mistake has code 300, as in etcd: v2 clients
 // go to another member on any 5xx. The status is 503 if nothing was done.
-func (s *Server) explain(r *http.Request, err error) (int, *store.Error) {
+func (s *Server) errorResponse(r *http.Request, err error) (int, *store.Error) {
 	var refused *store.Error
 	var large *tooLargeError
 	var largeBatch *batchTooLargeError

@@ -31,7 +31,7 @@ func TestStatusOfEveryCode(t *testing.T) {
 	}
 }
 
-func TestExplain(t *testing.T) {
+func TestErrorResponse(t *testing.T) {
 	wrap := func(err error) error { return fmt.Errorf("cluster: propose: %w", err) }
 	tests := []struct {
 		err    error
@@ -50,7 +50,7 @@ func TestExplain(t *testing.T) {
 	}
 	s, r := &Server{log: zerolog.Nop()}, httptest.NewRequest(http.MethodPut, "/v2/keys/a", nil)
 	for _, tt := range tests {
-		if status, e := s.explain(r, tt.err); status != tt.status || *e != tt.want {
+		if status, e := s.errorResponse(r, tt.err); status != tt.status || *e != tt.want {
 			t.Errorf("%v: got %d %+v, want %d %+v", tt.err, status, *e, tt.status, tt.want)
 		}
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// eventsPatience is how long /v2/events waits for changes that this member has
+// eventsIndexWait is how long /v2/events waits for changes that this member has
 // applied to become visible to watchers of the root (design §3).
-const eventsPatience = 500 * time.Millisecond
+const eventsIndexWait = 500 * time.Millisecond
 
 // handleEvents answers with one page of the changes below a prefix.
 func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
@@ -47,7 +47,7 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	defer sub.close()
 	// Without a quorum the page ends earlier, and its index says so.
-	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsPatience)
+	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsIndexWait)
 	if err := s.writeEvents(w, sub, wait, &o); err != nil {
 		s.writeError(w, r, err)
 	}

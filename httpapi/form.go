@@ -41,7 +41,7 @@ const (
 	paramMaxBytes
 	paramDepth
 	paramKeysOnly
-	paramCountNodes
+	paramCount
 	paramHidden
 	paramAtIndex
 	paramMinIndex
@@ -54,10 +54,10 @@ const (
 	paramMatch
 	paramCase
 
-	paramCount
+	numParams
 )
 
-var paramNames = [paramCount]string{
+var paramNames = [numParams]string{
 	paramPrevIndex:        "prevIndex",
 	paramWaitIndex:        "waitIndex",
 	paramRecursive:        "recursive",
@@ -79,7 +79,7 @@ var paramNames = [paramCount]string{
 	paramMaxBytes:         "maxBytes",
 	paramDepth:            "depth",
 	paramKeysOnly:         "keysOnly",
-	paramCountNodes:       "count",
+	paramCount:            "count",
 	paramHidden:           "hidden",
 	paramAtIndex:          "atIndex",
 	paramMinIndex:         "minIndex",
@@ -110,8 +110,8 @@ func paramNamed(name string) (param, bool) {
 // whoever asks for one parameter after the other looks at err once.
 type form struct {
 	err    *store.Error
-	given  [paramCount]bool
-	values [paramCount]string
+	given  [numParams]bool
+	values [numParams]string
 }
 
 const formType = "application/x-www-form-urlencoded"

@@ -114,7 +114,7 @@ func FuzzForm(f *testing.F) {
 }
 
 // Every parameter's fault has the code and the text of the contract's table (§1.4).
-func TestParamFaults(t *testing.T) {
+func TestParamErrors(t *testing.T) {
 	tests := []struct {
 		method, query string
 		code          store.Code
@@ -154,7 +154,7 @@ func TestParamFaults(t *testing.T) {
 	}
 }
 
-func TestSwitches(t *testing.T) {
+func TestBoolParams(t *testing.T) {
 	for _, text := range []string{"1", "t", "T", "TRUE", "true", "True", "0", "f", "F", "FALSE", "false", "False"} {
 		f := parseForm(formRequest("GET", "wait="+text, "", ""))
 		want, _ := strconv.ParseBool(text)

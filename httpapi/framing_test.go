@@ -19,7 +19,7 @@ func TestChunkedRequests(t *testing.T) {
 	counted := form("content-LENGTH: 7", "value=1")
 	chunked := form("Transfer-Encoding: chunked", chunks)
 	both := form("CONTENT-length:7\r\nTransfer-Encoding: chunked", chunks)
-	for _, d := range twoDoors(t, 0) {
+	for _, d := range memberAndGateway(t, 0) {
 		for _, c := range []struct {
 			requests []string // each sent when the one before is answered
 			refused  bool     // the last answer

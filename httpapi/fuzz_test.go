@@ -36,7 +36,7 @@ func FuzzKeyRequest(f *testing.F) {
 		s.bodies.Receive(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			p, err := s.parseParams(r)
 			if err != nil {
-				if status, _ := s.explain(r, err); status >= http.StatusInternalServerError {
+				if status, _ := s.errorResponse(r, err); status >= http.StatusInternalServerError {
 					t.Fatalf("%d for %v", status, err)
 				}
 				return

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRequestsInFlight(t *testing.T) {
-	g := &gate{member: newMember(t), entered: make(chan struct{}), leave: make(chan struct{})}
+	g := &blockingMember{member: newMember(t), entered: make(chan struct{}), release: make(chan struct{})}
 	s := httpapi.NewServer(g, httpapi.Config{Admission: admission.Limits{InFlight: 3, InFlightPerAddress: 2}})
 	run(t, s)
 	ask := func(from, method, target, want string) {
@@ -38,7 +38,7 @@ func TestRequestsInFlight(t *testing.T) {
 	ask("10.0.0.2:1", "GET", "/v2/search?q=a&wait=true", "--max-inflight-requests is 3")
 	ask("[::1]:3", "GET", "/health", `"true"`)
 	ask("[::1]:3", "GET", "/v2/keys/old?wait=true&waitIndex=4", `"set"`)
-	close(g.leave)
+	close(g.release)
 	writes.Wait()
 	ask("[::1]:3", "GET", "/v2/keys", `"get"`)
 }

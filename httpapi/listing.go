@@ -28,11 +28,11 @@ const (
 	// in JSON a byte can become six.
 	longValue = writeChunk / 6
 
-	// piece is how much of a value is encoded at a time.
-	piece = 4 << 10
+	// valuePiece is how much of a value is encoded at a time.
+	valuePiece = 4 << 10
 
 	// slotWork is how much of store.Tree.Work a listing does before it yields its encoding slot.
-	turnWork = 1 << 20
+	slotWork = 1 << 20
 )
 
 // errHeadDone ends the making of an answer to HEAD when it is known that its
@@ -41,27 +41,27 @@ var errHeadDone = errors.New("HEAD needs no more")
 
 // listing is an answer in the making.
 type listing struct {
-	server *Server
-	w      http.ResponseWriter
-	r      *http.Request
-	answer cluster.Answer
-	buf    *buffer
-	share  budget.Share
-	begun  bool        // the head was sent, without a length
-	turn   bool        // one of server.turns is ours
-	open   []container // the nodes whose objects are not complete, the innermost last
+	server    *Server
+	w         http.ResponseWriter
+	r         *http.Request
+	answer    cluster.Answer
+	buf       *buffer
+	share     budget.Share
+	streaming bool       // the head was sent, without a length
+	hasSlot   bool       // one of server.turns is ours
+	open      []openNode // the nodes whose objects are not complete, the innermost last
 
 	options   readOptions
 	entered   []*store.Node // the subdirectories in which a page starts
 	charged   int           // bytes of buf that share holds for a page
-	turnStart int           // work() when next last took a turn
+	slotStart int           // work() when next last took a turn
 	matchWork int           // what a search has spent on matching, in the units of store.Tree.Work
 }
 
-// container is a node whose object is not complete.
-type container struct {
+// openNode is a node whose object is not complete.
+type openNode struct {
 	modified, created uint64
-	nodes             bool // something is in it
+	hasChildren       bool // something is in it
 }
 
 // newListing returns an answer that the caller closes.
@@ -75,7 +75,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, 
 	defer l.close()
 	switch err := l.write(); {
 	case err == nil, errors.Is(err, errHeadDone):
-	case !l.begun:
+	case !l.streaming:
 		s.writeError(w, r, err)
 	default:
 		if r.Context().Err() == nil {
@@ -86,7 +86,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, 
 }
 
 func (l *listing) close() {
-	l.endTurn()
+	l.releaseSlot()
 	l.share.Close()
 	l.buf.release()
 	closeTree(l.answer)
@@ -118,9 +118,9 @@ func (l *listing) write() error {
 
 // finish closes the outermost object and sends what is left.
 func (l *listing) finish() error {
-	l.endTurn()
+	l.releaseSlot()
 	l.buf.b = append(l.buf.b, "}\n"...)
-	if l.begun {
+	if l.streaming {
 		return l.send()
 	}
 	writeAnswer(l.w, http.StatusOK, l.answer, l.buf.b)
@@ -162,10 +162,10 @@ func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
 // next returns the next entry of the tree, nil at its end. An answer that reads
 // much and sends little takes turns with the others here.
 func (l *listing) next() (*store.Entry, error) {
-	if work := l.work(); work-l.turnStart >= turnWork {
-		l.turnStart = work
-		l.endTurn()
-		if err := l.takeTurn(); err != nil {
+	if work := l.work(); work-l.slotStart >= slotWork {
+		l.slotStart = work
+		l.releaseSlot()
+		if err := l.acquireSlot(); err != nil {
 			return nil, err
 		}
 	}
@@ -177,11 +177,11 @@ func (l *listing) add(e *store.Entry) error {
 	for len(l.open) > e.Level {
 		l.end()
 	}
-	if dir := &l.open[e.Level-1]; dir.nodes {
+	if dir := &l.open[e.Level-1]; dir.hasChildren {
 		l.buf.b = append(l.buf.b, ',')
 	} else {
 		l.buf.b = append(l.buf.b, `,"nodes":[`...)
-		dir.nodes = true
+		dir.hasChildren = true
 	}
 	return l.begin(&e.Node, e.Large)
 }
@@ -192,16 +192,16 @@ const notFirst = -1
 // begin writes the object of a node up to where its nodes come. large is the
 // length of a value that is still to be read.
 func (l *listing) begin(n *store.Node, large int) error {
-	l.open = append(l.open, container{modified: n.ModifiedIndex, created: n.CreatedIndex})
+	l.open = append(l.open, openNode{modified: n.ModifiedIndex, created: n.CreatedIndex})
 	l.buf.b = append(l.buf.b, '{')
 	l.buf.b = appendKey(l.buf.b, n)
 	if !n.Dir && !l.options.keysOnly {
 		l.buf.b = append(l.buf.b, `,"value":"`...)
 		var err error
 		if large > 0 {
-			err = l.large(large)
+			err = l.largeValue(large)
 		} else {
-			err = l.text(n.Value)
+			err = l.value(n.Value)
 		}
 		if err != nil {
 			return err
@@ -216,20 +216,20 @@ func (l *listing) end() {
 	last := len(l.open) - 1
 	n := l.open[last]
 	l.open = l.open[:last]
-	if n.nodes {
+	if n.hasChildren {
 		l.buf.b = append(l.buf.b, ']')
 	}
 	l.buf.b = appendIndexes(l.buf.b, notFirst, n.modified, n.created)
 	l.buf.b = append(l.buf.b, '}')
 }
 
-// text writes a value from after its opening quote.
-func (l *listing) text(s string) error {
+// value writes a value from after its opening quote.
+func (l *listing) value(s string) error {
 	if l.options.base64 {
-		return l.textInBase64(s)
+		return l.valueInBase64(s)
 	}
-	for len(s) > piece {
-		n := cutRunes(s, piece)
+	for len(s) > valuePiece {
+		n := cutRunes(s, valuePiece)
 		l.buf.b = appendEscaped(l.buf.b, s[:n])
 		s = s[n:]
 		if err := l.flush(); err != nil {
@@ -240,9 +240,9 @@ func (l *listing) text(s string) error {
 	return nil
 }
 
-func (l *listing) textInBase64(s string) error {
+func (l *listing) valueInBase64(s string) error {
 	for s != "" {
-		n := min(len(s), piece/3*3) // only the last piece may need padding
+		n := min(len(s), valuePiece/3*3) // only the last piece may need padding
 		l.buf.b = base64.StdEncoding.AppendEncode(l.buf.b, []byte(s[:n]))
 		s = s[n:]
 		if err := l.flush(); err != nil {
@@ -264,14 +264,14 @@ func cutRunes(s string, n int) int {
 	return n
 }
 
-// large reads the value of the tree's last entry and writes it, when there is
+// largeValue reads the value of the tree's last entry and writes it, when there is
 // memory for it.
-func (l *listing) large(size int) error {
-	if !l.begun {
+func (l *listing) largeValue(size int) error {
+	if !l.streaming {
 		if !l.share.Take(size) {
 			return budget.ErrExhausted
 		}
-	} else if err := l.wait(size); err != nil {
+	} else if err := l.awaitMemory(size); err != nil {
 		return err
 	}
 	defer l.share.Return(size)
@@ -279,19 +279,19 @@ func (l *listing) large(size int) error {
 	if err != nil {
 		return err
 	}
-	return l.text(value)
+	return l.value(value)
 }
 
-// wait takes memory that an answer which has begun cannot do without. For longer than a client
+// awaitMemory takes memory that an answer which has begun cannot do without. For longer than a client
 // may take for a chunk it is not worth waiting: then those who hold it do not read.
-func (l *listing) wait(size int) error {
-	l.endTurn()
+func (l *listing) awaitMemory(size int) error {
+	l.releaseSlot()
 	ctx, cancel := context.WithTimeout(l.r.Context(), l.server.writeTimeout)
 	defer cancel()
 	if err := l.share.Wait(ctx, size); err != nil {
 		return fmt.Errorf("%w: %w", budget.ErrExhausted, err)
 	}
-	return l.takeTurn()
+	return l.acquireSlot()
 }
 
 // flush sends what is there if it is a chunk. A page is kept until it is complete.
@@ -307,19 +307,19 @@ func (l *listing) flush() error {
 		l.w.WriteHeader(http.StatusOK)
 		return errHeadDone
 	}
-	if !l.begun {
+	if !l.streaming {
 		if !l.share.Take(streamBytes) {
 			return budget.ErrExhausted
 		}
 		startAnswer(l.w.Header(), l.answer, -1)
 		l.w.WriteHeader(http.StatusOK)
-		l.begun = true
+		l.streaming = true
 	}
-	l.endTurn()
+	l.releaseSlot()
 	if err := l.send(); err != nil {
 		return err
 	}
-	return l.takeTurn()
+	return l.acquireSlot()
 }
 
 // send sends what is there to a client that has time to take it.
@@ -330,21 +330,21 @@ func (l *listing) send() error {
 	return err
 }
 
-// takeTurn waits until fewer long answers than server.turns are being encoded, so that
+// acquireSlot waits until fewer long answers than server.turns are being encoded, so that
 // there is always a processor for others.
-func (l *listing) takeTurn() error {
+func (l *listing) acquireSlot() error {
 	select {
-	case l.server.turns <- struct{}{}:
-		l.turn = true
+	case l.server.encodeSlots <- struct{}{}:
+		l.hasSlot = true
 		return nil
 	case <-l.r.Context().Done():
 		return l.r.Context().Err()
 	}
 }
 
-func (l *listing) endTurn() {
-	if l.turn {
-		<-l.server.turns
-		l.turn = false
+func (l *listing) releaseSlot() {
+	if l.hasSlot {
+		<-l.server.encodeSlots
+		l.hasSlot = false
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// whole returns what a GET of k must answer, made in memory by encoding/json.
-func whole(t *testing.T, m *member, k store.Key, recursive bool) string {
+// wantListing returns what a GET of k must answer, made in memory by encoding/json.
+func wantListing(t *testing.T, m *member, k store.Key, recursive bool) string {
 	t.Helper()
 	found, refused := m.st.Read(k, recursive)
 	if refused != nil {
@@ -43,8 +43,8 @@ func randomText(random *rand.Rand, length int) string {
 	return b.String()
 }
 
-// plant fills a member with a tree of some thousand nodes and returns its directories.
-func plant(m *member, random *rand.Rand) (dirs []store.Key) {
+// fillTree fills a member with a tree of some thousand nodes and returns its directories.
+func fillTree(m *member, random *rand.Rand) (dirs []store.Key) {
 	dirs = []store.Key{{}}
 	for i := range 1500 {
 		dir := dirs[random.IntN(len(dirs))]
@@ -70,14 +70,14 @@ func plant(m *member, random *rand.Rand) (dirs []store.Key) {
 func TestListingAsEncodingJSON(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	dirs := plant(m, rand.New(rand.NewPCG(1, 2)))
+	dirs := fillTree(m, rand.New(rand.NewPCG(1, 2)))
 	address := serve(t, m, httpapi.Config{})
 	var streamed int
 	for _, dir := range dirs {
 		for _, recursive := range []bool{false, true} {
 			target := fmt.Sprintf("/v2/keys%s?recursive=%t", dir, recursive)
 			resp, got := request(t, address, "GET", target, "")
-			if want := whole(t, m, dir, recursive); got != want {
+			if want := wantListing(t, m, dir, recursive); got != want {
 				t.Fatalf("%s: %d bytes, want %d; %s", target, len(got), len(want), firstDifference(got, want))
 			}
 			if resp.ContentLength < 0 {
@@ -111,19 +111,19 @@ func TestLongValues(t *testing.T) {
 	for _, length := range []int{10_000, 10_923, 11_000, 65_536, 70_000, 1 << 20} {
 		value := randomText(random, length)
 		set(m, "/long", value)
-		if _, got := request(t, address, "GET", "/v2/keys/long", ""); got != whole(t, m, store.ParseKey("/long"), false) {
+		if _, got := request(t, address, "GET", "/v2/keys/long", ""); got != wantListing(t, m, store.ParseKey("/long"), false) {
 			t.Errorf("a value of %d bytes is answered with others", len(value))
 		}
 	}
 }
 
-// enough is more than the buffers of a connection take.
-const enough = 12 << 20
+// socketOverflowBytes is more than the buffers of a connection take.
+const socketOverflowBytes = 12 << 20
 
 // fillDir makes a directory whose listing is longer than enough.
 func fillDir(m *member) {
 	value := strings.Repeat("0123456789abcdef", 3<<10)
-	for i := range enough/len(value) + 1 {
+	for i := range socketOverflowBytes/len(value) + 1 {
 		set(m, fmt.Sprintf("/big/k%d", i), value)
 	}
 }
@@ -148,7 +148,7 @@ func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response)
 }
 
 // What is large is refused while others hold the memory, and what is small is not.
-func TestBusy(t *testing.T) {
+func TestMemoryExhausted(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	fillDir(m)
@@ -174,11 +174,11 @@ func TestBusy(t *testing.T) {
 		}
 	}
 	release()
-	if body, err := io.ReadAll(resp.Body); err != nil || string(body) != whole(t, m, store.ParseKey("/big"), false) {
+	if body, err := io.ReadAll(resp.Body); err != nil || string(body) != wantListing(t, m, store.ParseKey("/big"), false) {
 		t.Errorf("the answer that had begun: %d bytes, %v", len(body), err)
 	}
 	eventually(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
-	if _, body := request(t, address, "GET", "/v2/keys/big", ""); body != whole(t, m, store.ParseKey("/big"), false) {
+	if _, body := request(t, address, "GET", "/v2/keys/big", ""); body != wantListing(t, m, store.ParseKey("/big"), false) {
 		t.Error("not served again")
 	}
 }

@@ -45,7 +45,7 @@ func (f *form) readOptions() readOptions {
 		base64:    f.base64(),
 		keysOnly:  f.bool(paramKeysOnly),
 		hidden:    f.bool(paramHidden),
-		count:     f.bool(paramCountNodes),
+		count:     f.bool(paramCount),
 		depth:     f.number(paramDepth, math.MaxInt32),
 		paged:     f.given[paramLimit] || f.given[paramMaxBytes] || f.given[paramAfter],
 		limit:     f.number(paramLimit, maxLimit),

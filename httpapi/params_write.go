@@ -15,7 +15,7 @@ import (
 
 // hasRawBody reports whether the body of a PUT or POST is the value and not a form.
 func hasRawBody(r *http.Request) bool {
-	return strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) && httpserver.IsOn(r, paramNames[paramRaw])
+	return strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) && httpserver.BoolParameter(r, paramNames[paramRaw])
 }
 
 // takeRawBody reads the parameters of a request whose body is the value.

@@ -20,19 +20,19 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 )
 
-// door is a way to a member.
-type door struct {
+// frontend is a way to a member.
+type frontend struct {
 	name    string
 	address string
 	member  *member
 }
 
-// twoDoors returns a member's own port and a gateway before another, equal member.
-func twoDoors(t *testing.T, grace time.Duration) []door {
+// memberAndGateway returns a member's own port and a gateway before another, equal member.
+func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 	t.Helper()
 	direct, behind := newMember(t), newMember(t)
 	c := httpapi.Config{BodyGrace: grace, CORS: []string{"http://page"}}
-	return []door{
+	return []frontend{
 		{"member", serve(t, direct, c), direct},
 		{"gateway", serveGateway(t, serve(t, behind, c), grace), behind},
 	}
@@ -56,7 +56,7 @@ func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		if err := g.Close(ctx); err != nil {
 			t.Errorf("close the gateway: %v", err)
@@ -73,8 +73,8 @@ func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	return address
 }
 
-// say sends text and nothing more, and returns all that is answered.
-func say(t *testing.T, address, text string) string {
+// sendRaw sends text and nothing more, and returns all that is answered.
+func sendRaw(t *testing.T, address, text string) string {
 	t.Helper()
 	c := openConn(t, address)
 	if _, err := io.WriteString(c, text); err != nil {
@@ -90,13 +90,13 @@ func say(t *testing.T, address, text string) string {
 	return string(answer)
 }
 
-// sayInTime is say for a watch at a gateway, which has a second to answer a client
+// sendRawToGateway is say for a watch at a gateway, which has a second to answer a client
 // that sends no more. A busy machine may need that for itself: then it is asked again.
-func sayInTime(t *testing.T, address, text string) string {
+func sendRawToGateway(t *testing.T, address, text string) string {
 	t.Helper()
 	for {
 		asked := time.Now()
-		answer := say(t, address, text)
+		answer := sendRaw(t, address, text)
 		if time.Since(asked) < time.Second || !strings.Contains(text, "wait=true") {
 			return answer
 		}
@@ -112,10 +112,10 @@ func sortHead(answer string) string {
 	return strings.Join(lines, "\n") + "\n\n" + body
 }
 
-// TestTwoDoors sends the same to a member and to a gateway, and wants the same
+// TestGatewayAnswersLikeMember sends the same to a member and to a gateway, and wants the same
 // answers to the letter. The client closes its half of the connection when it
 // has asked.
-func TestTwoDoors(t *testing.T) {
+func TestGatewayAnswersLikeMember(t *testing.T) {
 	t.Parallel()
 	const form = "Content-Type: application/x-www-form-urlencoded\r\n"
 	heads := []string{
@@ -149,9 +149,9 @@ func TestTwoDoors(t *testing.T) {
 	for _, path := range routes(t) {
 		heads = append(heads, "HEAD "+path+" HTTP/1.1\r\nHost: x\r\n\r\n", "PATCH "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
 	}
-	doors := twoDoors(t, 0)
+	frontends := memberAndGateway(t, 0)
 	for _, text := range heads {
-		want, got := say(t, doors[0].address, text), sayInTime(t, doors[1].address, text)
+		want, got := sendRaw(t, frontends[0].address, text), sendRawToGateway(t, frontends[1].address, text)
 		if diff := cmp.Diff(sortHead(want), sortHead(got)); diff != "" || want == "" {
 			t.Errorf("%q: (-member +gateway)\n%s", text, diff)
 		}
@@ -175,18 +175,18 @@ var unfinished = map[string]string{
 	"half a size": "Transfer-Encoding: chunked\r\n\r\n7",
 }
 
-// TestCutBody breaks off the bodies of requests of all kinds: whatever the
+// TestTruncatedBody breaks off the bodies of requests of all kinds: whatever the
 // route, the method and the type, the answer is an error and nothing is done.
-func TestCutBody(t *testing.T) {
+func TestTruncatedBody(t *testing.T) {
 	t.Parallel()
-	for _, d := range twoDoors(t, 0) {
+	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "kept")
 		_, before, _ := d.member.st.Digest()
 		for _, path := range routes(t) {
 			for _, method := range []string{"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"} {
 				for name, rest := range unfinished {
 					for _, contentType := range []string{"", "Content-Type: application/json\r\n", "Content-Type: application/x-www-form-urlencoded\r\n"} {
-						answer := say(t, d.address, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+contentType+rest)
+						answer := sendRaw(t, d.address, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+contentType+rest)
 						expectRefusal(t, answer, 400, "the body of the request did not arrive", d.name, method, path, name, contentType)
 					}
 				}
@@ -201,7 +201,7 @@ func TestCutBody(t *testing.T) {
 // TestSlowBody waits with the rest of a body for longer than is allowed.
 func TestSlowBody(t *testing.T) {
 	t.Parallel()
-	for _, d := range twoDoors(t, 20*time.Millisecond) {
+	for _, d := range memberAndGateway(t, 20*time.Millisecond) {
 		for _, path := range routes(t) {
 			for _, method := range []string{"GET", "POST", "PATCH"} {
 				c := openConn(t, d.address)
@@ -235,7 +235,7 @@ func expectRefusal(t *testing.T, answer string, status int, cause string, what .
 // TestHead wants for every GET that there is a HEAD with the same head.
 func TestHead(t *testing.T) {
 	t.Parallel()
-	for _, d := range twoDoors(t, 0) {
+	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "1")
 		for _, path := range append(routes(t), "/v2/keys/a?quorum=true", "/v2/members") {
 			if strings.HasPrefix(path, "/v2/auth/") {

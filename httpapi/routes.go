@@ -17,7 +17,7 @@ func (s *Server) routes() http.Handler {
 	r.Use(s.recoverPanic)
 	r.Use(httpserver.Hosts(s.config.Hosts).Allow, s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
 	r.Use(s.limiter.Concurrency)
-	r.Use(s.auditRequests, s.guard, s.limitRate) // a route is for root only unless access.go has a rule for it
+	r.Use(s.auditRequests, s.authorize, s.limitRate) // a route is for root only unless access.go has a rule for it
 	r.NotFound(http.NotFound)
 
 	// The key space: /v2/keys and everything below, see routePath.

@@ -26,8 +26,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the server answers into testdata")
 
-// patience bounds every wait for an answer.
-const patience = time.Minute
+// testTimeout bounds every wait for an answer.
+const testTimeout = time.Minute
 
 // TestScripts sends the requests in testdata/*.txt and compares the answers to
 // the byte. A step of a script is a line, perhaps with lines of request headers
@@ -282,7 +282,7 @@ func dial(address string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		return nil, err
 	}
 	return &conn{c, bufio.NewReader(c)}, nil

@@ -120,9 +120,9 @@ type Server struct {
 	waiting  atomic.Pointer[string]       // what the start waits for
 	failures zerolog.Logger               // for lines that every request could cause
 
-	memory  *budget.Budget // held for clients, beside what is small
-	turns   chan struct{}  // holds one for each long answer being encoded, not sent
-	backups chan struct{}  // holds one for each backup being served
+	memory      *budget.Budget // held for clients, beside what is small
+	encodeSlots chan struct{}  // holds one for each long answer being encoded, not sent
+	backups     chan struct{}  // holds one for each backup being served
 
 	// clusterID is the value of X-Etcd-Cluster-Id, shared by all answers.
 	clusterID []string
@@ -131,15 +131,15 @@ type Server struct {
 
 	// closing is done when Close begins. It ends waiting, and nothing else:
 	// requests have until the end of Close to finish.
-	closing context.Context
-	close   context.CancelFunc
+	closing    context.Context
+	beginClose context.CancelFunc
 
-	parked      *longpoll.Lot // watches
-	serveParked sync.Once
-	serving     sync.WaitGroup // of what comes back from parked
+	longPolls     *longpoll.Pool // watches
+	serveHandoffs sync.Once
+	serving       sync.WaitGroup // of what comes back from parked
 
-	// cut ends the context of every request.
-	cut context.CancelFunc
+	// cancelRequests ends the context of every request.
+	cancelRequests context.CancelFunc
 }
 
 // NewServer returns a Server that serves b, which must know its cluster's id
@@ -170,17 +170,17 @@ func newServer(c Config) *Server {
 		bodies:       httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
 		writeTimeout: c.Limits.WriteTimeout,
 		memory:       memory,
-		turns:        make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		encodeSlots:  make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		backups:      make(chan struct{}, maxBackups),
 		validator:    newValidator(),
 		passwords:    password.NewChecker(c.BcryptCost),
 	}
-	s.closing, s.close = context.WithCancel(context.Background())
+	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cut := context.WithCancel(context.Background())
-	s.cut = cut
+	s.cancelRequests = cut
 	s.failures = s.log.Sample(&zerolog.BurstSampler{Burst: maxFailures, Period: failuresPeriod})
-	handler := c.Observer.Wrap(http.HandlerFunc(s.serveNow))
-	s.parked = longpoll.New(longpoll.Config{
+	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
+	s.longPolls = longpoll.New(longpoll.Config{
 		Handler:       handler,
 		Context:       base,
 		Encode:        encodeEvent,
@@ -190,7 +190,7 @@ func newServer(c Config) *Server {
 		IdleTimeout:   c.Limits.IdleTimeout,
 		Logger:        s.log,
 	})
-	s.limiter = admission.New(c.Admission, s.parked.Watches)
+	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
 	s.http = httpserver.New(handler, base, c.Limits, s.log)
 	return s
 }
@@ -200,18 +200,18 @@ func newServer(c Config) *Server {
 func (s *Server) Start(b Backend) {
 	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
 	s.guest = &caller{users: b}
-	s.backend = &guardedBackend{Backend: b, guest: s.guest}
+	s.backend = &authBackend{Backend: b, guest: s.guest}
 	users, _ := b.LocalAuth()
 	s.warnOfOpenGuest(users)
 	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
-	s.handle(s.routes())
+	s.setHandler(s.routes())
 }
 
-// handle makes h answer the requests that come from now on.
-func (s *Server) handle(h http.Handler) { s.handler.Store(&h) }
+// setHandler makes h answer the requests that come from now on.
+func (s *Server) setHandler(h http.Handler) { s.handler.Store(&h) }
 
-// serveNow answers a request as the member can at that moment.
-func (s *Server) serveNow(w http.ResponseWriter, r *http.Request) {
+// serveHTTP answers a request as the member can at that moment.
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.drainer.Draining() {
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refusal does not reach the routes
 	}
@@ -226,11 +226,11 @@ func (s *Server) Checks() http.Handler { return httpserver.Checks(s.http.Handler
 // Serve accepts connections from l until Close, closes l and returns nil, or
 // returns the error that broke l. It may be called for several listeners.
 func (s *Server) Serve(l net.Listener) error {
-	s.serveParked.Do(func() {
+	s.serveHandoffs.Do(func() {
 		// It cannot break, only end.
-		s.serving.Go(func() { _ = s.http.Serve(s.parked.Listener()) })
+		s.serving.Go(func() { _ = s.http.Serve(s.longPolls.Listener()) })
 	})
-	if err := s.http.Serve(s.parked.Admit(l)); !errors.Is(err, http.ErrServerClosed) {
+	if err := s.http.Serve(s.longPolls.Intercept(l)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
@@ -243,11 +243,11 @@ func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
 // requests to finish. When ctx ends first, what is left is cut off and the
 // error is ctx's.
 func (s *Server) Close(ctx context.Context) error {
-	s.close()
+	s.beginClose()
 	watches := make(chan error, 1)
-	go func() { watches <- s.parked.Close(ctx) }()
+	go func() { watches <- s.longPolls.Close(ctx) }()
 	err := s.http.Shutdown(ctx)
-	s.cut()
+	s.cancelRequests()
 	if err != nil {
 		err = errors.Join(err, s.http.Close())
 	}

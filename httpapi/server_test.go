@@ -20,27 +20,27 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// gate is a member whose writes wait for leave.
-type gate struct {
+// blockingMember is a member whose writes wait for leave.
+type blockingMember struct {
 	*member
-	entered, leave chan struct{}
+	entered, release chan struct{}
 }
 
-func (g *gate) Do(ctx context.Context, c store.Command, seen uint64) (cluster.Answer, error) {
+func (g *blockingMember) Do(ctx context.Context, c store.Command, seen uint64) (cluster.Answer, error) {
 	g.entered <- struct{}{}
 	select {
-	case <-g.leave:
+	case <-g.release:
 		return g.member.Do(ctx, c, seen)
 	case <-ctx.Done():
 		return cluster.Answer{}, fmt.Errorf("%w: %w", cluster.ErrStopped, ctx.Err())
 	}
 }
 
-// startGated starts a server with one write in progress, whose answer will
+// startBlockedWrite starts a server with one write in progress, whose answer will
 // come on the channel.
-func startGated(t *testing.T, m *member) (g *gate, s *httpapi.Server, address string, answer chan string) {
+func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.Server, address string, answer chan string) {
 	t.Helper()
-	g = &gate{m, make(chan struct{}), make(chan struct{})}
+	g = &blockingMember{m, make(chan struct{}), make(chan struct{})}
 	s = httpapi.NewServer(g, httpapi.Config{Logger: zerolog.Nop()})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -76,7 +76,7 @@ func startGated(t *testing.T, m *member) (g *gate, s *httpapi.Server, address st
 func TestCloseDrains(t *testing.T) {
 	m := newMember(t)
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
-	g, s, address, answer := startGated(t, m)
+	g, s, address, answer := startBlockedWrite(t, m)
 	c, err := dial(address)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ func TestCloseDrains(t *testing.T) {
 		t.Errorf("closed before the write was through: %v", err)
 	default:
 	}
-	close(g.leave)
+	close(g.release)
 	if got := <-answer; got != "201 Created" {
 		t.Errorf("the write in progress got %s", got)
 	}
@@ -111,7 +111,7 @@ func TestCloseDrains(t *testing.T) {
 
 // What is not through when Close's time is up is cut off.
 func TestCloseCutsOff(t *testing.T) {
-	_, s, _, answer := startGated(t, newMember(t))
+	_, s, _, answer := startBlockedWrite(t, newMember(t))
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.Close(ctx); err == nil {

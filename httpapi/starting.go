@@ -17,7 +17,7 @@ const retryStarting = "1"
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.Waiting("the member is about to start")
-	s.handle(http.HandlerFunc(s.answerStarting))
+	s.setHandler(http.HandlerFunc(s.answerStarting))
 	return s
 }
 

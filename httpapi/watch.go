@@ -25,5 +25,5 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	}
 	startAnswer(w.Header(), answer, -1)
 	w.Header()["X-Accel-Buffering"] = noBuffering
-	s.parked.Park(w, r, watcher, p.stream)
+	s.longPolls.Park(w, r, watcher, p.stream)
 }

@@ -62,7 +62,7 @@ func (s *Server) awaitEvent(w http.ResponseWriter, sub *subscription, base64 boo
 
 // refuseEventStream reports an error so that a browser's EventSource can act on it.
 func (s *Server) refuseEventStream(w http.ResponseWriter, r *http.Request, err error) {
-	switch status, e := s.explain(r, err); {
+	switch status, e := s.errorResponse(r, err); {
 	case e.Code == store.CodeEventIndexCleared:
 		httpserver.StartEventStream(w)
 		writeBody(w, append(appendError([]byte("event: cleared\ndata: "), e), '\n'))

@@ -139,7 +139,7 @@ func TestSlowReaderGetsEverything(t *testing.T) {
 	_, c, resp, last := overrun(t)
 	body := bufio.NewReader(resp.Body)
 	for index := 4; index <= last; index++ {
-		_ = c.SetDeadline(time.Now().Add(patience)) // for each: reading the past is slow with the race detector
+		_ = c.SetDeadline(time.Now().Add(testTimeout)) // for each: reading the past is slow with the race detector
 		line, err := body.ReadString('\n')
 		if want := fmt.Sprintf(`"modifiedIndex":%d,`, index); err != nil || !strings.Contains(line, want) {
 			t.Fatalf("event %d: %.50q…, %v", index, line, err)
@@ -157,7 +157,7 @@ func TestStuckReaderIsCutOff(t *testing.T) {
 	stacks := make([]byte, 4<<20)
 	streaming := func() bool {
 		n := runtime.Stack(stacks, true)
-		return bytes.Contains(stacks[:n], []byte(".writeSlowly("))
+		return bytes.Contains(stacks[:n], []byte(".writeBlocking("))
 	}
 	if !streaming() {
 		t.Fatal("its goroutine is not to be seen")
@@ -212,7 +212,7 @@ func TestLongPollAfterLongPoll(t *testing.T) {
 	})
 	c := openConn(t, address)
 	next := uint64(4)
-	for deadline := time.Now().Add(patience); next < 4+writes; {
+	for deadline := time.Now().Add(testTimeout); next < 4+writes; {
 		resp, err := c.do("GET", fmt.Sprintf("/v2/keys/a?wait=true&waitIndex=%d", next), "", nil)
 		if err != nil {
 			t.Fatal(err)

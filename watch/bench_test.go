@@ -161,7 +161,7 @@ func BenchmarkIdleWatchers(b *testing.B) {
 					key = fmt.Sprintf("/bench/key%d", i)
 				}
 				w := watchOrFail(b, h, Request{Key: store.ParseKey(key)})
-				if _, err := w.Next(atOnce{b.Context()}); err != nil {
+				if _, err := w.Next(nonBlocking{b.Context()}); err != nil {
 					b.Fatal(err)
 				}
 				ws = append(ws, w)

@@ -14,10 +14,10 @@ const (
 	pageBytes  = 64 << 10 // of keys and values in a page from the Source, unless it is one event
 )
 
-// checkKept returns an error if the history no longer has from. The tail is
+// checkRetained returns an error if the history no longer has from. The tail is
 // not asked although it may have more: what counts as cleared must be the same
 // on every member and after every restart.
-func (h *Hub) checkKept(from, last uint64) error {
+func (h *Hub) checkRetained(from, last uint64) error {
 	_, _, err := h.src.ReadHistory(store.HistoryQuery{From: from, To: from})
 	if cleared := asCleared(err); cleared != nil {
 		return &store.Error{Code: cleared.Code, Cause: cleared.Cause, Index: last}
@@ -43,11 +43,11 @@ func (h *Hub) goLiveLocked(w *Watcher) {
 	w.setLive()
 }
 
-// advance moves the cursor of w on by one page of the tail, or of the Source
+// catchUp moves the cursor of w on by one page of the tail, or of the Source
 // if the tail does not reach back that far. The last page of the tail and the
 // registration are one step under the lock: no event can fall between them.
 // Only the reader of w calls it.
-func (h *Hub) advance(w *Watcher) error {
+func (h *Hub) catchUp(w *Watcher) error {
 	var buf [pageEvents]*store.Event
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -56,7 +56,7 @@ func (h *Hub) advance(w *Watcher) error {
 	}
 	i, ok := h.tail.find(w.pos)
 	if !ok {
-		return h.readBackLocked(w)
+		return h.readSourceLocked(w)
 	}
 	page := h.tail.page(i, buf[:])
 	if len(page) < h.tail.n-i {
@@ -64,21 +64,21 @@ func (h *Hub) advance(w *Watcher) error {
 		done := w.scan(page)
 		h.mu.Lock()
 		if done {
-			h.endLocked(w, served)
+			h.endLocked(w, endServed)
 		}
 		return nil
 	}
 	if w.scan(page) {
-		h.endLocked(w, served)
+		h.endLocked(w, endServed)
 		return nil
 	}
 	h.goLiveLocked(w)
 	return nil
 }
 
-// readBackLocked moves the cursor of w on by one page of the Source. It lets
+// readSourceLocked moves the cursor of w on by one page of the Source. It lets
 // go of h.mu while it reads.
-func (h *Hub) readBackLocked(w *Watcher) error {
+func (h *Hub) readSourceLocked(w *Watcher) error {
 	q := store.HistoryQuery{From: w.pos, To: h.last, Scope: w.req.scope(), Events: 1, Bytes: pageBytes}
 	if w.req.Stream {
 		q.Events = pageEvents
@@ -89,14 +89,14 @@ func (h *Hub) readBackLocked(w *Watcher) error {
 	if err == nil {
 		w.page, w.pos = append(w.page, events...), next
 		if !w.req.Stream && len(events) > 0 {
-			h.endLocked(w, served)
+			h.endLocked(w, endServed)
 		}
 		return nil
 	}
 	if _, ok := h.all[w]; !ok {
 		return nil // ended meanwhile, perhaps together with the Source
 	}
-	h.endLocked(w, cut)
+	h.endLocked(w, endDropped)
 	if asCleared(err) == nil {
 		return fmt.Errorf("watch: read the history from index %d: %w", w.pos, err)
 	}

@@ -19,8 +19,8 @@ func TestStreamReplaysThenGoesLive(t *testing.T) {
 		{"from the source", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStage(c.tail)
-			s.past.page = 100 // it may find nothing before it has got to the end
+			s := newFixture(c.tail)
+			s.history.page = 100 // it may find nothing before it has got to the end
 			var want []uint64
 			for i := uint64(1); i <= 1000; i++ {
 				key := "/b"
@@ -28,40 +28,40 @@ func TestStreamReplaysThenGoesLive(t *testing.T) {
 					key = "/a"
 					want = append(want, i)
 				}
-				s.happen(change(i, key))
+				s.commit(change(i, key))
 			}
 			w := s.mustWatch(t, "/a", stream, from(5))
-			s.happen(change(1001, "/a"), change(1002, "/a"))
+			s.commit(change(1001, "/a"), change(1002, "/a"))
 			expect(t, w, false, append(want, 1001, 1002)...)
-			s.happen(change(1003, "/a"), change(1004, "/b"), change(1005, "/a"))
+			s.commit(change(1003, "/a"), change(1004, "/b"), change(1005, "/a"))
 			expect(t, w, false, 1003, 1005)
 		})
 	}
 }
 
 func TestTailIsOnlyACache(t *testing.T) {
-	s := newStage(1 << 20)
+	s := newFixture(1 << 20)
 	for i := uint64(1); i <= 10; i++ {
-		s.happen(change(i, "/a"))
+		s.commit(change(i, "/a"))
 	}
-	calls := s.past.calls()
+	calls := s.history.calls()
 	expect(t, s.mustWatch(t, "/a", stream, from(8)), false, 8, 9, 10)
-	if n := s.past.calls() - calls; n != 1 {
+	if n := s.history.calls() - calls; n != 1 {
 		t.Errorf("the source was asked %d times, want once, whether it has the index", n)
 	}
 	expect(t, s.mustWatch(t, "/a", stream, from(11)), false)
-	if n := s.past.calls() - calls; n != 1 {
+	if n := s.history.calls() - calls; n != 1 {
 		t.Errorf("the source was asked for an index to come")
 	}
 }
 
 // The tail may have what the history has dropped, and on another member not.
 func TestClearedThoughStillInTheTail(t *testing.T) {
-	s := newStage(1 << 20)
+	s := newFixture(1 << 20)
 	for i := uint64(1); i <= 10; i++ {
-		s.happen(change(i, "/a"))
+		s.commit(change(i, "/a"))
 	}
-	s.past.clearBelow(4)
+	s.history.clearBelow(4)
 	_, err := s.Watch(Request{Key: store.ParseKey("/a"), From: 3})
 	want := &store.Error{Code: store.CodeEventIndexCleared, Cause: "the requested history has been cleared [4/3]", Index: 10}
 	var got *store.Error
@@ -75,15 +75,15 @@ func TestClearedThoughStillInTheTail(t *testing.T) {
 }
 
 func TestStreamThatFallsBehindTheHistoryEnds(t *testing.T) {
-	s := newStage(1)
+	s := newFixture(1)
 	for i := uint64(1); i <= pageEvents+100; i++ {
-		s.happen(change(i, "/a"))
+		s.commit(change(i, "/a"))
 	}
 	w := s.mustWatch(t, "/a", stream, from(1))
 	if e, err := w.Next(deadline(t)); err != nil || e.Index != 1 {
 		t.Fatal(e, err)
 	}
-	s.past.clearBelow(pageEvents + 90)
+	s.history.clearBelow(pageEvents + 90)
 	got, ended := drain(t, w)
 	if !ended || !closed(w.Ended()) {
 		t.Fatalf("not ended after %v", got)
@@ -95,7 +95,7 @@ func TestStreamThatFallsBehindTheHistoryEnds(t *testing.T) {
 
 // A burst, or a slow reader, costs no more memory than the queue: what does
 // not fit is read from the history, for as long as that has it.
-func TestSlowReaderLooksBack(t *testing.T) {
+func TestSlowReaderCatchesUp(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		size int
@@ -106,11 +106,11 @@ func TestSlowReaderLooksBack(t *testing.T) {
 		{"one event is always let through", 2 * queueBytes, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStage(kiB)
+			s := newFixture(kiB)
 			w, gone := s.mustWatch(t, "/a", stream), s.mustWatch(t, "/a", stream)
 			var want []uint64
 			for i := 1; i <= c.fit+2; i++ {
-				s.happen(heavy(uint64(i), "/a", c.size))
+				s.commit(largeChange(uint64(i), "/a", c.size))
 				want = append(want, uint64(i))
 			}
 			for _, each := range []*Watcher{w, gone} {
@@ -119,9 +119,9 @@ func TestSlowReaderLooksBack(t *testing.T) {
 				}
 			}
 			expect(t, w, false, want...)
-			s.happen(heavy(uint64(c.fit+3), "/a", c.size))
+			s.commit(largeChange(uint64(c.fit+3), "/a", c.size))
 			expect(t, w, false, uint64(c.fit+3))
-			s.past.clearBelow(uint64(c.fit + 3))
+			s.history.clearBelow(uint64(c.fit + 3))
 			expect(t, gone, true, want[:c.fit]...)
 			if !closed(gone.Ended()) || closed(w.Ended()) || s.Watchers() != 1 {
 				t.Error("not the one whose history is gone was ended")
@@ -130,14 +130,14 @@ func TestSlowReaderLooksBack(t *testing.T) {
 	}
 }
 
-func TestSkipEndsWhoNeedsWhatIsGone(t *testing.T) {
-	s := newStage(1 << 20)
-	s.happen(change(1, "/a"), change(2, "/a"))
+func TestSkipEndsWatchersOfClearedHistory(t *testing.T) {
+	s := newFixture(1 << 20)
+	s.commit(change(1, "/a"), change(2, "/a"))
 	live := s.mustWatch(t, "/a", stream)
 	back := s.mustWatch(t, "/a", stream, from(1))
 	future := s.mustWatch(t, "/a", from(50))
-	s.happen(change(3, "/a"))
-	s.past.clearBelow(21)
+	s.commit(change(3, "/a"))
+	s.history.clearBelow(21)
 	s.Skip(20)
 	expect(t, live, true, 3)
 	expect(t, back, true)
@@ -150,25 +150,25 @@ func TestSkipEndsWhoNeedsWhatIsGone(t *testing.T) {
 		t.Errorf("watch of what was jumped over: %v", err)
 	}
 	w := s.mustWatch(t, "/a", stream, from(21))
-	s.happen(change(21, "/a"), change(50, "/a"))
+	s.commit(change(21, "/a"), change(50, "/a"))
 	expect(t, w, false, 21, 50)
 	expect(t, future, true, 50)
 }
 
 func TestSkipSendsWatchersToTheSource(t *testing.T) {
-	s := newStage(1 << 20)
-	s.happen(change(1, "/a"))
+	s := newFixture(1 << 20)
+	s.commit(change(1, "/a"))
 	live := s.mustWatch(t, "/a", stream)
 	future := s.mustWatch(t, "/a", stream, from(4))
-	s.happen(change(2, "/a"))
-	s.past.add(change(3, "/a"), change(4, "/b"), change(5, "/a"))
+	s.commit(change(2, "/a"))
+	s.history.add(change(3, "/a"), change(4, "/b"), change(5, "/a"))
 	s.Skip(6)
-	s.happen(change(7, "/a"))
+	s.commit(change(7, "/a"))
 	expect(t, live, false, 2, 3, 5, 7)
 	expect(t, future, false, 5, 7)
 
-	s.past.add(change(8, "/a"))
-	s.past.clearBelow(9)
+	s.history.add(change(8, "/a"))
+	s.history.clearBelow(9)
 	s.Skip(9)
 	expect(t, live, true)
 	if !closed(live.Ended()) {
@@ -182,9 +182,9 @@ func TestSkipSendsWatchersToTheSource(t *testing.T) {
 // A reader that stops holds about as many bytes of the past, whatever events weigh.
 func TestPagesAreBoundedInBytes(t *testing.T) {
 	for size, want := range map[int]int{1: pageEvents, pageBytes / 8: 7, pageBytes: 1, 10 * pageBytes: 1} {
-		s := newStage(1)
+		s := newFixture(1)
 		for i := uint64(1); i <= pageEvents+60; i++ {
-			s.happen(heavy(i, "/a", size))
+			s.commit(largeChange(i, "/a", size))
 		}
 		w := s.mustWatch(t, "/a", stream, from(1))
 		if _, err := w.Next(deadline(t)); err != nil {
@@ -200,16 +200,16 @@ func TestPagesAreBoundedInBytes(t *testing.T) {
 }
 
 // Who lets go of what is at hand holds nothing, and misses nothing.
-func TestLetGo(t *testing.T) {
+func TestDropBuffered(t *testing.T) {
 	for _, tail := range []int{1, 1 << 20} {
-		s := newStage(tail)
+		s := newFixture(tail)
 		for i := uint64(1); i <= 1000; i++ {
-			s.happen(change(i, "/a"))
+			s.commit(change(i, "/a"))
 		}
 		w := s.mustWatch(t, "/a", stream, from(1))
 		for i := uint64(1); i <= 1000; i++ {
 			if i%7 == 0 {
-				w.LetGo()
+				w.DropBuffered()
 				if len(w.page)+len(w.queue) > 0 {
 					t.Fatal("it holds something")
 				}
@@ -219,19 +219,19 @@ func TestLetGo(t *testing.T) {
 				t.Fatalf("after %d: %v, %v", i-1, e, err)
 			}
 			if i == 500 {
-				s.happen(change(1001, "/a"))
+				s.commit(change(1001, "/a"))
 			}
 		}
 		expect(t, w, false, 1001)
-		s.happen(change(1002, "/a"))
-		w.LetGo()
-		w.LetGo()
-		s.happen(change(1003, "/a"))
+		s.commit(change(1002, "/a"))
+		w.DropBuffered()
+		w.DropBuffered()
+		s.commit(change(1003, "/a"))
 		expect(t, w, false, 1002, 1003)
-		w.LetGo()
-		s.happen(change(1004, "/a"))
+		w.DropBuffered()
+		s.commit(change(1004, "/a"))
 		expect(t, w, false, 1004)
 		w.Close()
-		w.LetGo()
+		w.DropBuffered()
 	}
 }

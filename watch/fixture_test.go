@@ -24,8 +24,8 @@ func change(index uint64, key string) *store.Event {
 	}
 }
 
-// heavy returns the event of a write of size bytes to key.
-func heavy(index uint64, key string, size int) *store.Event {
+// largeChange returns the event of a write of size bytes to key.
+func largeChange(index uint64, key string, size int) *store.Event {
 	e := change(index, key)
 	e.Node.Value = string(make([]byte, size))
 	return e
@@ -133,24 +133,24 @@ func (h *history) calls() int {
 	return h.asked
 }
 
-// stage is a hub with its history, for tests that play one group.
-type stage struct {
+// fixture is a hub with its history, for tests that play one group.
+type fixture struct {
 	*Hub
-	past *history
+	history *history
 }
 
-func newStage(tailBytes int) *stage {
+func newFixture(tailBytes int) *fixture {
 	past := &history{}
-	return &stage{Hub: NewHub(past, 0, tailBytes), past: past}
+	return &fixture{Hub: NewHub(past, 0, tailBytes), history: past}
 }
 
-// happen records events and publishes them, as a replica does.
-func (s *stage) happen(events ...*store.Event) {
-	s.past.add(events...)
+// commit records events and publishes them, as a replica does.
+func (s *fixture) commit(events ...*store.Event) {
+	s.history.add(events...)
 	s.Publish(events[len(events)-1].Index, events...)
 }
 
-func (s *stage) mustWatch(t testing.TB, key string, opts ...func(*Request)) *Watcher {
+func (s *fixture) mustWatch(t testing.TB, key string, opts ...func(*Request)) *Watcher {
 	t.Helper()
 	req := Request{Key: store.ParseKey(key)}
 	for _, o := range opts {
@@ -169,11 +169,11 @@ func from(index uint64) func(*Request) {
 	return func(r *Request) { r.From = index }
 }
 
-// atOnce is a context for Next that does not end but lets nobody wait: Next
+// nonBlocking is a context for Next that does not end but lets nobody wait: Next
 // returns nil, nil where it would sleep.
-type atOnce struct{ context.Context }
+type nonBlocking struct{ context.Context }
 
-func (atOnce) Done() <-chan struct{} {
+func (nonBlocking) Done() <-chan struct{} {
 	c := make(chan struct{})
 	close(c)
 	return c
@@ -183,7 +183,7 @@ func (atOnce) Done() <-chan struct{} {
 func drain(t testing.TB, w *Watcher) (got []uint64, ended bool) {
 	t.Helper()
 	for {
-		e, err := w.Next(atOnce{context.Background()})
+		e, err := w.Next(nonBlocking{context.Background()})
 		switch {
 		case errors.Is(err, ErrEnded):
 			return got, true

@@ -47,16 +47,16 @@ func (h *Hub) EndDenied() {
 	h.mu.Unlock()
 	for _, w := range all {
 		if w.req.access() == Denied {
-			h.end(w, cut)
+			h.end(w, endDropped)
 		}
 	}
 }
 
 // takeAllowed is take under the watcher's guard. The guard is asked after the
 // event was taken, so its decision is never older than the event.
-func (w *Watcher) takeAllowed(waker Waker) (*store.Event, step) {
+func (w *Watcher) takeAllowed(waker Waker) (*store.Event, action) {
 	e, next := w.take(waker)
-	if next != stepReturn {
+	if next != actionReturn {
 		return nil, next
 	}
 	access := w.req.access()
@@ -65,14 +65,14 @@ func (w *Watcher) takeAllowed(waker Waker) (*store.Event, step) {
 		if access == AllowedBelow && e.Node.Key == w.req.Key {
 			e = e.WithoutValues()
 		}
-		return e, stepReturn
+		return e, actionReturn
 	}
 	w.page = slices.Insert(w.page, 0, e) // it has not been delivered
 	if access == Undecided && w.hold(waker) {
-		return nil, stepWait
+		return nil, actionWait
 	}
-	w.hub.end(w, cut)
-	return nil, stepEnd
+	w.hub.end(w, endDropped)
+	return nil, actionEnd
 }
 
 // hold has waker called after holdPause. It reports false if the watcher is

@@ -30,13 +30,13 @@ func TestUndecidedGuardHoldsEvents(t *testing.T) {
 		"never":   {func(*setGuard, *Watcher) {}, ErrEnded, maxHolds * holdPause},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, g := newStage(1<<20), new(setGuard)
+			s, g := newFixture(1<<20), new(setGuard)
 			g.set(Undecided)
 			w, err := s.Watch(Request{Key: store.ParseKey("/a"), Guard: g})
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.happen(change(1, "/a"))
+			s.commit(change(1, "/a"))
 			start := time.Now()
 			time.AfterFunc(holdPause/2, func() { tt.then(g, w) })
 			if _, err = w.Next(t.Context()); !errors.Is(err, tt.want) || time.Since(start) != tt.wait {

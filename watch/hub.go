@@ -54,7 +54,7 @@ func NewHub(src Source, last uint64, tailBytes int) *Hub {
 // asked, once, whether it still has that index.
 func (h *Hub) Watch(req Request) (*Watcher, error) {
 	if last := h.Last(); req.From != 0 && req.From <= last {
-		if err := h.checkKept(req.From, last); err != nil {
+		if err := h.checkRetained(req.From, last); err != nil {
 			return nil, err
 		}
 	}
@@ -94,7 +94,7 @@ func (h *Hub) Publish(frontier uint64, events ...*store.Event) {
 		h.last = e.Index
 		h.stats.Published++
 		h.tail.push(e)
-		h.tellLocked(e)
+		h.notifyLocked(e)
 	}
 	h.last = max(h.last, frontier)
 }
@@ -109,9 +109,9 @@ func (h *Hub) Skip(frontier uint64) {
 		return
 	}
 	for w := range h.all {
-		if w.place != nil {
+		if w.node != nil {
 			h.live.remove(w)
-			w.setBack(max(w.pos, h.last+1))
+			w.rewind(max(w.pos, h.last+1))
 		}
 	}
 	h.tail.restart(frontier + 1)
@@ -124,7 +124,7 @@ func (h *Hub) Close() {
 	defer h.mu.Unlock()
 	h.closed = true
 	for w := range h.all {
-		h.endLocked(w, cut)
+		h.endLocked(w, endDropped)
 	}
 	h.tail.restart(h.last + 1)
 }
@@ -160,8 +160,8 @@ func (h *Hub) Stats() Stats {
 	return stats
 }
 
-// tellLocked queues e for every live watcher that wants it.
-func (h *Hub) tellLocked(e *store.Event) {
+// notifyLocked queues e for every live watcher that wants it.
+func (h *Hub) notifyLocked(e *store.Event) {
 	// Many may watch one key, and whether a removal took it is searched for
 	// among all keys that it took: ask once for neighbours alike.
 	var asked Request
@@ -180,25 +180,25 @@ func (h *Hub) tellLocked(e *store.Event) {
 		switch ok := w.push(e); {
 		case !ok:
 			h.live.remove(w)
-			w.setBack(e.Index)
+			w.rewind(e.Index)
 		case !w.req.Stream:
-			h.endLocked(w, served)
+			h.endLocked(w, endServed)
 		}
 	})
 }
 
-// ending is why a watcher ends.
-type ending uint8
+// endReason is why a watcher ends.
+type endReason uint8
 
 const (
-	served ending = iota // it was no stream and got its event
-	left                 // its reader closed it
-	cut                  // the hub could not or would not go on with it
+	endServed  endReason = iota // it was no stream and got its event
+	endClosed                   // its reader closed it
+	endDropped                  // the hub could not or would not go on with it
 )
 
 // endLocked takes w off the hub. This is the only way a watcher ends, and
 // nothing happens the second time.
-func (h *Hub) endLocked(w *Watcher, why ending) {
+func (h *Hub) endLocked(w *Watcher, why endReason) {
 	if _, ok := h.all[w]; !ok {
 		return
 	}
@@ -206,16 +206,16 @@ func (h *Hub) endLocked(w *Watcher, why ending) {
 	if w.req.Stream {
 		h.stats.Streams--
 	}
-	if why == cut {
+	if why == endDropped {
 		h.stats.Dropped++
 	}
-	if w.place != nil {
+	if w.node != nil {
 		h.live.remove(w)
 	}
-	w.setOver(why)
+	w.setDone(why)
 }
 
-func (h *Hub) end(w *Watcher, why ending) {
+func (h *Hub) end(w *Watcher, why endReason) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.endLocked(w, why)

@@ -22,12 +22,12 @@ func TestLongPollGivesOneEvent(t *testing.T) {
 		{"an index in the future", 6, 7},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStage(64 * kiB)
-			s.happen(change(1, "/a"), change(2, "/b"), change(3, "/a"))
+			s := newFixture(64 * kiB)
+			s.commit(change(1, "/a"), change(2, "/b"), change(3, "/a"))
 			w := s.mustWatch(t, "/a", from(c.from))
-			s.happen(change(4, "/a"))
-			s.happen(change(5, "/a"), change(6, "/b"), change(7, "/a"))
-			s.happen(change(8, "/a"))
+			s.commit(change(4, "/a"))
+			s.commit(change(5, "/a"), change(6, "/b"), change(7, "/a"))
+			s.commit(change(8, "/a"))
 			expect(t, w, true, c.want)
 			if closed(w.Ended()) {
 				t.Error("a long poll that got its event says it was cut off")
@@ -43,10 +43,10 @@ func TestLongPollGivesOneEvent(t *testing.T) {
 }
 
 func TestReaderThatKeepsUpStays(t *testing.T) {
-	s := newStage(kiB)
+	s := newFixture(kiB)
 	w := s.mustWatch(t, "/a", stream)
 	for i := uint64(1); i <= 10*queueEvents; i++ {
-		s.happen(heavy(i, "/a", 20*kiB))
+		s.commit(largeChange(i, "/a", 20*kiB))
 		if i%100 == 0 {
 			if got, ended := drain(t, w); ended || len(got) != 100 {
 				t.Fatalf("got %d events, ended %v", len(got), ended)
@@ -56,10 +56,10 @@ func TestReaderThatKeepsUpStays(t *testing.T) {
 }
 
 func TestCloseOfTheHub(t *testing.T) {
-	s := newStage(1 << 20)
-	s.happen(change(1, "/a"))
+	s := newFixture(1 << 20)
+	s.commit(change(1, "/a"))
 	w := s.mustWatch(t, "/a", stream)
-	s.happen(change(2, "/a"))
+	s.commit(change(2, "/a"))
 	s.Close()
 	s.Publish(3, change(3, "/a"))
 	s.Skip(9)
@@ -75,8 +75,8 @@ func TestCloseOfTheHub(t *testing.T) {
 }
 
 func TestCloseOfAWatcher(t *testing.T) {
-	s := newStage(1 << 20)
-	s.happen(change(1, "/a/b"))
+	s := newFixture(1 << 20)
+	s.commit(change(1, "/a/b"))
 	for _, opts := range [][]func(*Request){
 		{stream},
 		{recursive},
@@ -92,15 +92,15 @@ func TestCloseOfAWatcher(t *testing.T) {
 			t.Error("Ended after Close")
 		}
 	}
-	if s.Watchers() != 0 || s.live.root.below != nil {
-		t.Errorf("%d watchers, places %v", s.Watchers(), s.live.root.below)
+	if s.Watchers() != 0 || s.live.root.children != nil {
+		t.Errorf("%d watchers, places %v", s.Watchers(), s.live.root.children)
 	}
 }
 
-func TestRepeatedEventsArePassedOver(t *testing.T) {
-	s := newStage(1 << 20)
+func TestRepeatedEventsAreIgnored(t *testing.T) {
+	s := newFixture(1 << 20)
 	w := s.mustWatch(t, "/a", stream)
-	s.happen(change(1, "/a"), change(2, "/a"))
+	s.commit(change(1, "/a"), change(2, "/a"))
 	s.Publish(2, change(1, "/a"), change(2, "/a"))
 	s.Publish(1)
 	if s.Last() != 2 {
@@ -114,7 +114,7 @@ func TestRepeatedEventsArePassedOver(t *testing.T) {
 }
 
 func TestNextWaitsAndWakes(t *testing.T) {
-	s := newStage(1 << 20)
+	s := newFixture(1 << 20)
 	w := s.mustWatch(t, "/a", stream)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -131,7 +131,7 @@ func TestNextWaitsAndWakes(t *testing.T) {
 			}
 			got <- e.Index
 		}()
-		s.happen(change(i, "/a"))
+		s.commit(change(i, "/a"))
 		if g := <-got; g != i {
 			t.Fatalf("got %d, want %d", g, i)
 		}
@@ -152,10 +152,10 @@ func TestNextWaitsAndWakes(t *testing.T) {
 
 func TestSourceFailure(t *testing.T) {
 	broken := errors.New("input/output error")
-	s := newStage(1)
-	s.happen(change(1, "/b"), change(2, "/b"))
+	s := newFixture(1)
+	s.commit(change(1, "/b"), change(2, "/b"))
 	w := s.mustWatch(t, "/a", from(1))
-	s.past.err = broken
+	s.history.err = broken
 	if _, err := s.Watch(Request{From: 1}); !errors.Is(err, broken) {
 		t.Errorf("watch: %v", err)
 	}
@@ -167,9 +167,9 @@ func TestSourceFailure(t *testing.T) {
 		t.Error("not ended")
 	}
 
-	s.past.err = nil
+	s.history.err = nil
 	w = s.mustWatch(t, "/a", from(1))
-	s.past.err = broken
+	s.history.err = broken
 	s.Close()
 	if _, err := w.Next(deadline(t)); !errors.Is(err, ErrEnded) {
 		t.Errorf("next of a watcher ended before: %v", err)
@@ -180,10 +180,10 @@ func TestTailIsBounded(t *testing.T) {
 	const fits = 10
 	for _, size := range []int{1, 100, 5000} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			one := weight(heavy(1, "/a", size))
+			one := eventSize(largeChange(1, "/a", size))
 			tl := tail{limit: fits*one + 1, start: 1}
 			for i := uint64(1); i <= 1000; i++ {
-				tl.push(heavy(i, "/a", size))
+				tl.push(largeChange(i, "/a", size))
 				if want := min(int(i), fits); tl.n != want || tl.bytes != want*one {
 					t.Fatalf("after %d: %d events, %d bytes", i, tl.n, tl.bytes)
 				}
@@ -194,7 +194,7 @@ func TestTailIsBounded(t *testing.T) {
 					t.Fatalf("newest event not found")
 				}
 			}
-			tl.push(heavy(1001, "/a", 100*tl.limit))
+			tl.push(largeChange(1001, "/a", 100*tl.limit))
 			if tl.n != 1 || tl.start != 1001 {
 				t.Errorf("%d events from %d, want only the newest", tl.n, tl.start)
 			}

@@ -31,7 +31,7 @@ type Merge struct {
 	bytes     int    // weight of all that is queued
 	limit     int    // of bytes
 	highest   uint64 // no event above it has been seen
-	lost      uint64 // of what is at or below it and above closed, some is not queued
+	skipTo    uint64 // of what is at or below it and above closed, some is not queued
 	batch     []*store.Event
 }
 
@@ -45,7 +45,7 @@ func NewMerge(out *Hub, frontiers []uint64) *Merge {
 		queues:    make([][]*store.Event, len(frontiers)),
 		limit:     out.tail.limit,
 		highest:   slices.Max(frontiers),
-		lost:      slices.Max(frontiers), // what a group did before now was not seen here
+		skipTo:    slices.Max(frontiers), // what a group did before now was not seen here
 	}
 	out.Skip(m.closed)
 	return m
@@ -66,7 +66,7 @@ func (m *Merge) Publish(group int, frontier uint64, events ...*store.Event) {
 			m.queueLocked(group, e)
 		}
 	}
-	m.moveLocked(group, frontier)
+	m.advanceLocked(group, frontier)
 }
 
 // Skip says that group has come to frontier and that what it did on the way is
@@ -75,7 +75,7 @@ func (m *Merge) Skip(group int, frontier uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.skipLocked(group, frontier)
-	m.moveLocked(group, frontier)
+	m.advanceLocked(group, frontier)
 }
 
 // Closed returns the index up to which everything has been released.
@@ -112,14 +112,14 @@ func (m *Merge) Pending() (highest uint64) {
 // queueLocked keeps e until it can be released, or gives up the queues.
 func (m *Merge) queueLocked(group int, e *store.Event) {
 	m.highest = max(m.highest, e.Index)
-	if e.Index <= m.lost {
+	if e.Index <= m.skipTo {
 		return // out will read it from its Source, with what was lost around it
 	}
 	m.queues[group] = append(m.queues[group], e)
-	if m.bytes += weight(e); m.bytes > m.limit {
+	if m.bytes += eventSize(e); m.bytes > m.limit {
 		clear(m.queues)
 		m.bytes = 0
-		m.lost = m.highest
+		m.skipTo = m.highest
 	}
 }
 
@@ -129,11 +129,11 @@ func (m *Merge) skipLocked(group int, frontier uint64) {
 		return
 	}
 	m.highest = max(m.highest, frontier)
-	m.lost = max(m.lost, frontier)
+	m.skipTo = max(m.skipTo, frontier)
 }
 
-// moveLocked moves group on to frontier and releases what that closes.
-func (m *Merge) moveLocked(group int, frontier uint64) {
+// advanceLocked moves group on to frontier and releases what that closes.
+func (m *Merge) advanceLocked(group int, frontier uint64) {
 	m.frontiers[group] = max(m.frontiers[group], frontier)
 	before := m.closed
 	m.closed = slices.Min(m.frontiers)
@@ -141,8 +141,8 @@ func (m *Merge) moveLocked(group int, frontier uint64) {
 		return
 	}
 	batch := m.takeLocked()
-	if m.lost > before {
-		m.out.Skip(min(m.lost, m.closed))
+	if m.skipTo > before {
+		m.out.Skip(min(m.skipTo, m.closed))
 	}
 	m.out.Publish(m.closed, batch...)
 	clear(batch)
@@ -155,7 +155,7 @@ func (m *Merge) takeLocked() []*store.Event {
 	for g, q := range m.queues {
 		n := 0
 		for n < len(q) && q[n].Index <= m.closed {
-			m.bytes -= weight(q[n])
+			m.bytes -= eventSize(q[n])
 			batch = append(batch, q[n])
 			n++
 		}

@@ -32,19 +32,19 @@ func poll(t *testing.T, w *Watcher, waker Waker) (got []uint64, ended bool) {
 // Who polled in vain is woken once, by whatever is worth another Poll.
 func TestPollIsWokenOnce(t *testing.T) {
 	wakers := map[string]struct {
-		do    func(s *stage, w *Watcher)
+		do    func(s *fixture, w *Watcher)
 		want  []uint64
 		ended bool
 	}{
-		"an event":      {func(s *stage, _ *Watcher) { s.happen(change(1, "/a")) }, []uint64{1}, false},
-		"three events":  {func(s *stage, _ *Watcher) { s.happen(change(1, "/a"), change(2, "/b"), change(3, "/a")) }, []uint64{1, 3}, false},
-		"a skip":        {func(s *stage, _ *Watcher) { s.past.add(change(1, "/a")); s.Skip(1) }, []uint64{1}, false},
-		"its own close": {func(_ *stage, w *Watcher) { w.Close() }, nil, true},
-		"the hub's":     {func(s *stage, _ *Watcher) { s.Close() }, nil, true},
+		"an event":      {func(s *fixture, _ *Watcher) { s.commit(change(1, "/a")) }, []uint64{1}, false},
+		"three events":  {func(s *fixture, _ *Watcher) { s.commit(change(1, "/a"), change(2, "/b"), change(3, "/a")) }, []uint64{1, 3}, false},
+		"a skip":        {func(s *fixture, _ *Watcher) { s.history.add(change(1, "/a")); s.Skip(1) }, []uint64{1}, false},
+		"its own close": {func(_ *fixture, w *Watcher) { w.Close() }, nil, true},
+		"the hub's":     {func(s *fixture, _ *Watcher) { s.Close() }, nil, true},
 	}
 	for name, tt := range wakers {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(1 << 20)
+			s := newFixture(1 << 20)
 			w := s.mustWatch(t, "/a", stream)
 			var c counter
 			for range 2 { // the second takes the place of the first
@@ -68,23 +68,23 @@ func TestPollIsWokenOnce(t *testing.T) {
 }
 
 // Poll looks back page by page and asks to be asked again.
-func TestPollLooksBackByPages(t *testing.T) {
-	s := newStage(1) // no tail to speak of
-	s.past.page = 200
+func TestPollCatchesUpByPages(t *testing.T) {
+	s := newFixture(1) // no tail to speak of
+	s.history.page = 200
 	const last = 1000
 	for i := uint64(1); i <= last; i++ {
-		s.happen(change(i, "/b"))
+		s.commit(change(i, "/b"))
 	}
-	s.happen(change(last+1, "/a"))
+	s.commit(change(last+1, "/a"))
 	w := s.mustWatch(t, "/a", from(1))
 	var c counter
-	asked := s.past.calls()
+	asked := s.history.calls()
 	for polls := 1; ; polls++ {
 		e, err := w.Poll(&c)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := s.past.calls() - asked; n > polls {
+		if n := s.history.calls() - asked; n > polls {
 			t.Fatalf("%d pages in %d polls", n, polls)
 		}
 		if e != nil {
@@ -102,21 +102,21 @@ func TestPollLooksBackByPages(t *testing.T) {
 	}
 }
 
-// pokes is a Waker for a goroutine.
-type pokes chan struct{}
+// chanWaker is a Waker for a goroutine.
+type chanWaker chan struct{}
 
-func (p pokes) Wake() { p <- struct{}{} }
+func (p chanWaker) Wake() { p <- struct{}{} }
 
 // One goroutine serves many watchers, told by their wakers alone, while events
 // are published and skipped: each watcher misses nothing.
 func TestPollRace(t *testing.T) {
 	const watchers, events, burst = 20, 2000, 100
-	s := newStage(1 << 20)
+	s := newFixture(1 << 20)
 	ws := make([]*Watcher, watchers)
-	woken := make([]pokes, watchers)
+	woken := make([]chanWaker, watchers)
 	for i := range ws {
 		ws[i] = s.mustWatch(t, "/a", stream)
-		woken[i] = make(pokes, 1) // a second Wake before the next Poll would block the publisher
+		woken[i] = make(chanWaker, 1) // a second Wake before the next Poll would block the publisher
 		woken[i].Wake()
 	}
 	read := make(chan struct{}) // each time all have read another burst
@@ -125,10 +125,10 @@ func TestPollRace(t *testing.T) {
 	publishing.Go(func() {
 		for i := uint64(1); i <= events; i++ {
 			if i%70 == 0 {
-				s.past.add(change(i, "/a"))
+				s.history.add(change(i, "/a"))
 				s.Skip(i)
 			} else {
-				s.happen(change(i, "/a"))
+				s.commit(change(i, "/a"))
 			}
 			if i%burst == 0 {
 				select {

@@ -167,7 +167,7 @@ func (m *model) close(t *rapid.T) {
 func (m *model) check(t *rapid.T, w *modelWatcher) {
 	for {
 		want := m.due(w)
-		e, err := w.Next(atOnce{context.Background()})
+		e, err := w.Next(nonBlocking{context.Background()})
 		switch {
 		case err != nil && !errors.Is(err, ErrEnded):
 			t.Fatalf("%s: %v", w, err)

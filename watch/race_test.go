@@ -44,9 +44,9 @@ func readUntil(t *testing.T, h *Hub, req Request, last uint64) (got []uint64) {
 	}
 }
 
-// TestLookBackRacesPublish has hundreds of clients begin at random indexes
+// TestCatchUpRacesPublish has hundreds of clients begin at random indexes
 // while one publisher goes at full speed.
-func TestLookBackRacesPublish(t *testing.T) {
+func TestCatchUpRacesPublish(t *testing.T) {
 	const last, keys = 3000, 7
 	key := func(i uint64) string { return fmt.Sprintf("/d/k%d", i%keys) }
 	var parsed [keys]store.Key
@@ -55,7 +55,7 @@ func TestLookBackRacesPublish(t *testing.T) {
 	}
 	for _, tail := range []int{1, 100 * kiB, 1 << 24} {
 		t.Run(fmt.Sprint(tail), func(t *testing.T) {
-			s := newStage(tail)
+			s := newFixture(tail)
 			var clients sync.WaitGroup
 			for n := range 200 {
 				clients.Add(1)
@@ -79,11 +79,11 @@ func TestLookBackRacesPublish(t *testing.T) {
 				}()
 			}
 			for i := uint64(1); i <= last; i++ {
-				s.happen(change(i, key(i)))
+				s.commit(change(i, key(i)))
 			}
 			clients.Wait()
-			if n := s.Watchers(); n != 0 || s.live.root.below != nil {
-				t.Errorf("%d watchers left, places %v", n, s.live.root.below)
+			if n := s.Watchers(); n != 0 || s.live.root.children != nil {
+				t.Errorf("%d watchers left, places %v", n, s.live.root.children)
 			}
 		})
 	}
@@ -93,7 +93,7 @@ func TestLookBackRacesPublish(t *testing.T) {
 // index, watch from the next (reliability MR-5).
 func TestGetThenWatchSeesTheNextWrite(t *testing.T) {
 	const last = 5000
-	s := newStage(8 * kiB)
+	s := newFixture(8 * kiB)
 	done := make(chan struct{})
 	for range 4 {
 		go func() {
@@ -118,7 +118,7 @@ func TestGetThenWatchSeesTheNextWrite(t *testing.T) {
 		}()
 	}
 	for i := uint64(1); i <= last; i++ {
-		s.happen(change(i, "/a"))
+		s.commit(change(i, "/a"))
 	}
 	for range 4 {
 		<-done
@@ -128,7 +128,7 @@ func TestGetThenWatchSeesTheNextWrite(t *testing.T) {
 // TestEndingsRace has watchers come, go, be skipped and be ended at once; the
 // race detector and the tree's own bookkeeping are what it asks.
 func TestEndingsRace(t *testing.T) {
-	s := newStage(4 * kiB)
+	s := newFixture(4 * kiB)
 	stop := make(chan struct{})
 	var clients sync.WaitGroup
 	for n := range 32 {
@@ -168,20 +168,20 @@ func TestEndingsRace(t *testing.T) {
 		e := change(i, fmt.Sprintf("/a/%d", i%5))
 		switch {
 		case i%500 == 0:
-			s.past.add(e)
-			s.past.clearBelow(i)
+			s.history.add(e)
+			s.history.clearBelow(i)
 			s.Skip(i)
 		case i%50 == 0:
-			s.past.add(e)
+			s.history.add(e)
 			s.Skip(i)
 		default:
-			s.happen(e)
+			s.commit(e)
 		}
 	}
 	close(stop)
 	s.Close()
 	clients.Wait()
-	if s.Watchers() != 0 || s.live.root.below != nil {
-		t.Errorf("%d watchers left, places %v", s.Watchers(), s.live.root.below)
+	if s.Watchers() != 0 || s.live.root.children != nil {
+		t.Errorf("%d watchers left, places %v", s.Watchers(), s.live.root.children)
 	}
 }

@@ -66,30 +66,30 @@ var matchCases = []struct {
 // TestMatching checks each rule wherever an event can come from. The event is
 // followed by one on the watched key, so that silence needs no waiting.
 func TestMatching(t *testing.T) {
-	ways := map[string]func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher{
-		"live": func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
+	ways := map[string]func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher{
+		"live": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
 			w := watch()
-			s.happen(e)
-			s.happen(next)
+			s.commit(e)
+			s.commit(next)
 			return w
 		},
-		"one batch": func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
+		"one batch": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
 			w := watch(from(2))
-			s.happen(e, next)
+			s.commit(e, next)
 			return w
 		},
-		"tail": func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
-			s.happen(e, next)
+		"tail": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
+			s.commit(e, next)
 			return watch(from(1))
 		},
-		"source": func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
-			s.past.add(e, next)
+		"source": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
+			s.history.add(e, next)
 			s.Skip(3)
 			return watch(from(1))
 		},
-		"skipped": func(s *stage, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
+		"skipped": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {
 			w := watch()
-			s.past.add(e, next)
+			s.history.add(e, next)
 			s.Skip(3)
 			return w
 		},
@@ -97,7 +97,7 @@ func TestMatching(t *testing.T) {
 	for _, c := range matchCases {
 		for way, play := range ways {
 			t.Run(c.name+"/"+way, func(t *testing.T) {
-				watch := func(s *stage, stream bool) *Watcher {
+				watch := func(s *fixture, stream bool) *Watcher {
 					return play(s, func(opts ...func(*Request)) *Watcher {
 						opts = append(opts, func(r *Request) { r.Recursive, r.Stream = c.recursive, stream })
 						return s.mustWatch(t, c.key, opts...)
@@ -108,11 +108,11 @@ func TestMatching(t *testing.T) {
 					last = nil
 				}
 				if c.want {
-					expect(t, watch(newStage(1<<20), false), true, 2)
-					expect(t, watch(newStage(1<<20), true), false, append([]uint64{2}, last...)...)
+					expect(t, watch(newFixture(1<<20), false), true, 2)
+					expect(t, watch(newFixture(1<<20), true), false, append([]uint64{2}, last...)...)
 				} else {
-					expect(t, watch(newStage(1<<20), false), last != nil, last...)
-					expect(t, watch(newStage(1<<20), true), false, last...)
+					expect(t, watch(newFixture(1<<20), false), last != nil, last...)
+					expect(t, watch(newFixture(1<<20), true), false, last...)
 				}
 			})
 		}

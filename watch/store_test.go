@@ -12,10 +12,10 @@ import (
 
 // group is a store and its hub, put together as a replica does.
 type group struct {
-	t   testing.TB
-	st  *store.Store
-	hub *Hub
-	raf uint64
+	t         testing.TB
+	st        *store.Store
+	hub       *Hub
+	raftIndex uint64
 }
 
 func newGroup(t testing.TB, events, tailBytes int) *group {
@@ -34,11 +34,11 @@ func newGroup(t testing.TB, events, tailBytes int) *group {
 	return &group{t: t, st: st, hub: NewHub(st, st.Frontier(), tailBytes)}
 }
 
-// does applies a command and publishes what it did.
-func (g *group) does(op store.Op, key string, recursive bool) {
+// apply applies a command and publishes what it did.
+func (g *group) apply(op store.Op, key string, recursive bool) {
 	g.t.Helper()
-	g.raf++
-	r := g.st.Apply(g.raf, &store.Command{Op: op, Key: store.ParseKey(key), Dir: recursive, Recursive: recursive})
+	g.raftIndex++
+	r := g.st.Apply(g.raftIndex, &store.Command{Op: op, Key: store.ParseKey(key), Dir: recursive, Recursive: recursive})
 	if r.Err != nil || r.Failure != nil {
 		g.t.Fatal(r.Err, r.Failure)
 	}
@@ -67,13 +67,13 @@ func TestWithAStore(t *testing.T) {
 		}
 		live[name] = w
 	}
-	g.does(store.OpSet, "/a/b/c", false)  // 4
-	g.does(store.OpSet, "/a/_h/x", false) // 5
-	g.does(store.OpSet, "/a/gone", false) // 6
-	g.does(store.OpDelete, "/a/gone", false)
-	g.does(store.OpSet, "/ab", false)    // 8
-	g.does(store.OpDelete, "/a", true)   // 9
-	g.does(store.OpSet, "/a/b/c", false) // 10
+	g.apply(store.OpSet, "/a/b/c", false)  // 4
+	g.apply(store.OpSet, "/a/_h/x", false) // 5
+	g.apply(store.OpSet, "/a/gone", false) // 6
+	g.apply(store.OpDelete, "/a/gone", false)
+	g.apply(store.OpSet, "/ab", false)    // 8
+	g.apply(store.OpDelete, "/a", true)   // 9
+	g.apply(store.OpSet, "/a/b/c", false) // 10
 
 	want := map[string][]uint64{
 		"/": nil, "/ and below": {4, 6, 7, 8, 9, 10},
@@ -101,7 +101,7 @@ func TestWithAStore(t *testing.T) {
 func TestClearedByAStore(t *testing.T) {
 	g := newGroup(t, 10, 1<<20)
 	for range 30 {
-		g.does(store.OpSet, "/a", false) // 4 to 33
+		g.apply(store.OpSet, "/a", false) // 4 to 33
 	}
 	_, err := g.hub.Watch(Request{Key: store.ParseKey("/a"), From: 23})
 	var e *store.Error
@@ -115,13 +115,13 @@ func TestClearedByAStore(t *testing.T) {
 	expect(t, w, true, 24)
 }
 
-// BenchmarkLookBack is a long poll from a short while ago, as after a busy
+// BenchmarkCatchUp is a long poll from a short while ago, as after a busy
 // moment: the store is asked whether it still has the index, the tail gives the
 // event.
-func BenchmarkLookBack(b *testing.B) {
+func BenchmarkCatchUp(b *testing.B) {
 	g := newGroup(b, 0, 16<<20)
 	for range 1000 {
-		g.does(store.OpSet, "/a", false)
+		g.apply(store.OpSet, "/a", false)
 	}
 	for _, way := range []string{"tail", "store"} {
 		b.Run(way, func(b *testing.B) {

@@ -32,7 +32,7 @@ func (t *tail) push(e *store.Event) {
 	}
 	t.ring[(t.head+t.n)&(len(t.ring)-1)] = e
 	t.n++
-	t.bytes += weight(e)
+	t.bytes += eventSize(e)
 	for t.bytes > t.limit && t.n > 1 {
 		t.dropOldest()
 	}
@@ -43,7 +43,7 @@ func (t *tail) dropOldest() {
 	t.ring[t.head] = nil
 	t.head = (t.head + 1) & (len(t.ring) - 1)
 	t.n--
-	t.bytes -= weight(e)
+	t.bytes -= eventSize(e)
 	t.start = e.Index + 1
 }
 
@@ -81,9 +81,9 @@ func (t *tail) page(i int, buf []*store.Event) []*store.Event {
 // its two nodes, and the punctuation of its wire form. In bytes, roughly.
 const eventOverhead = 512
 
-// weight is the memory an event keeps alive, in bytes, for bounding buffers.
+// eventSize is the memory an event keeps alive, in bytes, for bounding buffers.
 // Keys and values count twice because the wire form repeats them.
-func weight(e *store.Event) int {
+func eventSize(e *store.Event) int {
 	n := len(e.Node.Key.String()) + len(e.Node.Value)
 	if e.Prev != nil {
 		n += len(e.Prev.Key.String()) + len(e.Prev.Value)

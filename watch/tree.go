@@ -16,18 +16,18 @@ const maxDepth = 32
 // many watchers there are elsewhere; for a removed directory the watchers
 // below it are found the same way.
 type tree struct {
-	root place
+	root treeNode
 }
 
-// place is one key somebody watches, or a directory above one.
+// treeNode is one key somebody watches, or a directory above one.
 //
 // Invariant: but for the root, a place has watchers or places below it.
-type place struct {
-	parent *place
-	name   string // last component of its key
-	below  map[string]*place
-	exact  []*Watcher // not recursive
-	deep   []*Watcher // recursive
+type treeNode struct {
+	parent    *treeNode
+	name      string // last component of its key
+	children  map[string]*treeNode
+	exact     []*Watcher // not recursive
+	recursive []*Watcher // recursive
 }
 
 // add puts w, which must not be in the tree, at the place of its key.
@@ -40,20 +40,20 @@ func (t *tree) add(w *Watcher) {
 		p = p.child(name)
 	}
 	list := p.list(w)
-	w.place, w.slot = p, len(*list)
+	w.node, w.slot = p, len(*list)
 	*list = append(*list, w)
 }
 
 // remove takes w, which must be in the tree, out of it.
 func (t *tree) remove(w *Watcher) {
-	p := w.place
+	p := w.node
 	list := p.list(w)
 	last := len(*list) - 1
 	(*list)[last].slot = w.slot
 	(*list)[w.slot] = (*list)[last]
 	(*list)[last] = nil
 	*list = (*list)[:last]
-	w.place = nil
+	w.node = nil
 	p.prune()
 }
 
@@ -64,24 +64,24 @@ func (t *tree) candidates(e *store.Event, f func(*Watcher)) {
 	p := &t.root
 	rest := components(e.Node.Key)
 	for depth := 0; rest != "" && depth < maxDepth; depth++ {
-		each(&p.deep, f)
+		each(&p.recursive, f)
 		var name string
 		name, rest, _ = strings.Cut(rest, "/")
-		if p = p.below[name]; p == nil {
+		if p = p.children[name]; p == nil {
 			return
 		}
 	}
 	each(&p.exact, f)
-	each(&p.deep, f)
+	each(&p.recursive, f)
 	if e.Action.Removes() {
 		p.eachBelow(f)
 	}
 }
 
-func (p *place) eachBelow(f func(*Watcher)) {
-	for _, c := range p.below {
+func (p *treeNode) eachBelow(f func(*Watcher)) {
+	for _, c := range p.children {
 		each(&c.exact, f)
-		each(&c.deep, f)
+		each(&c.recursive, f)
 		c.eachBelow(f)
 	}
 }
@@ -95,34 +95,34 @@ func each(list *[]*Watcher, f func(*Watcher)) {
 }
 
 // list returns the list of p that w belongs to.
-func (p *place) list(w *Watcher) *[]*Watcher {
+func (p *treeNode) list(w *Watcher) *[]*Watcher {
 	if w.req.Recursive {
-		return &p.deep
+		return &p.recursive
 	}
 	return &p.exact
 }
 
 // child returns the place called name in p, made if need be.
-func (p *place) child(name string) *place {
-	c := p.below[name]
+func (p *treeNode) child(name string) *treeNode {
+	c := p.children[name]
 	if c == nil {
-		c = &place{parent: p, name: name}
-		if p.below == nil {
-			p.below = make(map[string]*place, 1)
+		c = &treeNode{parent: p, name: name}
+		if p.children == nil {
+			p.children = make(map[string]*treeNode, 1)
 		}
-		p.below[name] = c
+		p.children[name] = c
 	}
 	return c
 }
 
 // prune takes p, and what is above it, out of the tree as far as it is empty.
-func (p *place) prune() {
-	for p.parent != nil && len(p.exact) == 0 && len(p.deep) == 0 && len(p.below) == 0 {
-		delete(p.parent.below, p.name)
+func (p *treeNode) prune() {
+	for p.parent != nil && len(p.exact) == 0 && len(p.recursive) == 0 && len(p.children) == 0 {
+		delete(p.parent.children, p.name)
 		p = p.parent
 	}
-	if len(p.below) == 0 {
-		p.below = nil // maps do not shrink by themselves
+	if len(p.children) == 0 {
+		p.children = nil // maps do not shrink by themselves
 	}
 }
 

@@ -42,20 +42,20 @@ type Watcher struct {
 	holds uint8          // how often the next event was held back for an undecided guard
 
 	// Guarded by hub.mu. place is nil unless the watcher is live.
-	place *place
-	slot  int
+	node *treeNode
+	slot int
 
 	// mu is taken after hub.mu where both are held.
-	mu     sync.Mutex
-	live   bool // in the tree of the hub; otherwise it looks back from pos
-	over   bool // off the hub; what is queued may still be read
-	cut    bool // over although the client could have had more
-	closed bool // by Close
-	held   bool // a timer will wake the reader, see hold
-	queue  []*store.Event
-	bytes  int           // weight of queue
-	waker  Waker         // of the reader that waits; nil if none does
-	ended  chan struct{} // made when first asked for
+	mu      sync.Mutex
+	live    bool // in the tree of the hub; otherwise it looks back from pos
+	done    bool // off the hub; what is queued may still be read
+	dropped bool // over although the client could have had more
+	closed  bool // by Close
+	held    bool // a timer will wake the reader, see hold
+	queue   []*store.Event
+	bytes   int           // weight of queue
+	waker   Waker         // of the reader that waits; nil if none does
+	ended   chan struct{} // made when first asked for
 }
 
 // Waker is told that a watcher it waits for has something to say. Wake is
@@ -92,7 +92,7 @@ func (w *Watcher) Position() uint64 {
 	switch {
 	case len(w.queue) > 0:
 		return w.queue[0].Index - 1
-	case w.place != nil:
+	case w.node != nil:
 		return max(w.pos-1, w.hub.last)
 	}
 	return w.pos - 1
@@ -112,18 +112,18 @@ func (w *Watcher) Next(ctx context.Context) (*store.Event, error) {
 	for {
 		e, next := w.takeAllowed(w.wake)
 		switch next {
-		case stepReturn:
+		case actionReturn:
 			return e, nil
-		case stepEnd:
+		case actionEnd:
 			return nil, ErrEnded
-		case stepLookBack:
+		case actionCatchUp:
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-			if err := w.hub.advance(w); err != nil {
+			if err := w.hub.catchUp(w); err != nil {
 				return nil, err
 			}
-		case stepWait:
+		case actionWait:
 			select {
 			case <-w.wake:
 			case <-ctx.Done():
@@ -133,10 +133,10 @@ func (w *Watcher) Next(ctx context.Context) (*store.Event, error) {
 	}
 }
 
-// LetGo forgets the events that are at hand and not read yet; the watcher will
+// DropBuffered forgets the events that are at hand and not read yet; the watcher will
 // look back for them. It is for a reader that does not know when it will go on, and
 // only the reader may call it.
-func (w *Watcher) LetGo() {
+func (w *Watcher) DropBuffered() {
 	h := w.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -144,7 +144,7 @@ func (w *Watcher) LetGo() {
 		return // there is no more than what is at hand
 	}
 	pos := w.pos
-	if w.place != nil {
+	if w.node != nil {
 		h.live.remove(w)
 		pos = max(pos, h.last+1)
 	}
@@ -158,7 +158,7 @@ func (w *Watcher) LetGo() {
 		pos = w.page[0].Index
 		w.page = nil
 	}
-	w.setBack(pos)
+	w.rewind(pos)
 }
 
 // Poll is Next for a reader that serves many watchers. It does not wait: nil
@@ -169,16 +169,16 @@ func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 	for looked := false; ; looked = true {
 		e, next := w.takeAllowed(waker)
 		switch {
-		case next == stepReturn:
+		case next == actionReturn:
 			return e, nil
-		case next == stepEnd:
+		case next == actionEnd:
 			return nil, ErrEnded
-		case next == stepLookBack && !looked:
-			if err := w.hub.advance(w); err != nil {
+		case next == actionCatchUp && !looked:
+			if err := w.hub.catchUp(w); err != nil {
 				return nil, err
 			}
 			continue
-		case next == stepLookBack && waker != nil:
+		case next == actionCatchUp && waker != nil:
 			waker.Wake()
 		}
 		return nil, nil
@@ -188,7 +188,7 @@ func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 // Close takes the watcher off its hub. Calling it again does nothing. Next
 // returns ErrEnded once it has returned what it had found before.
 func (w *Watcher) Close() {
-	w.hub.end(w, left)
+	w.hub.end(w, endClosed)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.closed = true
@@ -204,31 +204,31 @@ func (w *Watcher) Ended() <-chan struct{} {
 	defer w.mu.Unlock()
 	if w.ended == nil {
 		w.ended = make(chan struct{})
-		if w.cut {
+		if w.dropped {
 			close(w.ended)
 		}
 	}
 	return w.ended
 }
 
-// step is what the reader has to do next.
-type step uint8
+// action is what the reader has to do next.
+type action uint8
 
 const (
-	stepReturn   step = iota // hand out the event
-	stepEnd                  // nothing will come
-	stepLookBack             // move the cursor on
-	stepWait                 // sleep until woken
+	actionReturn  action = iota // hand out the event
+	actionEnd                   // nothing will come
+	actionCatchUp               // move the cursor on
+	actionWait                  // sleep until woken
 )
 
 // take takes the oldest event at hand, if there is one, and says how to go on.
 // If that is to wait, waker is called when it is over.
-func (w *Watcher) take(waker Waker) (*store.Event, step) {
+func (w *Watcher) take(waker Waker) (*store.Event, action) {
 	if len(w.page) > 0 {
 		e := w.page[0]
 		w.page[0] = nil
 		w.page = w.page[1:]
-		return e, stepReturn
+		return e, actionReturn
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -239,20 +239,20 @@ func (w *Watcher) take(waker Waker) (*store.Event, step) {
 		if w.queue = w.queue[1:]; len(w.queue) == 0 {
 			w.queue = nil
 		}
-		w.bytes -= weight(e)
-		return e, stepReturn
-	case w.over:
-		return nil, stepEnd
+		w.bytes -= eventSize(e)
+		return e, actionReturn
+	case w.done:
+		return nil, actionEnd
 	case !w.live:
-		return nil, stepLookBack
+		return nil, actionCatchUp
 	}
 	w.waker = waker
-	return nil, stepWait
+	return nil, actionWait
 }
 
 // push queues e and wakes the reader. It reports false if there is no room.
 func (w *Watcher) push(e *store.Event) bool {
-	n := weight(e)
+	n := eventSize(e)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.queue) > 0 && (len(w.queue) >= queueEvents || w.bytes+n > queueBytes) {
@@ -279,28 +279,28 @@ func (w *Watcher) setLive() {
 	w.live = true
 }
 
-// setBack sends the reader, once it has emptied its queue, to look back from pos.
-func (w *Watcher) setBack(pos uint64) {
+// rewind sends the reader, once it has emptied its queue, to look back from pos.
+func (w *Watcher) rewind(pos uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.live, w.pos = false, pos
 	w.wakeLocked()
 }
 
-// setOver says that the watcher is off the hub.
-func (w *Watcher) setOver(why ending) {
+// setDone says that the watcher is off the hub.
+func (w *Watcher) setDone(why endReason) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.over = true
+	w.done = true
 	switch why {
-	case left:
+	case endClosed:
 		w.queue, w.bytes = nil, 0
-	case cut:
-		w.cut = true
+	case endDropped:
+		w.dropped = true
 		if w.ended != nil {
 			close(w.ended)
 		}
-	case served:
+	case endServed:
 	}
 	w.wakeLocked()
 }

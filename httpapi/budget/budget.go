@@ -29,9 +29,9 @@ type Budget struct {
 	limit int64
 	used  atomic.Int64
 
-	waited atomic.Bool // freed is set
-	mu     sync.Mutex
-	freed  chan struct{} // closed when something is given back; nil if nobody waits
+	hasWaiters atomic.Bool // freed is set
+	mu         sync.Mutex
+	freed      chan struct{} // closed when something is given back; nil if nobody waits
 }
 
 // New returns a budget of so many bytes.
@@ -65,10 +65,10 @@ func (b *Budget) take(n, held, limit int64) bool {
 	}
 }
 
-// give gives n bytes back.
-func (b *Budget) give(n int64) {
+// release gives n bytes back.
+func (b *Budget) release(n int64) {
 	b.used.Add(-n)
-	if !b.waited.Load() {
+	if !b.hasWaiters.Load() {
 		return
 	}
 	b.mu.Lock()
@@ -76,17 +76,17 @@ func (b *Budget) give(n int64) {
 	if b.freed != nil {
 		close(b.freed)
 		b.freed = nil
-		b.waited.Store(false)
+		b.hasWaiters.Store(false)
 	}
 }
 
-// wait returns a channel that is closed when something is given back after the call.
-func (b *Budget) wait() <-chan struct{} {
+// nextRelease returns a channel that is closed when something is given back after the call.
+func (b *Budget) nextRelease() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.freed == nil {
 		b.freed = make(chan struct{})
-		b.waited.Store(true)
+		b.hasWaiters.Store(true)
 	}
 	return b.freed
 }
@@ -121,7 +121,7 @@ func (s *Share) Take(n int) bool {
 // ctx. It is for requests that have begun to be answered.
 func (s *Share) Wait(ctx context.Context, n int) error {
 	for !s.budget.take(int64(n), s.held, s.budget.limit) {
-		freed := s.budget.wait()
+		freed := s.budget.nextRelease()
 		if s.budget.take(int64(n), s.held, s.budget.limit) { // given back before we waited
 			break
 		}
@@ -145,7 +145,7 @@ func (s *Share) Force(n int) {
 // Return gives back n of the bytes that the share has.
 func (s *Share) Return(n int) {
 	s.held -= int64(n)
-	s.budget.give(int64(n))
+	s.budget.release(int64(n))
 }
 
 // Close gives everything back. The share may be used again.

@@ -68,7 +68,7 @@ func TestWait(t *testing.T) {
 }
 
 // Nobody waits for ever, and the budget is kept.
-func TestCrowd(t *testing.T) {
+func TestConcurrentShares(t *testing.T) {
 	t.Parallel()
 	const limit, largest = 1000, 250
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

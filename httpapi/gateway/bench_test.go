@@ -19,8 +19,8 @@ func BenchmarkForward(b *testing.B) {
 	}))
 	defer member.Close()
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: 1 << 40, FailureWait: 1 << 40})
-	g.line.update(nil)
-	g.line.endpoints = []endpoint{{url: parse(member.URL)}}
+	g.endpoints.update(nil)
+	g.endpoints.entries = []endpoint{{url: parse(member.URL)}}
 	defer func() { _ = g.Close(b.Context()) }()
 
 	through := httptest.NewServer(g.handler())

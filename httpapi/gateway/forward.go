@@ -12,35 +12,35 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// errNobody says that no member is known yet.
-var errNobody = errors.New("proxy: zero endpoints currently available")
+// errNoEndpoints says that no member is known yet.
+var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 
-// unansweredError says that none of the members that were tried can be reached.
-type unansweredError struct{ tried int }
+// unreachableError says that none of the members that were tried can be reached.
+type unreachableError struct{ tried int }
 
-func (e *unansweredError) Error() string {
+func (e *unreachableError) Error() string {
 	return fmt.Sprintf("proxy: unable to get response from %d endpoint(s)", e.tried)
 }
 
-// lostError says that a write was sent and its answer did not come.
-type lostError struct {
+// unknownOutcomeError says that a write was sent and its answer did not come.
+type unknownOutcomeError struct {
 	member string
 	err    error
 }
 
-func (e *lostError) Error() string {
+func (e *unknownOutcomeError) Error() string {
 	return fmt.Sprintf("proxy: no answer came from %s after the request was sent: it may have been done or not, "+
 		"so look before sending it again", e.member)
 }
 
-func (e *lostError) Unwrap() error { return e.err }
+func (e *unknownOutcomeError) Unwrap() error { return e.err }
 
 // forwarder sends a request to the first member in the line that answers.
 type forwarder struct {
-	line      *line
+	endpoints *endpointList
 	inflight  *inflight
 	transport http.RoundTripper
-	failed    func() // called when a member has failed
+	onFailure func() // called when a member has failed
 	log       zerolog.Logger
 }
 
@@ -48,7 +48,7 @@ type forwarder struct {
 // as it must be, so it must have GetBody. The answer to a watch goes on at
 // another member when its own fails.
 func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, member, err := f.send(req, f.line.candidates())
+	resp, member, err := f.send(req, f.endpoints.candidates())
 	if err == nil && isOpenWatch(req, resp) {
 		resp.Body = newWatchBody(f, req, resp, member)
 	}
@@ -63,36 +63,36 @@ func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 // next one, too; its answer says why, and is the client's if there is no other.
 func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Response, url.URL, error) {
 	if len(candidates) == 0 {
-		return nil, url.URL{}, errNobody
+		return nil, url.URL{}, errNoEndpoints
 	}
 	var refusal *http.Response // the last one
 	var from url.URL
 	for _, member := range candidates {
 		resp, sent, err := f.attempt(req, member)
 		if err == nil && declined(resp) {
-			f.blame(member, errDeclined)
-			closeAnswer(refusal)
+			f.markFailed(member, errDeclined)
+			closeResponse(refusal)
 			refusal, from = resp, member
 			continue
 		}
 		if err != nil && req.Context().Err() == nil { // or the client is gone, or we are; the member has no part in it
-			f.blame(member, err)
-			if !sent || repeatable(req.Method) {
+			f.markFailed(member, err)
+			if !sent || isSafeMethod(req.Method) {
 				continue
 			}
-			err = &lostError{member: member.String(), err: err}
+			err = &unknownOutcomeError{member: member.String(), err: err}
 		}
-		closeAnswer(refusal)
+		closeResponse(refusal)
 		return resp, member, err
 	}
 	if refusal != nil {
 		return refusal, from, nil
 	}
-	return nil, url.URL{}, &unansweredError{tried: len(candidates)}
+	return nil, url.URL{}, &unreachableError{tried: len(candidates)}
 }
 
-// closeAnswer closes an answer that is not passed on, if there is one.
-func closeAnswer(resp *http.Response) {
+// closeResponse closes an answer that is not passed on, if there is one.
+func closeResponse(resp *http.Response) {
 	if resp != nil {
 		_ = resp.Body.Close() // nobody reads it
 	}
@@ -107,16 +107,16 @@ func declined(resp *http.Response) bool {
 	return (resp.StatusCode == http.StatusServiceUnavailable || isEventStream(resp)) && resp.Header.Get("Retry-After") != ""
 }
 
-// blame sends a member to the end of the line. Whether it is well again, and
+// markFailed sends a member to the end of the line. Whether it is well again, and
 // that it is not, is found out and logged by keepHealthy.
-func (f *forwarder) blame(member url.URL, err error) {
+func (f *forwarder) markFailed(member url.URL, err error) {
 	f.log.Debug().Err(err).Str("member", member.String()).Msg("a member did not answer")
-	f.line.fail(member)
-	f.failed()
+	f.endpoints.fail(member)
+	f.onFailure()
 }
 
-// repeatable reports whether a request changes nothing.
-func repeatable(method string) bool {
+// isSafeMethod reports whether a request changes nothing.
+func isSafeMethod(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
@@ -131,7 +131,7 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		WroteHeaders: func() { head.Store(true) },
 	}
 	ctx, end := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), trace))
-	e := &exchange{member: member, end: end, movable: repeatable(req.Method)}
+	e := &exchange{member: member, cancel: end, movable: isSafeMethod(req.Method)}
 	f.inflight.add(e)
 	out := req.WithContext(ctx)
 	target := *req.URL
@@ -148,8 +148,8 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		return nil, head.Load(), err
 	}
 	if !isOpenWatch(req, resp) {
-		f.inflight.fix(e)
+		f.inflight.pin(e)
 	}
-	resp.Body = &answerBody{resp.Body, func() { f.inflight.remove(e) }}
+	resp.Body = &responseBody{resp.Body, func() { f.inflight.remove(e) }}
 	return resp, true, nil
 }

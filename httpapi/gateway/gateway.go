@@ -72,18 +72,18 @@ type Config struct {
 // Gateway answers clients with what the members say. Its methods may be called
 // from many goroutines at once.
 type Gateway struct {
-	config    Config
-	log       zerolog.Logger
-	name      string // in Via
-	http      *http.Server
-	proxy     *httputil.ReverseProxy
-	bodies    httpserver.Receiver
-	line      *line
-	inflight  *inflight
-	members   *directory
-	unsure    chan struct{} // asks for a look at the members' health
-	transport *http.Transport
-	client    *http.Client // for questions of our own
+	config       Config
+	log          zerolog.Logger
+	name         string // in Via
+	http         *http.Server
+	proxy        *httputil.ReverseProxy
+	bodies       httpserver.Receiver
+	endpoints    *endpointList
+	inflight     *inflight
+	members      *memberPoller
+	healthWanted chan struct{} // asks for a look at the members' health
+	transport    *http.Transport
+	client       *http.Client // for questions of our own
 
 	drainer   httpserver.Drainer
 	watchers  atomic.Int64 // being forwarded
@@ -95,8 +95,8 @@ type Gateway struct {
 	endWatches context.CancelFunc
 
 	// base is above the context of every request. cut ends it.
-	base context.Context
-	cut  context.CancelFunc
+	base           context.Context
+	cancelRequests context.CancelFunc
 
 	work sync.WaitGroup // goroutines that live until closing
 }
@@ -110,23 +110,23 @@ func Open(c Config) *Gateway {
 	}
 	c.Limits = c.Limits.WithDefaults()
 	g := &Gateway{
-		config:    c,
-		log:       c.Logger.With().Str("component", "gateway").Logger(),
-		name:      fmt.Sprintf("witan-%016x", rand.Uint64()),
-		bodies:    httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: c.Limits.NewBudget(c.MemoryLimit)},
-		line:      &line{wait: c.FailureWait},
-		inflight:  newInflight(),
-		unsure:    make(chan struct{}, 1),
-		transport: newTransport(c, c.ClientTLS),
+		config:       c,
+		log:          c.Logger.With().Str("component", "gateway").Logger(),
+		name:         fmt.Sprintf("witan-%016x", rand.Uint64()),
+		bodies:       httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: c.Limits.NewBudget(c.MemoryLimit)},
+		endpoints:    &endpointList{backoff: c.FailureWait},
+		inflight:     newInflight(),
+		healthWanted: make(chan struct{}, 1),
+		transport:    newTransport(c, c.ClientTLS),
 	}
 	g.client = &http.Client{Transport: g.transport}
 	g.registerMetrics()
-	g.members = newDirectory(g)
+	g.members = newMemberPoller(g)
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
-	g.base, g.cut = context.WithCancel(context.Background())
+	g.base, g.cancelRequests = context.WithCancel(context.Background())
 	g.http = httpserver.New(c.Observer.Wrap(httpserver.Hosts(c.Hosts).Allow(g.handler())), g.base, c.Limits, g.log)
-	g.work.Go(func() { g.keepHealthy(g.closing) })
+	g.work.Go(func() { g.healthLoop(g.closing) })
 	return g
 }
 
@@ -134,14 +134,14 @@ func Open(c Config) *Gateway {
 // asking. It is called once, before Close.
 func (g *Gateway) Follow(peerURLs []string) {
 	g.members.peers = peerURLs
-	g.work.Go(func() { g.members.follow(g.closing) })
+	g.work.Go(func() { g.members.run(g.closing) })
 }
 
-// lookSoon asks for a look at who the members are and how: one has failed.
-func (g *Gateway) lookSoon() {
-	for _, asked := range []chan struct{}{g.members.soon, g.unsure} {
+// refreshSoon asks for a look at who the members are and how: one has failed.
+func (g *Gateway) refreshSoon() {
+	for _, wanted := range []chan struct{}{g.members.pollWanted, g.healthWanted} {
 		select {
-		case asked <- struct{}{}:
+		case wanted <- struct{}{}:
 		default: // somebody has asked already
 		}
 	}
@@ -168,7 +168,7 @@ func (g *Gateway) Drain(delay time.Duration) { g.drainer.Drain(delay) }
 func (g *Gateway) Close(ctx context.Context) error {
 	g.endWatches()
 	err := g.http.Shutdown(ctx)
-	g.cut()
+	g.cancelRequests()
 	if err != nil {
 		err = errors.Join(err, g.http.Close())
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
-// patience is how long anything may take before a test gives up.
-const patience = time.Minute
+// testTimeout is how long anything may take before a test gives up.
+const testTimeout = time.Minute
 
 // backend stands where a member's client port would be.
 type backend struct {
@@ -46,8 +46,8 @@ func startBackend(t *testing.T, h http.HandlerFunc) *backend {
 	return b
 }
 
-// answer is a backend that is well.
-func answer(w http.ResponseWriter, r *http.Request) {
+// echo is a backend that is well.
+func echo(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	fmt.Fprintf(w, "%s %s", r.Method, body)
 }
@@ -64,8 +64,8 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// gone returns a URL where nobody listens.
-func gone(t *testing.T) string {
+// unreachableURL returns a URL where nobody listens.
+func unreachableURL(t *testing.T) string {
 	t.Helper()
 	return "http://" + freeport.Address(t)
 }
@@ -81,7 +81,7 @@ func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 		c.FailureWait = time.Hour
 	}
 	g := Open(c)
-	setLine(g, urls...)
+	setEndpoints(g, urls...)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
 		http.DefaultClient.CloseIdleConnections()
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		if err := g.Close(ctx); err != nil {
 			t.Errorf("Close: %v", err)
@@ -102,12 +102,12 @@ func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	return g, "http://" + l.Addr().String()
 }
 
-func setLine(g *Gateway, urls ...string) {
-	g.line.mu.Lock()
-	defer g.line.mu.Unlock()
-	g.line.endpoints = nil
+func setEndpoints(g *Gateway, urls ...string) {
+	g.endpoints.mu.Lock()
+	defer g.endpoints.mu.Unlock()
+	g.endpoints.entries = nil
 	for _, u := range urls {
-		g.line.endpoints = append(g.line.endpoints, endpoint{url: parse(u)})
+		g.endpoints.entries = append(g.endpoints.entries, endpoint{url: parse(u)})
 	}
 }
 
@@ -150,9 +150,9 @@ func send(t *testing.T, req *http.Request) (int, string) {
 // eventually waits for a condition.
 func eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !is(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(testTimeout); !is(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%s: not in %v", what, patience)
+			t.Fatalf("%s: not in %v", what, testTimeout)
 		}
 	}
 }
@@ -200,11 +200,11 @@ func TestFailover(t *testing.T) {
 			if strings.HasPrefix(tc.name, "silent") {
 				c.ReadTimeout = 2 * time.Second // long enough for the second on a busy machine
 			}
-			first := gone(t)
+			first := unreachableURL(t)
 			if tc.first != nil {
 				first = startBackend(t, tc.first).URL
 			}
-			second := startBackend(t, answer)
+			second := startBackend(t, echo)
 			g, base := startGateway(t, c, first, second.URL)
 			body := ""
 			if tc.method == "PUT" || tc.method == "POST" {
@@ -217,8 +217,8 @@ func TestFailover(t *testing.T) {
 			if n := second.asked.Load(); n != tc.second {
 				t.Errorf("the second member was asked %d times, want %d", n, tc.second)
 			}
-			if blamed := g.line.candidates()[0] == parse(second.URL); blamed != tc.blamed {
-				t.Errorf("the line is %v", texts(g.line.candidates()))
+			if blamed := g.endpoints.candidates()[0] == parse(second.URL); blamed != tc.blamed {
+				t.Errorf("the order is %v", urlStrings(g.endpoints.candidates()))
 			}
 		})
 	}
@@ -231,7 +231,7 @@ func TestDeclined(t *testing.T) {
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "it waits for infra2", http.StatusServiceUnavailable)
 	})
-	_, base := startGateway(t, Config{}, starting.URL, gone(t))
+	_, base := startGateway(t, Config{}, starting.URL, unreachableURL(t))
 	for _, method := range []string{"GET", "PUT"} {
 		if status, body := send(t, newRequest(t, method, base+"/v2/keys/a?wait=true", "")); status != 503 || body != "it waits for infra2\n" {
 			t.Errorf("%s: %d %q", method, status, body)
@@ -243,14 +243,14 @@ func unavailable(cause string) string {
 	return `{"errorCode":300,"message":"Raft Internal Error","cause":"` + cause + `","index":0}` + "\n"
 }
 
-// TestNobody has no member that answers.
-func TestNobody(t *testing.T) {
+// TestNoReachableMember has no member that answers.
+func TestNoReachableMember(t *testing.T) {
 	_, base := startGateway(t, Config{})
 	if status, body := send(t, newRequest(t, "GET", base+"/v2/keys/a", "")); status != 503 ||
 		body != unavailable("proxy: zero endpoints currently available") {
 		t.Errorf("no member known: %d %s", status, body)
 	}
-	_, base = startGateway(t, Config{}, gone(t), gone(t))
+	_, base = startGateway(t, Config{}, unreachableURL(t), unreachableURL(t))
 	for range 2 { // the second time both are left alone, and tried all the same
 		if status, body := send(t, newRequest(t, "PUT", base+"/v2/keys/a", "value=x")); status != 502 ||
 			body != unavailable("proxy: unable to get response from 2 endpoint(s)") {
@@ -298,7 +298,7 @@ func TestClose(t *testing.T) {
 		fmt.Fprint(w, "done")
 	}))
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour})
-	setLine(g, member.URL)
+	setEndpoints(g, member.URL)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -340,11 +340,11 @@ func TestClose(t *testing.T) {
 	goleak.VerifyNone(t, leaks)
 }
 
-// TestCloseCuts gives up on a write that does not end.
-func TestCloseCuts(t *testing.T) {
+// TestCloseAbortsRequests gives up on a write that does not end.
+func TestCloseAbortsRequests(t *testing.T) {
 	member := startBackend(t, hang)
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour})
-	setLine(g, member.URL)
+	setEndpoints(g, member.URL)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -62,10 +62,10 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 		g.watchers.Add(1)
 		defer g.watchers.Add(-1)
 	}
-	ctx, done := g.outlive(r)
+	ctx, done := g.upstreamContext(r)
 	defer done()
 	out := r.WithContext(ctx)
-	body := httpserver.Keep(r) // the transport may still read it when the member has answered
+	body := httpserver.RetainBody(r) // the transport may still read it when the member has answered
 	out.ContentLength, out.TransferEncoding = int64(len(body)), nil
 	if len(body) > 0 {
 		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
@@ -73,27 +73,27 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	g.proxy.ServeHTTP(clientWriter{w, g.config.Limits.WriteTimeout}, out)
 }
 
-// outlive returns a context that does not end with r's. net/http ends that one
+// upstreamContext returns a context that does not end with r's. net/http ends that one
 // when it reads the end of what the client sends, and a client that has nothing
 // more to ask may well wait for its answer, as it may at a member. One that is
 // really gone is noticed when the answer is written.
 //
 // A watch may have none for years, so it ends soon after its client's last word,
 // and when the gateway closes.
-func (g *Gateway) outlive(r *http.Request) (ctx context.Context, done func()) {
+func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if !httpserver.IsWatch(r) {
 		stop := context.AfterFunc(g.base, cancel)
 		return ctx, func() { stop(); cancel() }
 	}
 	stop := context.AfterFunc(g.closing, cancel)
-	left := context.AfterFunc(r.Context(), func() { time.AfterFunc(lastWord, cancel) })
+	left := context.AfterFunc(r.Context(), func() { time.AfterFunc(halfCloseGrace, cancel) })
 	return ctx, func() { stop(); left(); cancel() }
 }
 
-// lastWord is what a watch has left to answer a client that sends no more: with
+// halfCloseGrace is what a watch has left to answer a client that sends no more: with
 // its head, and with what has happened already.
-const lastWord = time.Second
+const halfCloseGrace = time.Second
 
 // refuse answers as a member does when its cluster cannot do what is asked, so
 // that clients try elsewhere, or again.

@@ -112,7 +112,7 @@ func TestBody(t *testing.T) {
 
 // TestReadOnly lets nothing but GET and HEAD pass.
 func TestReadOnly(t *testing.T) {
-	member := startBackend(t, answer)
+	member := startBackend(t, echo)
 	_, base := startGateway(t, Config{ReadOnly: true}, member.URL)
 	for _, method := range []string{"PUT", "POST", "DELETE", "PATCH", "OPTIONS"} {
 		if status, body := send(t, newRequest(t, method, base+"/v2/keys/a", "")); status != 501 || !strings.Contains(body, "--proxy readonly") {
@@ -131,7 +131,7 @@ func TestReadOnly(t *testing.T) {
 
 // TestOwnPaths asks for what the gateway answers itself.
 func TestOwnPaths(t *testing.T) {
-	member := startBackend(t, answer)
+	member := startBackend(t, echo)
 	g, base := startGateway(t, Config{}, member.URL)
 	const ok = `{"status":"ok"}` + "\n"
 	endpoints := `{"endpoints":["` + member.URL + `"]}` + "\n"
@@ -154,7 +154,7 @@ func TestOwnPaths(t *testing.T) {
 			t.Errorf("%s %s: %d %q", tc.method, tc.path, status, body)
 		}
 	}
-	setLine(g)
+	setEndpoints(g)
 	for path, want := range map[string]string{
 		"/livez":                 "200 " + ok,
 		"/readyz":                `503 {"status":"failed","reasons":["no member is known yet"]}` + "\n",
@@ -170,7 +170,7 @@ func TestOwnPaths(t *testing.T) {
 // TestLoop has a member that calls the gateway's address its own.
 func TestLoop(t *testing.T) {
 	g, base := startGateway(t, Config{})
-	setLine(g, base)
+	setEndpoints(g, base)
 	if status, body := send(t, newRequest(t, "GET", base+"/v2/keys/a", "")); status != 508 || !strings.Contains(body, "--advertise-client-urls") {
 		t.Errorf("%d %s", status, body)
 	}

@@ -16,52 +16,52 @@ const (
 	// defaultHealthTimeout is above what a member may take to find out (contract §4.5).
 	defaultHealthTimeout = 2 * time.Second
 
-	// silences is how often in a row a member must have said nothing before
+	// maxMissed is how often in a row a member must have said nothing before
 	// writes that wait for it are ended, while another is well. If none is,
 	// everything waits for more of them: a short pause of a lone member should
 	// cost time and nothing else.
-	silences, silencesOfAll = 2, 5
+	maxMissed, maxMissedWithoutFallback = 2, 5
 )
 
-// errUnwell says that a member has answered, and that it has no quorum.
-var errUnwell = errors.New("the member is not healthy")
+// errUnhealthy says that a member has answered, and that it has no quorum.
+var errUnhealthy = errors.New("the member is not healthy")
 
-// condition is what is known of a member's health.
-type condition struct {
+// healthState is what is known of a member's health.
+type healthState struct {
 	err    error // nil if it is well
-	silent int   // looks in a row without any answer
+	missed int   // looks in a row without any answer
 }
 
-// keepHealthy looks after the members until ctx ends. One that can be reached
+// healthLoop looks after the members until ctx ends. One that can be reached
 // and has lost the others answers reads from the past and writes with an error;
 // one that hangs answers nothing, and connecting to it goes well all the same.
-func (g *Gateway) keepHealthy(ctx context.Context) {
-	known := map[url.URL]condition{}
+func (g *Gateway) healthLoop(ctx context.Context) {
+	known := map[url.URL]healthState{}
 	for ctx.Err() == nil {
-		pause := max(g.config.FailureWait, hurry)
+		pause := max(g.config.FailureWait, minInterval)
 		for _, c := range known {
-			if 0 < c.silent && c.silent < silencesOfAll {
-				pause = hurry
+			if 0 < c.missed && c.missed < maxMissedWithoutFallback {
+				pause = minInterval
 			}
 		}
-		rest(ctx, g.unsure, pause)
+		awaitNextRound(ctx, g.healthWanted, pause)
 		known = g.checkHealth(ctx, known)
 	}
 }
 
 // checkHealth asks all members how they are. Those that are not well go to the
 // end of the line if another is, and what waits for them is ended.
-func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]condition) map[url.URL]condition {
-	members := g.line.candidates()
-	now := g.ask(ctx, members)
+func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]healthState) map[url.URL]healthState {
+	members := g.endpoints.candidates()
+	now := g.probeAll(ctx, members)
 	if ctx.Err() != nil {
 		return before
 	}
 	unhealthy := 0
 	for _, member := range members {
 		c := now[member]
-		if c.silent > 0 {
-			c.silent += before[member].silent
+		if c.missed > 0 {
+			c.missed += before[member].missed
 			now[member] = c
 		}
 		g.logChange(member, before[member].err, c.err)
@@ -70,16 +70,16 @@ func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]condition)
 		}
 	}
 	g.unhealthy.Store(int64(unhealthy))
-	anyWell := unhealthy < len(members)
+	anyHealthy := unhealthy < len(members)
 	for _, member := range members {
 		c := now[member]
 		switch {
 		case c.err == nil:
-		case anyWell:
-			g.line.fail(member)
-			g.inflight.giveUp(member, c.silent >= silences)
-		case c.silent >= silencesOfAll:
-			g.inflight.giveUp(member, true)
+		case anyHealthy:
+			g.endpoints.fail(member)
+			g.inflight.abort(member, c.missed >= maxMissed)
+		case c.missed >= maxMissedWithoutFallback:
+			g.inflight.abort(member, true)
 		}
 	}
 	return now
@@ -94,28 +94,28 @@ func (g *Gateway) logChange(member url.URL, before, now error) {
 	}
 }
 
-// ask asks members for their health, all at once.
-func (g *Gateway) ask(ctx context.Context, members []url.URL) map[url.URL]condition {
-	all := make(map[url.URL]condition, len(members))
+// probeAll asks members for their health, all at once.
+func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]healthState {
+	all := make(map[url.URL]healthState, len(members))
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	var probes sync.WaitGroup
 	for _, member := range members {
-		asking.Go(func() {
-			c := condition{err: g.health(ctx, member)}
-			if c.err != nil && !errors.Is(c.err, errUnwell) {
-				c.silent = 1
+		probes.Go(func() {
+			c := healthState{err: g.probe(ctx, member)}
+			if c.err != nil && !errors.Is(c.err, errUnhealthy) {
+				c.missed = 1
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			all[member] = c
 		})
 	}
-	asking.Wait()
+	probes.Wait()
 	return all
 }
 
-// health returns nil if a member is well.
-func (g *Gateway) health(ctx context.Context, member url.URL) error {
+// probe returns nil if a member is well.
+func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
 	defer cancel()
 	member.Path = "/health"
@@ -132,7 +132,7 @@ func (g *Gateway) health(ctx context.Context, member url.URL) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%w: %s", errUnwell, resp.Status)
+		return fmt.Errorf("%w: %s", errUnhealthy, resp.Status)
 	}
 	return nil
 }

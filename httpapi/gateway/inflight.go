@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// errGivenUp ends what waits for a member that has been given up.
-var errGivenUp = errors.New("the member has been given up")
+// errAborted ends what waits for a member that has been given up.
+var errAborted = errors.New("the member has been given up")
 
 // inflight knows which requests wait for which member: one that hangs, with
 // its machine or without, keeps its connections and never breaks them.
@@ -23,7 +23,7 @@ func newInflight() *inflight { return &inflight{exchanges: map[*exchange]struct{
 // exchange is a request to a member and the answer to it.
 type exchange struct {
 	member url.URL
-	end    context.CancelCauseFunc
+	cancel context.CancelCauseFunc
 
 	// movable says that another member can do the same, or go on with it.
 	// Guarded by inflight.mu.
@@ -36,9 +36,9 @@ func (f *inflight) add(e *exchange) {
 	f.exchanges[e] = struct{}{}
 }
 
-// fix is called when the client has the head of an answer that only this
+// pin is called when the client has the head of an answer that only this
 // member can go on with.
-func (f *inflight) fix(e *exchange) {
+func (f *inflight) pin(e *exchange) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e.movable = false
@@ -46,32 +46,32 @@ func (f *inflight) fix(e *exchange) {
 
 // remove is called when e is over. It may be called more than once.
 func (f *inflight) remove(e *exchange) {
-	e.end(nil)
+	e.cancel(nil)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.exchanges, e)
 }
 
-// giveUp ends what waits for a member: all of it, or only what is movable.
-func (f *inflight) giveUp(member url.URL, all bool) {
+// abort ends what waits for a member: all of it, or only what is movable.
+func (f *inflight) abort(member url.URL, all bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for e := range f.exchanges {
 		if e.member == member && (all || e.movable) {
-			e.end(errGivenUp)
+			e.cancel(errAborted)
 		}
 	}
 }
 
-// answerBody is the body of an answer in flight.
-type answerBody struct {
+// responseBody is the body of an answer in flight.
+type responseBody struct {
 	io.ReadCloser
-	over func()
+	onClose func()
 }
 
 // Close implements io.Closer.
-func (b *answerBody) Close() error {
+func (b *responseBody) Close() error {
 	err := b.ReadCloser.Close()
-	b.over()
+	b.onClose()
 	return err
 }

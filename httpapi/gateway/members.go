@@ -14,88 +14,88 @@ import (
 )
 
 const (
-	// hurry is the pause between two looks while a member has yet to say where
+	// minInterval is the pause between two looks while a member has yet to say where
 	// its clients go, and the least one after a member has failed.
-	hurry = time.Second
+	minInterval = time.Second
 
-	askTimeout     = 5 * time.Second
+	fetchTimeout   = 5 * time.Second
 	maxAnswerBytes = 1 << 20
 )
 
-// directory knows who the members are. Whoever is one now can tell.
-type directory struct {
-	log     zerolog.Logger
-	client  *http.Client
-	line    *line
-	refresh time.Duration
-	file    string        // "" = none
-	soon    chan struct{} // asks for a look before it is time
+// memberPoller knows who the members are. Whoever is one now can tell.
+type memberPoller struct {
+	log        zerolog.Logger
+	client     *http.Client
+	endpoints  *endpointList
+	refresh    time.Duration
+	file       string        // "" = none
+	pollWanted chan struct{} // asks for a look before it is time
 
 	// Of follow's goroutine alone.
 	peers   []string
 	saved   []string // what file holds, as far as we know
 	partial bool     // there is a member that cannot be in the line yet
-	silent  bool     // no member has answered, and that was said
+	failing bool     // no member has answered, and that was said
 	found   bool     // a member has answered before
 }
 
-func newDirectory(g *Gateway) *directory {
-	return &directory{
-		log:     g.log,
-		client:  &http.Client{Transport: newTransport(g.config, g.config.PeerTLS)},
-		line:    g.line,
-		refresh: g.config.Refresh,
-		file:    g.config.File,
-		soon:    make(chan struct{}, 1),
-		partial: true,
+func newMemberPoller(g *Gateway) *memberPoller {
+	return &memberPoller{
+		log:        g.log,
+		client:     &http.Client{Transport: newTransport(g.config, g.config.PeerTLS)},
+		endpoints:  g.endpoints,
+		refresh:    g.config.Refresh,
+		file:       g.config.File,
+		pollWanted: make(chan struct{}, 1),
+		partial:    true,
 	}
 }
 
-// follow keeps the line up to date until ctx ends.
-func (d *directory) follow(ctx context.Context) {
+// run keeps the line up to date until ctx ends.
+func (p *memberPoller) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		d.look(ctx)
-		pause := d.refresh
-		if d.partial {
-			pause = min(pause, hurry)
+		p.poll(ctx)
+		pause := p.refresh
+		if p.partial {
+			pause = min(pause, minInterval)
 		}
-		rest(ctx, d.soon, pause)
+		awaitNextRound(ctx, p.pollWanted, pause)
 	}
 }
 
-// rest returns after the pause, or when somebody asked for a look and the last
+// awaitNextRound returns after the pause, or when somebody asked for a look and the last
 // one is long enough ago.
-func rest(ctx context.Context, asked <-chan struct{}, pause time.Duration) {
-	enough := time.NewTimer(min(pause, hurry))
-	defer enough.Stop()
+func awaitNextRound(ctx context.Context, wanted <-chan struct{}, pause time.Duration) {
+	earliest := time.NewTimer(min(pause, minInterval))
+	defer earliest.Stop()
 	select {
 	case <-ctx.Done():
 		return
-	case <-enough.C:
+	case <-earliest.C:
 	}
-	rest := time.NewTimer(max(0, pause-hurry))
-	defer rest.Stop()
+	latest := time.NewTimer(max(0, pause-minInterval))
+	defer latest.Stop()
 	select {
 	case <-ctx.Done():
-	case <-asked:
-	case <-rest.C:
+	case <-wanted:
+	case <-latest.C:
 	}
 }
 
-// look asks one member after the other for the list, and takes the first.
-func (d *directory) look(ctx context.Context) {
+// poll asks one member after the other for the list, and takes the first.
+func (p *memberPoller) poll(ctx context.Context) {
 	var errs []error
-	for _, peer := range d.peers {
-		members, err := d.ask(ctx, peer)
+	for _, peer := range p.peers {
+		members, err := p.fetch(ctx, peer)
 		if err == nil {
-			d.learn(members)
+			p.update(members)
 			return
 		}
 		errs = append(errs, err)
 	}
-	if ctx.Err() == nil && !d.silent {
-		d.silent = true // once; it would be a line a second
-		d.log.Warn().Err(errors.Join(errs...)).Strs("peer-urls", d.peers).Msg("proxy: no member tells who the members are; trying again")
+	if ctx.Err() == nil && !p.failing {
+		p.failing = true // once; it would be a line a second
+		p.log.Warn().Err(errors.Join(errs...)).Strs("peer-urls", p.peers).Msg("proxy: no member tells who the members are; trying again")
 	}
 }
 
@@ -105,40 +105,40 @@ type member struct {
 	ClientURLs []string `json:"clientURLs"`
 }
 
-// list is what a member says of all of them.
-type list struct {
+// memberURLs is what a member says of all of them.
+type memberURLs struct {
 	peers   []string // sorted
 	clients []url.URL
 	partial bool // one has not started
 }
 
-// ask reads the list of members from one of them.
-func (d *directory) ask(ctx context.Context, peer string) (list, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+// fetch reads the list of members from one of them.
+func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, peer+"/members", nil)
 	if err != nil {
-		return list{}, err
+		return memberURLs{}, err
 	}
-	resp, err := d.client.Do(req)
+	resp, err := p.client.Do(req)
 	if err != nil {
-		return list{}, err
+		return memberURLs{}, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode != http.StatusOK {
-		return list{}, fmt.Errorf("%s/members: %s", peer, resp.Status)
+		return memberURLs{}, fmt.Errorf("%s/members: %s", peer, resp.Status)
 	}
 	var members []member
 	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)).Decode(&members); err != nil {
-		return list{}, fmt.Errorf("%s/members: %w", peer, err)
+		return memberURLs{}, fmt.Errorf("%s/members: %w", peer, err)
 	}
-	return read(peer, members)
+	return collectURLs(peer, members)
 }
 
-// read takes what is of use from a list of members. One without client URLs
+// collectURLs takes what is of use from a list of members. One without client URLs
 // has not started.
-func read(peer string, members []member) (list, error) {
-	var l list
+func collectURLs(peer string, members []member) (memberURLs, error) {
+	var l memberURLs
 	for _, m := range members {
 		l.peers = append(l.peers, m.PeerURLs...)
 		l.partial = l.partial || len(m.ClientURLs) == 0
@@ -159,26 +159,26 @@ func read(peer string, members []member) (list, error) {
 	return l, nil
 }
 
-// learn puts the members into the line and their peer URLs into the file.
-func (d *directory) learn(l list) {
-	changed := d.line.update(l.clients)
-	endpoints := texts(d.line.candidates())
+// update puts the members into the line and their peer URLs into the file.
+func (p *memberPoller) update(l memberURLs) {
+	changed := p.endpoints.update(l.clients)
+	endpoints := urlStrings(p.endpoints.candidates())
 	switch {
-	case !d.found: // the words other projects' suites wait for (contract §5.9)
-		d.log.Info().Msgf("proxy: endpoints found %q", endpoints)
+	case !p.found: // the words other projects' suites wait for (contract §5.9)
+		p.log.Info().Msgf("proxy: endpoints found %q", endpoints)
 	case changed:
-		d.log.Info().Msgf("proxy: endpoints changed %q", endpoints)
-	case d.silent:
-		d.log.Info().Msgf("proxy: endpoints found again %q", endpoints)
+		p.log.Info().Msgf("proxy: endpoints changed %q", endpoints)
+	case p.failing:
+		p.log.Info().Msgf("proxy: endpoints found again %q", endpoints)
 	}
-	d.found, d.silent = true, false
-	d.peers, d.partial = l.peers, l.partial
-	if d.file == "" || slices.Equal(d.saved, l.peers) {
+	p.found, p.failing = true, false
+	p.peers, p.partial = l.peers, l.partial
+	if p.file == "" || slices.Equal(p.saved, l.peers) {
 		return
 	}
-	if err := savePeers(d.file, l.peers); err != nil {
-		d.log.Warn().Err(err).Msg("the members are not remembered for the next start")
+	if err := savePeers(p.file, l.peers); err != nil {
+		p.log.Warn().Err(err).Msg("the members are not remembered for the next start")
 		return
 	}
-	d.saved = l.peers
+	p.saved = l.peers
 }

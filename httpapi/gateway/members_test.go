@@ -35,7 +35,7 @@ func memberJSON(peer, client string) string {
 
 func (g *Gateway) has(clients ...string) func() bool {
 	return func() bool {
-		got := texts(g.line.candidates())
+		got := urlStrings(g.endpoints.candidates())
 		slices.Sort(got)
 		return slices.Equal(got, slices.Sorted(slices.Values(clients)))
 	}
@@ -48,15 +48,15 @@ func TestFollow(t *testing.T) {
 	peer := startPeer(t, &list)
 	file := filepath.Join(t.TempDir(), "new", "proxy", "cluster")
 	g, _ := startGateway(t, Config{File: file, Refresh: 10 * time.Millisecond})
-	g.Follow([]string{gone(t), peer.URL})
+	g.Follow([]string{unreachableURL(t), peer.URL})
 
 	asked := peer.asked.Load()
 	for _, nothing := range []string{"[]", "nonsense", `{"a":1}`, "[" + memberJSON(peer.URL, "") + "]", `[{"clientURLs":["http://x:1"]}]`, "[" + memberJSON(peer.URL, "unix://x") + "]"} {
 		list.Store(nothing)
 		asked = peer.asked.Load()
 		eventually(t, "a look at "+nothing, func() bool { return peer.asked.Load() > asked+1 })
-		if !g.line.empty() {
-			t.Fatalf("%s gave %v", nothing, texts(g.line.candidates()))
+		if !g.endpoints.empty() {
+			t.Fatalf("%s gave %v", nothing, urlStrings(g.endpoints.candidates()))
 		}
 	}
 	if _, err := os.Stat(file); !os.IsNotExist(err) {
@@ -81,19 +81,19 @@ func TestFollow(t *testing.T) {
 	asked = peer.asked.Load()
 	eventually(t, "a look", func() bool { return peer.asked.Load() > asked+1 })
 	if !g.has("http://a:1", "http://c:1")() {
-		t.Errorf("got %v", texts(g.line.candidates()))
+		t.Errorf("got %v", urlStrings(g.endpoints.candidates()))
 	}
 }
 
-// TestLookSoon fails to reach a member that was replaced, long before it is
+// TestRefreshAfterFailure fails to reach a member that was replaced, long before it is
 // time to look.
-func TestLookSoon(t *testing.T) {
+func TestRefreshAfterFailure(t *testing.T) {
 	var list atomic.Value
-	old := gone(t)
+	old := unreachableURL(t)
 	list.Store("[" + memberJSON("http://p:1", old) + "]")
 	peer := startPeer(t, &list)
 	list.Store("[" + memberJSON(peer.URL, old) + "]")
-	member := startBackend(t, answer)
+	member := startBackend(t, echo)
 	g, base := startGateway(t, Config{Refresh: time.Hour})
 	g.Follow([]string{peer.URL})
 	eventually(t, "the old member", g.has(old))
@@ -152,15 +152,15 @@ func TestHealth(t *testing.T) {
 			}
 		}
 	}
-	ill, dead, well := startBackend(t, health(503)), gone(t), startBackend(t, health(200))
-	g, _ := startGateway(t, Config{}, ill.URL, dead, well.URL)
+	unhealthy, dead, healthy := startBackend(t, health(503)), unreachableURL(t), startBackend(t, health(200))
+	g, _ := startGateway(t, Config{}, unhealthy.URL, dead, healthy.URL)
 	known := g.checkHealth(t.Context(), nil)
-	expectLine(t, g.line, parse(well.URL), parse(ill.URL), parse(dead))
-	if known[parse(ill.URL)].silent != 0 || known[parse(dead)].silent != 1 || known[parse(well.URL)].err != nil {
+	expectOrder(t, g.endpoints, parse(healthy.URL), parse(unhealthy.URL), parse(dead))
+	if known[parse(unhealthy.URL)].missed != 0 || known[parse(dead)].missed != 1 || known[parse(healthy.URL)].err != nil {
 		t.Errorf("known: %v", known)
 	}
 
-	setLine(g, dead, ill.URL)
+	setEndpoints(g, dead, unhealthy.URL)
 	g.checkHealth(t.Context(), nil) // nobody is better
-	expectLine(t, g.line, parse(dead), parse(ill.URL))
+	expectOrder(t, g.endpoints, parse(dead), parse(unhealthy.URL))
 }

@@ -12,7 +12,7 @@ import (
 func (g *Gateway) registerMetrics() {
 	o := g.config.Observer
 	o.Gauge(observe.GatewayMembers, "Client URLs of members that the gateway knows.",
-		func() float64 { return float64(len(g.line.candidates())) })
+		func() float64 { return float64(len(g.endpoints.candidates())) })
 	o.Gauge("witan_gateway_members_unhealthy", "Client URLs of members that failed the last health check.",
 		func() float64 { return float64(g.unhealthy.Load()) })
 	o.Gauge("witan_gateway_watchers", "Watches that the gateway is forwarding.",
@@ -34,13 +34,13 @@ func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(struct { // a client that is gone is of no interest
 		Endpoints []string `json:"endpoints"`
-	}{texts(g.line.candidates())})
+	}{urlStrings(g.endpoints.candidates())})
 }
 
 // showReady says whether clients should be sent here, and if not, why.
 func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
 	httpserver.WriteProbe(w, r,
 		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),
-		httpserver.Require("members", !g.line.empty(), "no member is known yet"),
+		httpserver.Require("members", !g.endpoints.empty(), "no member is known yet"),
 	)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
-// saved is etcd's own format, so that a gateway can take the place of a proxy
+// peersFile is etcd's own format, so that a gateway can take the place of a proxy
 // of etcd with its directory.
-type saved struct {
+type peersFile struct {
 	PeerURLs []string
 }
 
@@ -26,7 +26,7 @@ func SavedPeers(file string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
 	}
-	var s saved
+	var s peersFile
 	if err := json.Unmarshal(b, &s); err != nil {
 		return nil, fmt.Errorf("gateway: %s is not a list of peer URLs (%w); remove it to begin with --initial-cluster again", file, err)
 	}
@@ -40,7 +40,7 @@ func savePeers(file string, peers []string) (err error) {
 			err = fmt.Errorf("gateway: %w", err)
 		}
 	}()
-	b, err := json.Marshal(saved{PeerURLs: peers})
+	b, err := json.Marshal(peersFile{PeerURLs: peers})
 	if err != nil {
 		return err
 	}

@@ -21,11 +21,11 @@ import (
 func (g *Gateway) newProxy() *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite:        g.rewrite,
-		Transport:      &forwarder{line: g.line, inflight: g.inflight, transport: g.transport, failed: g.lookSoon, log: g.log},
-		ModifyResponse: g.modify,
-		ErrorHandler:   g.explain,
+		Transport:      &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log},
+		ModifyResponse: g.modifyResponse,
+		ErrorHandler:   g.handleError,
 		ErrorLog:       httpserver.ErrorLog(g.log, zerolog.DebugLevel),
-		BufferPool:     &buffers{},
+		BufferPool:     &bufferPool{},
 	}
 }
 
@@ -55,8 +55,8 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	}
 }
 
-// modify looks at an answer before the client gets it.
-func (g *Gateway) modify(resp *http.Response) error {
+// modifyResponse looks at an answer before the client gets it.
+func (g *Gateway) modifyResponse(resp *http.Response) error {
 	if resp.Request.Header[httpserver.HeaderRequestID] != nil {
 		delete(resp.Header, httpserver.HeaderRequestID) // the gateway has set it already
 	}
@@ -66,16 +66,16 @@ func (g *Gateway) modify(resp *http.Response) error {
 	return nil
 }
 
-// explain answers a request that no member has answered.
-func (g *Gateway) explain(w http.ResponseWriter, r *http.Request, err error) {
-	var nobody *unansweredError
-	var lost *lostError
+// handleError answers a request that no member has answered.
+func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error) {
+	var unreachable *unreachableError
+	var unknown *unknownOutcomeError
 	switch {
 	case httpserver.AcceptsEventStream(r):
 		httpserver.RetryEventStream(w, err.Error())
-	case errors.Is(err, errNobody):
+	case errors.Is(err, errNoEndpoints):
 		refuse(w, http.StatusServiceUnavailable, err.Error())
-	case errors.As(err, &nobody), errors.As(err, &lost):
+	case errors.As(err, &unreachable), errors.As(err, &unknown):
 		refuse(w, http.StatusBadGateway, err.Error())
 	case g.closing.Err() != nil:
 		refuse(w, http.StatusServiceUnavailable, "proxy: the gateway is shutting down")
@@ -87,11 +87,11 @@ func (g *Gateway) explain(w http.ResponseWriter, r *http.Request, err error) {
 	}
 }
 
-// buffers lends out the space in which answers are copied.
-type buffers struct{ pool sync.Pool }
+// bufferPool lends out the space in which answers are copied.
+type bufferPool struct{ pool sync.Pool }
 
 // Get implements httputil.BufferPool.
-func (b *buffers) Get() []byte {
+func (b *bufferPool) Get() []byte {
 	if p, ok := b.pool.Get().(*[]byte); ok {
 		return *p
 	}
@@ -99,7 +99,7 @@ func (b *buffers) Get() []byte {
 }
 
 // Put implements httputil.BufferPool.
-func (b *buffers) Put(p []byte) { b.pool.Put(&p) }
+func (b *bufferPool) Put(p []byte) { b.pool.Put(&p) }
 
 // clientWriter gives the client some time for each piece of an answer.
 type clientWriter struct {

@@ -9,9 +9,9 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// TestStreamMoves cuts a stream off. It must go on after the last index, at a
+// TestStreamFailsOver cuts a stream off. It must go on after the last index, at a
 // member that can serve it.
-func TestStreamMoves(t *testing.T) {
+func TestStreamFailsOver(t *testing.T) {
 	starting := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { httpserver.RetryEventStream(w, "starting") })
 	healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "from ", r.URL.Query().Get("waitIndex"), r.Header.Get("Last-Event-ID"))
@@ -36,7 +36,7 @@ func TestStreamMoves(t *testing.T) {
 }
 
 func TestEventStreamWithoutMembers(t *testing.T) {
-	_, base := startGateway(t, Config{}, gone(t))
+	_, base := startGateway(t, Config{}, unreachableURL(t))
 	req := newRequest(t, "GET", base+"/v2/keys/a?wait=true", "")
 	req.Header.Set("Accept", "text/event-stream")
 	if status, text := send(t, req); status != http.StatusOK || !strings.Contains(text, "\nretry: ") {

@@ -23,9 +23,9 @@ func isEventStream(resp *http.Response) bool {
 	return resp.Header.Get("Content-Type") == httpserver.EventStreamType
 }
 
-// maxMoves is how often a watch goes on elsewhere without an event between.
+// maxFailovers is how often a watch goes on elsewhere without an event between.
 // Its client would be in a better position to find out what is wrong.
-const maxMoves = 8
+const maxFailovers = 8
 
 // watchBody is the body of a watch. When its member fails, another one goes on
 // from the next index, and the client sees nothing of it. If there is none that
@@ -41,11 +41,11 @@ type watchBody struct {
 	stream    bool
 	next      uint64 // where to go on
 	events    eventScanner
-	moves     int // since the last event
+	failovers int // since the last event
 }
 
 func newWatchBody(f *forwarder, req *http.Request, resp *http.Response, member url.URL) *watchBody {
-	b := &watchBody{ReadCloser: resp.Body, forwarder: f, req: req, member: member, stream: httpserver.IsOn(req, "stream")}
+	b := &watchBody{ReadCloser: resp.Body, forwarder: f, req: req, member: member, stream: httpserver.BoolParameter(req, "stream")}
 	given, _ := httpserver.Parameter(req.URL.RawQuery, "waitIndex")
 	if b.next, _ = strconv.ParseUint(given, 10, 64); b.next == 0 {
 		at, _ := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)
@@ -65,37 +65,37 @@ func (b *watchBody) Read(p []byte) (int, error) {
 	for {
 		n, err := b.ReadCloser.Read(p)
 		if last := b.events.scan(p[:n]); last > 0 {
-			b.next, b.moves = last+1, 0
+			b.next, b.failovers = last+1, 0
 		}
 		switch {
 		case n > 0 && !errors.Is(err, io.EOF):
 			return n, nil // an error comes again
-		case err == nil || errors.Is(err, io.EOF) || b.events.within:
+		case err == nil || errors.Is(err, io.EOF) || b.events.inEvent:
 			return n, err
-		case !b.canMove(err) || !b.move(err):
+		case !b.canFailOver(err) || !b.failOver(err):
 			return 0, io.EOF
 		}
 	}
 }
 
-// canMove reports whether the watch should go on elsewhere after err.
-func (b *watchBody) canMove(err error) bool {
+// canFailOver reports whether the watch should go on elsewhere after err.
+func (b *watchBody) canFailOver(err error) bool {
 	answered := !b.stream && b.events.seen // all but the end of the answer has come
-	silence := errors.Is(err, os.ErrDeadlineExceeded)
-	return !answered && !silence && b.req.Context().Err() == nil && b.moves < maxMoves
+	timedOut := errors.Is(err, os.ErrDeadlineExceeded)
+	return !answered && !timedOut && b.req.Context().Err() == nil && b.failovers < maxFailovers
 }
 
-// move asks the other members to go on with the watch, and reports whether one does.
-func (b *watchBody) move(err error) bool {
-	b.moves++
-	b.forwarder.blame(b.member, err)
+// failOver asks the other members to go on with the watch, and reports whether one does.
+func (b *watchBody) failOver(err error) bool {
+	b.failovers++
+	b.forwarder.markFailed(b.member, err)
 	_ = b.ReadCloser.Close() // it has failed already
 	b.ReadCloser = http.NoBody
 
 	again := b.req.Clone(b.req.Context())
 	again.URL.RawQuery = "waitIndex=" + strconv.FormatUint(b.next, 10) + "&" + b.req.URL.RawQuery // the first one counts
 	again.Header.Del(httpserver.HeaderLastEventID)                                                // or it would win
-	others := slices.DeleteFunc(b.forwarder.line.candidates(), func(u url.URL) bool { return u == b.member })
+	others := slices.DeleteFunc(b.forwarder.endpoints.candidates(), func(u url.URL) bool { return u == b.member })
 	resp, member, err := b.forwarder.send(again, others)
 	if err != nil {
 		return false
@@ -118,8 +118,8 @@ type eventScanner struct {
 	serverSent bool   // the text is server-sent events instead
 	line       []byte // the start of their current line
 
-	within bool // an event has begun and not ended
-	seen   bool // one has ended
+	inEvent bool // an event has begun and not ended
+	seen    bool // one has ended
 
 	matched int    // bytes of indexName
 	found   bool   // in this event
@@ -133,7 +133,7 @@ func (s *eventScanner) scan(p []byte) (last uint64) {
 	}
 	for _, c := range p {
 		switch {
-		case c == '\n' && !s.within: // a heartbeat
+		case c == '\n' && !s.inEvent: // a heartbeat
 			continue
 		case c == '\n':
 			last = s.index
@@ -151,7 +151,7 @@ func (s *eventScanner) scan(p []byte) (last uint64) {
 		default:
 			s.matched = 0
 		}
-		s.within = true
+		s.inEvent = true
 	}
 	return last
 }
@@ -162,9 +162,9 @@ const maxIDLine = 32
 // scanServerSent is scan for events that have an "id:" line and end with an empty one.
 func (s *eventScanner) scanServerSent(p []byte) (last uint64) {
 	for _, c := range p {
-		s.within = c != '\n' || len(s.line) > 0
+		s.inEvent = c != '\n' || len(s.line) > 0
 		switch {
-		case !s.within:
+		case !s.inEvent:
 			last = s.index
 		case c == '\n':
 			if id, ok := bytes.CutPrefix(s.line, []byte("id: ")); ok {

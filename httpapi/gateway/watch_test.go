@@ -79,7 +79,7 @@ func TestClientGone(t *testing.T) {
 			<-r.Context().Done()
 			close(ended)
 		})
-		other := startBackend(t, answer)
+		other := startBackend(t, echo)
 		g, base := startGateway(t, Config{}, member.URL, other.URL)
 		ctx, gone := context.WithCancel(t.Context())
 		req := newRequest(t, "GET", base+"/v2/keys/a?wait=true", "").WithContext(ctx)
@@ -95,7 +95,7 @@ func TestClientGone(t *testing.T) {
 		gone()
 		<-done
 		<-ended
-		if u := g.line.candidates()[0].String(); u != member.URL || other.asked.Load() != 0 {
+		if u := g.endpoints.candidates()[0].String(); u != member.URL || other.asked.Load() != 0 {
 			t.Errorf("the member was blamed for a client that went")
 		}
 	}
@@ -123,9 +123,9 @@ func TestIsWatch(t *testing.T) {
 	}
 }
 
-// stopped is a member that hangs: its connections stay, and it says nothing, not
+// startHungBackend is a member that hangs: its connections stay, and it says nothing, not
 // even how it is. A watch gets its head first, and the events that are given.
-func stopped(t *testing.T, events string) *backend {
+func startHungBackend(t *testing.T, events string) *backend {
 	t.Helper()
 	return startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -162,14 +162,14 @@ func TestHungMember(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			asked := make(chan string, 10)
-			well := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
+			healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/health" {
 					asked <- r.URL.RawQuery
 				}
 				fmt.Fprint(w, next)
 			})
-			hung := stopped(t, tc.events)
-			g, base := startGateway(t, Config{healthTimeout: time.Second}, hung.URL, well.URL)
+			hung := startHungBackend(t, tc.events)
+			g, base := startGateway(t, Config{healthTimeout: time.Second}, hung.URL, healthy.URL)
 			type reply struct {
 				status int
 				body   string
@@ -180,7 +180,7 @@ func TestHungMember(t *testing.T) {
 				got <- reply{status, body}
 			}()
 			eventually(t, "the request arrives", func() bool { return hung.asked.Load() > 0 })
-			var known map[url.URL]condition
+			var known map[url.URL]healthState
 			var r reply
 			for answered := false; !answered; {
 				known = g.checkHealth(t.Context(), known)
@@ -219,7 +219,7 @@ func TestEventScanner(t *testing.T) {
 			}
 			rest = rest[n:]
 		}
-		if len(found) == 0 || found[len(found)-1] != 81 || !s.within {
+		if len(found) == 0 || found[len(found)-1] != 81 || !s.inEvent {
 			t.Errorf("in pieces of %d: %v", size, found)
 		}
 	}

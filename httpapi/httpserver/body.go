@@ -22,7 +22,7 @@ const (
 	// defaultGrace is how long a body may take in any case, and leastRate how
 	// many bytes of it must have come for each second beyond that.
 	defaultGrace = 30 * time.Second
-	leastRate    = 32 << 10
+	minRate      = 32 << 10
 )
 
 // Receiver receives the bodies of requests. The zero Receiver is ready for use.
@@ -44,7 +44,7 @@ type body struct {
 	text      []byte
 	announced int  // its length, -1 if that is not known
 	read      int  // by Read
-	kept      bool // by Keep
+	retained  bool // by Keep
 
 	share   budget.Share
 	refused bool // there was no memory for it
@@ -99,7 +99,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	begun := time.Now()
 	_ = client.SetReadDeadline(begun.Add(grace)) // a writer without a connection has none
 	b.announced = int(r.ContentLength)
-	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+step, believed)))
+	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
 	for total := 0; ; {
 		n, err := b.readSome(r.Body)
 		total += n
@@ -119,35 +119,35 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 		case r.ContentLength > int64(limit) || b.refused:
 			b.text = b.text[:0] // read all the same: a client that still sends would not see the answer
 		}
-		earned := time.Duration(total) * time.Second / leastRate
+		earned := time.Duration(total) * time.Second / minRate
 		_ = client.SetReadDeadline(begun.Add(grace + earned))
 	}
 }
 
 const (
-	// step is the least room for a read.
-	step = 512
+	// minRead is the least room for a read.
+	minRead = 512
 
-	// believed is how much room a client gets for what it announces. Beyond that
+	// maxPreallocated is how much room a client gets for what it announces. Beyond that
 	// room grows with what has come.
-	believed = 16 << 10
+	maxPreallocated = 16 << 10
 )
 
-// makeRoom makes room for a read. A long body is counted twice: it is copied when
+// grow makes room for a read. A long body is counted twice: it is copied when
 // its room grows, and again when its parameters are taken out of it. One for which there
 // is no memory is forgotten, and what still comes of it.
-func (b *body) makeRoom() {
-	if cap(b.text)-len(b.text) >= step {
+func (b *body) grow() {
+	if cap(b.text)-len(b.text) >= minRead {
 		return
 	}
-	size := max(2*cap(b.text), 2*step)
-	if whole := b.announced + step; cap(b.text) < whole && whole < size {
+	size := max(2*cap(b.text), 2*minRead)
+	if whole := b.announced + minRead; cap(b.text) < whole && whole < size {
 		size = whole // all that is to come
 	}
 	if size > maxPooled && !b.share.Take(2*size-b.share.Held()) {
 		b.refused = true
 		b.share.Close()
-		b.text = make([]byte, 0, believed)
+		b.text = make([]byte, 0, maxPreallocated)
 		return
 	}
 	b.text = append(make([]byte, 0, size), b.text...)
@@ -155,14 +155,14 @@ func (b *body) makeRoom() {
 
 // readSome reads once.
 func (b *body) readSome(from io.Reader) (int, error) {
-	b.makeRoom()
+	b.grow()
 	n, err := from.Read(b.text[len(b.text):cap(b.text)])
 	b.text = b.text[:len(b.text)+n]
 	return n, err
 }
 
 // refuseBody answers a request of whose body only so many bytes have come.
-func refuseBody(w http.ResponseWriter, r *http.Request, came int, err error) {
+func refuseBody(w http.ResponseWriter, r *http.Request, received int, err error) {
 	w.Header().Set("Connection", "close")
 	const undone = "; nothing was done, send the request again"
 	switch {
@@ -175,10 +175,10 @@ func refuseBody(w http.ResponseWriter, r *http.Request, came int, err error) {
 		WriteError(w, http.StatusRequestTimeout, &store.Error{Code: store.CodeInvalidField, Cause: err.Error() + undone})
 	case errors.Is(err, io.ErrUnexpectedEOF) && r.ContentLength > 0:
 		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
-			"the body of the request did not arrive: %d bytes of the announced %d came%s", came, r.ContentLength, undone)})
+			"the body of the request did not arrive: %d bytes of the announced %d came%s", received, r.ContentLength, undone)})
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
-			"the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", came, undone)})
+			"the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", received, undone)})
 	default:
 		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: "the body of the request cannot be read: " + err.Error() + undone})
 	}
@@ -193,11 +193,11 @@ func ReceivedBody(r *http.Request) []byte {
 	return nil // it has none
 }
 
-// Keep returns the bytes of r's body like ReceivedBody, for longer than the
+// RetainBody returns the bytes of r's body like ReceivedBody, for longer than the
 // request is served.
-func Keep(r *http.Request) []byte {
+func RetainBody(r *http.Request) []byte {
 	if b, ok := r.Body.(*body); ok {
-		b.kept = true
+		b.retained = true
 	}
 	return ReceivedBody(r)
 }
@@ -221,7 +221,7 @@ const maxPooled = 128 << 10
 var bodies = sync.Pool{New: func() any { return new(body) }}
 
 func (b *body) release() {
-	if b.kept || cap(b.text) > maxPooled {
+	if b.retained || cap(b.text) > maxPooled {
 		b.text = nil
 	}
 	b.share.Close()

@@ -13,25 +13,25 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 )
 
-// client is a connection's side of a request: it remembers the deadlines.
-type client struct {
+// deadlineRecorder is a connection's side of a request: it remembers the deadlines.
+type deadlineRecorder struct {
 	*httptest.ResponseRecorder
 	deadlines []time.Time
 }
 
-func (c *client) SetReadDeadline(t time.Time) error {
+func (c *deadlineRecorder) SetReadDeadline(t time.Time) error {
 	c.deadlines = append(c.deadlines, t)
 	return nil
 }
 
 // receive returns what a handler behind a Receiver read, and the answer.
-func receive(method string, length int64, body io.Reader, headers ...string) (got string, called bool, c *client) {
+func receive(method string, length int64, body io.Reader, headers ...string) (got string, called bool, c *deadlineRecorder) {
 	r := httptest.NewRequest(method, "/v2/keys/a", body)
 	r.ContentLength = length
 	for _, name := range headers {
 		r.Header.Set(name, "x")
 	}
-	c = &client{ResponseRecorder: httptest.NewRecorder()}
+	c = &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
 	var rc Receiver
 	rc.Receive(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		text, _ := io.ReadAll(r.Body)
@@ -46,7 +46,7 @@ func receive(method string, length int64, body io.Reader, headers ...string) (go
 // The time a client has grows with what has come, and is lifted for a handler,
 // which may take as long as it likes.
 func TestDeadlines(t *testing.T) {
-	const second = leastRate
+	const second = minRate
 	text := strings.Repeat("x", 10*second)
 	begun := time.Now()
 	got, called, c := receive("PUT", int64(len(text)), iotest.OneByteReader(strings.NewReader(text)))
@@ -96,12 +96,12 @@ func TestBodyLimit(t *testing.T) {
 }
 
 // A handler that keeps a body has it for itself.
-func TestKeep(t *testing.T) {
+func TestRetainBody(t *testing.T) {
 	var rc Receiver
 	var kept []string
 	var bytes [][]byte
 	h := rc.Receive(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		b := Keep(r)
+		b := RetainBody(r)
 		kept, bytes = append(kept, string(b)), append(bytes, b)
 	}))
 	for _, text := range []string{"one", "two", "six"} {
@@ -114,24 +114,24 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-// counted is a body that looks at what is held for it while it comes.
-type counted struct {
+// meteredBody is a body that looks at what is held for it while it comes.
+type meteredBody struct {
 	t      *testing.T
 	memory *budget.Budget
-	came   int
+	sent   int
 	size   int
 }
 
-func (c *counted) Read(p []byte) (int, error) {
-	if used := int(c.memory.Used()); used > 8*c.came {
-		c.t.Errorf("%d bytes are held when %d have come", used, c.came)
+func (c *meteredBody) Read(p []byte) (int, error) {
+	if used := int(c.memory.Used()); used > 8*c.sent {
+		c.t.Errorf("%d bytes are held when %d have come", used, c.sent)
 	}
-	if c.came == c.size {
+	if c.sent == c.size {
 		return 0, io.EOF
 	}
-	n := min(len(p), c.size-c.came, 1000)
+	n := min(len(p), c.size-c.sent, 1000)
 	clear(p[:n])
-	c.came += n
+	c.sent += n
 	return n, nil
 }
 
@@ -141,7 +141,7 @@ func TestBodyMemory(t *testing.T) {
 	const size = 1 << 20
 	memory := budget.New(8 << 20)
 	rc := Receiver{Memory: memory}
-	r := httptest.NewRequest(http.MethodPut, "/v2/keys/a", &counted{t: t, memory: memory, size: size})
+	r := httptest.NewRequest(http.MethodPut, "/v2/keys/a", &meteredBody{t: t, memory: memory, size: size})
 	r.ContentLength = size
 	var got int
 	rc.Receive(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

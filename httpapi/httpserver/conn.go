@@ -10,7 +10,7 @@ import (
 // Conn is a connection as the server of New needs it.
 type Conn interface {
 	net.Conn
-	Lengths() *Lengths
+	Lengths() *LengthCounter
 	CloseWrite() error
 }
 
@@ -37,8 +37,8 @@ func (c *tlsConn) Unwrap() net.Conn { return c.Conn }
 
 type connKey struct{}
 
-// keepConn is an http.Server's ConnContext.
-func keepConn(ctx context.Context, c net.Conn) context.Context {
+// withConn is an http.Server's ConnContext.
+func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 

@@ -18,7 +18,7 @@ const EventStreamRetry = "retry: 1000\n"
 
 // AcceptsEventStream reports whether r is a watch that asks for server-sent events.
 func AcceptsEventStream(r *http.Request) bool {
-	return r.Method == http.MethodGet && Accepts(r, EventStreamType) && IsOn(r, "wait")
+	return r.Method == http.MethodGet && Accepts(r, EventStreamType) && BoolParameter(r, "wait")
 }
 
 // StartEventStream sends the head of a stream of server-sent events.

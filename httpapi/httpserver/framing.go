@@ -10,21 +10,21 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Lengths counts the lines that begin with Content-Length in what net/http
+// LengthCounter counts the lines that begin with Content-Length in what net/http
 // reads of a connection. net/http takes a request that has such a header beside a
 // Transfer-Encoding, forgets the first, and tells nobody. A proxy in front of us
 // that goes by the other one would take the rest of the body for the next
 // request, or that for a body.
-type Lengths struct {
+type LengthCounter struct {
 	read    atomic.Int64 // lines so far; requests may be read ahead of their turn
-	told    int64        // of those, how many were in the headers of requests served so far
+	served  int64        // of those, how many were in the headers of requests served so far
 	matched int          // bytes of the current line that are as in lengthName, or -1
 }
 
 const lengthName = "content-length:"
 
-// See looks at the next bytes of the connection.
-func (l *Lengths) See(p []byte) {
+// Scan looks at the next bytes of the connection.
+func (l *LengthCounter) Scan(p []byte) {
 	for len(p) > 0 {
 		if l.matched < 0 {
 			i := bytes.IndexByte(p, '\n')
@@ -46,24 +46,24 @@ func (l *Lengths) See(p []byte) {
 	}
 }
 
-// hasTwo reports whether r, which came over the connection, has a Content-Length
+// isAmbiguous reports whether r, which came over the connection, has a Content-Length
 // beside its Transfer-Encoding. It has to be asked for each request, once. It may say
 // yes wrongly where requests with such headers, or bodies with such lines, surround a
 // chunked one.
-func (l *Lengths) hasTwo(r *http.Request) bool {
+func (l *LengthCounter) isAmbiguous(r *http.Request) bool {
 	if len(r.TransferEncoding) == 0 {
-		l.told++
+		l.served++
 		return false
 	}
-	return l.read.Load() > l.told
+	return l.read.Load() > l.served
 }
 
-// refuseTwoLengths refuses requests whose end is told in two ways, and ends
+// refuseAmbiguousLength refuses requests whose end is told in two ways, and ends
 // their connections.
-func refuseTwoLengths(next http.Handler) http.Handler {
+func refuseAmbiguousLength(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.TransferEncoding) > 0 || r.Header["Content-Length"] != nil {
-			if c, ok := ConnOf(r).(Conn); ok && c.Lengths().hasTwo(r) {
+			if c, ok := ConnOf(r).(Conn); ok && c.Lengths().isAmbiguous(r) {
 				w.Header().Set("Connection", "close")
 				WriteError(w, http.StatusBadRequest, &store.Error{
 					Code: store.CodeInvalidForm, Cause: "the request has both Content-Length and Transfer-Encoding; send one of them",
@@ -91,14 +91,14 @@ func (l *countingListener) Accept() (net.Conn, error) {
 
 type countingConn struct {
 	net.Conn
-	lengths Lengths
+	lengths LengthCounter
 }
 
-func (c *countingConn) Lengths() *Lengths { return &c.lengths }
+func (c *countingConn) Lengths() *LengthCounter { return &c.lengths }
 
 func (c *countingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	c.lengths.See(p[:n])
+	c.lengths.Scan(p[:n])
 	return n, err
 }
 

@@ -42,18 +42,18 @@ func Parameter(text, name string) (value string, given bool) {
 // IsWatch reports whether a request waits for events, without limit. It must agree
 // with the handlers: limits count by it, and a gateway ends only watches when their client leaves.
 func IsWatch(r *http.Request) bool {
-	if r.Method != http.MethodGet || r.URL.RawQuery == "" || !IsOn(r, "wait") {
+	if r.Method != http.MethodGet || r.URL.RawQuery == "" || !BoolParameter(r, "wait") {
 		return false
 	}
 	if _, ok := KeyPath(r.URL.Path); ok {
-		return !IsOn(r, "quorum")
+		return !BoolParameter(r, "quorum")
 	}
 	return path.Clean(r.URL.Path) == "/v2/events"
 }
 
-// IsOn reports whether a switch is on. What is wrong with it is for the member
+// BoolParameter reports whether a switch is on. What is wrong with it is for the member
 // to say.
-func IsOn(r *http.Request, name string) bool {
+func BoolParameter(r *http.Request, name string) bool {
 	value, _ := Parameter(r.URL.RawQuery, name)
 	on, err := strconv.ParseBool(value)
 	return err == nil && on

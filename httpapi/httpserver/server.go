@@ -20,7 +20,7 @@ func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Log
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
 	return &http.Server{
-		Handler:   v3compat.Wrap(refuseTwoLengths(h)),
+		Handler:   v3compat.Wrap(refuseAmbiguousLength(h)),
 		Protocols: protocols,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: limits.WriteTimeout,
@@ -30,7 +30,7 @@ func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Log
 		IdleTimeout:       limits.IdleTimeout,
 		MaxHeaderBytes:    limits.MaxHeaderBytes,
 		BaseContext:       func(net.Listener) context.Context { return base },
-		ConnContext:       keepConn,
+		ConnContext:       withConn,
 		ConnState:         clearWriteDeadline,
 		ErrorLog:          ErrorLog(logger, zerolog.WarnLevel),
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// replay is a connection as net/http has it: one of which something has been
+// bufferedConn is a connection as net/http has it: one of which something has been
 // read already. It spares what net/http does for every request and needs for few.
 //
 // Reading ahead: while a request is served, net/http reads one byte in a goroutine, to
@@ -25,139 +25,139 @@ import (
 // Deadlines: half a dozen for every request, nearly all later than the one before, and
 // most while nobody reads. The runtime's timer is set to one of them when somebody
 // does, and moved when it has run out.
-type replay struct {
+type bufferedConn struct {
 	net.Conn
-	direct  directIO
-	early   []byte
-	asked   atomic.Bool // for a single byte at last
-	ahead   sync.Mutex  // held by who reads while a handler may run: net/http or OnDisconnect
-	lengths httpserver.Lengths
+	direct      directIO
+	buffered    []byte
+	skippedRead atomic.Bool // for a single byte at last
+	readAhead   sync.Mutex  // held by who reads while a handler may run: net/http or OnDisconnect
+	lengths     httpserver.LengthCounter
 
 	writeTimeout time.Duration // of writes without a deadline; 0 means none
 
-	mu       sync.Mutex
-	deadline time.Time // of reads, or zero
-	timer    time.Time // when the runtime ends them, or zero
-	reading  bool      // Invariant: then the timer is not set to later than the deadline
-	limited  bool      // writes have a deadline
-	writeBy  time.Time // if not, when the runtime ends them; or zero
+	mu               sync.Mutex
+	readDeadline     time.Time // of reads, or zero
+	readTimer        time.Time // when the runtime ends them, or zero
+	reading          bool      // Invariant: then the timer is not set to later than the deadline
+	hasWriteDeadline bool      // writes have a deadline
+	writeTimer       time.Time // if not, when the runtime ends them; or zero
 }
 
 // Lengths is for httpserver, which refuses requests that tell their length twice.
-func (r *replay) Lengths() *httpserver.Lengths { return &r.lengths }
+func (c *bufferedConn) Lengths() *httpserver.LengthCounter { return &c.lengths }
 
-func (r *replay) Read(p []byte) (int, error) {
+func (c *bufferedConn) Read(p []byte) (int, error) {
 	if len(p) == 1 {
-		if !r.asked.Swap(true) || !r.ahead.TryLock() {
+		if !c.skippedRead.Swap(true) || !c.readAhead.TryLock() {
 			return 0, nil
 		}
-		defer r.ahead.Unlock()
+		defer c.readAhead.Unlock()
 	}
-	r.asked.Store(false)
-	if len(r.early) == 0 {
-		n, err := r.readInTime(p)
-		r.lengths.See(p[:n])
+	c.skippedRead.Store(false)
+	if len(c.buffered) == 0 {
+		n, err := c.readSocket(p)
+		c.lengths.Scan(p[:n])
 		return n, err
 	}
-	n := copy(p, r.early)
-	r.lengths.See(p[:n])
-	if r.early = r.early[n:]; len(r.early) == 0 {
-		r.early = nil
+	n := copy(p, c.buffered)
+	c.lengths.Scan(p[:n])
+	if c.buffered = c.buffered[n:]; len(c.buffered) == 0 {
+		c.buffered = nil
 	}
 	return n, nil
 }
 
-func (r *replay) readInTime(p []byte) (int, error) {
+func (c *bufferedConn) readSocket(p []byte) (int, error) {
 	for {
-		if err := r.begin(); err != nil {
+		if err := c.beginRead(); err != nil {
 			return 0, err
 		}
-		n, err := r.direct.read(r.Conn, p)
-		if again := r.end(n == 0 && errors.Is(err, os.ErrDeadlineExceeded)); !again {
+		n, err := c.direct.read(c.Conn, p)
+		if again := c.endRead(n == 0 && errors.Is(err, os.ErrDeadlineExceeded)); !again {
 			return n, err
 		}
 	}
 }
 
-func (r *replay) begin() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.reading = true
-	return r.setTimerLocked()
+func (c *bufferedConn) beginRead() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reading = true
+	return c.setTimerLocked()
 }
 
-// end reports whether the timer has run out before the deadline has come.
-func (r *replay) end(ranOut bool) (again bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.reading = false
-	if !ranOut || r.timer.Equal(r.deadline) {
+// endRead reports whether the timer has run out before the deadline has come.
+func (c *bufferedConn) endRead(timedOut bool) (again bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reading = false
+	if !timedOut || c.readTimer.Equal(c.readDeadline) {
 		return false
 	}
-	r.timer = r.deadline
-	return r.Conn.SetReadDeadline(r.deadline) == nil
+	c.readTimer = c.readDeadline
+	return c.Conn.SetReadDeadline(c.readDeadline) == nil
 }
 
 // setTimerLocked sees to it that a read ends at the deadline, or before.
-func (r *replay) setTimerLocked() error {
-	if r.deadline.IsZero() || !r.timer.IsZero() && !r.deadline.Before(r.timer) {
+func (c *bufferedConn) setTimerLocked() error {
+	if c.readDeadline.IsZero() || !c.readTimer.IsZero() && !c.readDeadline.Before(c.readTimer) {
 		return nil
 	}
-	r.timer = r.deadline
-	return r.Conn.SetReadDeadline(r.deadline)
+	c.readTimer = c.readDeadline
+	return c.Conn.SetReadDeadline(c.readDeadline)
 }
 
 // SetReadDeadline implements net.Conn.
-func (r *replay) SetReadDeadline(t time.Time) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.deadline = t
-	if !r.reading {
+func (c *bufferedConn) SetReadDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.readDeadline = t
+	if !c.reading {
 		return nil
 	}
-	return r.setTimerLocked()
+	return c.setTimerLocked()
 }
 
-func (r *replay) Write(p []byte) (int, error) {
-	r.asked.Store(false)
-	r.limitWrite()
-	return r.direct.write(r.Conn, p)
+func (c *bufferedConn) Write(p []byte) (int, error) {
+	c.skippedRead.Store(false)
+	c.limitWrite()
+	return c.direct.write(c.Conn, p)
 }
 
 // limitWrite gives a write at least writeTimeout, so that a client that asks and
 // never reads is cut off. The timer is set an eighth later and so moved seldom.
-func (r *replay) limitWrite() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.limited && r.writeTimeout > 0 && time.Until(r.writeBy) < r.writeTimeout {
-		r.writeBy = time.Now().Add(r.writeTimeout + r.writeTimeout/8)
-		_ = r.Conn.SetWriteDeadline(r.writeBy) // the write meets the same error
+func (c *bufferedConn) limitWrite() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.hasWriteDeadline && c.writeTimeout > 0 && time.Until(c.writeTimer) < c.writeTimeout {
+		c.writeTimer = time.Now().Add(c.writeTimeout + c.writeTimeout/8)
+		_ = c.Conn.SetWriteDeadline(c.writeTimer) // the write meets the same error
 	}
 }
 
 // SetWriteDeadline implements net.Conn.
-func (r *replay) SetWriteDeadline(t time.Time) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if t.IsZero() && !r.limited {
+func (c *bufferedConn) SetWriteDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if t.IsZero() && !c.hasWriteDeadline {
 		return nil
 	}
-	r.limited, r.writeBy = !t.IsZero(), time.Time{}
-	return r.Conn.SetWriteDeadline(t)
+	c.hasWriteDeadline, c.writeTimer = !t.IsZero(), time.Time{}
+	return c.Conn.SetWriteDeadline(t)
 }
 
 // SetDeadline implements net.Conn. Who takes the connection over sets it first.
-func (r *replay) SetDeadline(t time.Time) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.deadline, r.timer, r.limited, r.writeBy = t, t, !t.IsZero(), time.Time{}
-	return r.Conn.SetDeadline(t)
+func (c *bufferedConn) SetDeadline(t time.Time) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.readDeadline, c.readTimer, c.hasWriteDeadline, c.writeTimer = t, t, !t.IsZero(), time.Time{}
+	return c.Conn.SetDeadline(t)
 }
 
 // CloseWrite lets net/http say all it has to say to a client that still sends.
-func (r *replay) CloseWrite() error {
-	if c, ok := r.Conn.(interface{ CloseWrite() error }); ok {
-		return c.CloseWrite()
+func (c *bufferedConn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
 	}
 	return errors.ErrUnsupported
 }

@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// serveReplay serves one connection, of which the other end is returned. What
+// serveBufferedConn serves one connection, of which the other end is returned. What
 // is written there is taken when it is read and not before.
-func serveReplay(t *testing.T, h http.HandlerFunc) net.Conn {
+func serveBufferedConn(t *testing.T, h http.HandlerFunc) net.Conn {
 	t.Helper()
 	client, server := net.Pipe()
-	l := newHandover()
+	l := newHandoffListener()
 	s := &http.Server{Handler: h}
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
-	l.conns <- &replay{Conn: server}
+	l.conns <- &bufferedConn{Conn: server}
 	t.Cleanup(func() {
 		_ = client.Close()
 		_ = s.Close()
@@ -42,8 +42,8 @@ func mustWrite(t *testing.T, c net.Conn, text string) {
 }
 
 // A buffer of net/http's that has room for one byte more gets that byte.
-func TestReplayOfALongHead(t *testing.T) {
-	c := serveReplay(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Header.Get("X-Long")) })
+func TestBufferedConnLongHeader(t *testing.T) {
+	c := serveBufferedConn(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Header.Get("X-Long")) })
 	answers := bufio.NewReader(c)
 	for range 2 {
 		const buffer, line = 4096, "X-Long: "
@@ -63,9 +63,9 @@ func TestReplayOfALongHead(t *testing.T) {
 }
 
 // Nobody reads while a request is served, and what came meanwhile is the next one.
-func TestReplayIsNotReadAhead(t *testing.T) {
+func TestBufferedConnSkipsBackgroundRead(t *testing.T) {
 	begun, end := make(chan bool), make(chan bool)
-	c := serveReplay(t, func(http.ResponseWriter, *http.Request) {
+	c := serveBufferedConn(t, func(http.ResponseWriter, *http.Request) {
 		begun <- true
 		<-end
 	})
@@ -90,7 +90,7 @@ func TestReplayIsNotReadAhead(t *testing.T) {
 }
 
 // The last deadline counts, whatever the timer was set to before.
-func TestReplayDeadlines(t *testing.T) {
+func TestBufferedConnDeadlines(t *testing.T) {
 	past, never := time.Unix(1, 0), time.Time{}
 	in := func(d time.Duration) time.Time { return time.Now().Add(d) }
 	for _, tt := range []struct {
@@ -110,7 +110,7 @@ func TestReplayDeadlines(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			client, server := net.Pipe()
 			defer client.Close()
-			r := &replay{Conn: server}
+			r := &bufferedConn{Conn: server}
 			defer r.Close()
 			say := func(text string) { _, _ = io.WriteString(client, text) }
 			last := never
@@ -145,10 +145,10 @@ func TestReplayDeadlines(t *testing.T) {
 }
 
 // A deadline that is set while somebody reads ends that read.
-func TestReplayDeadlineWhileReading(t *testing.T) {
+func TestBufferedConnDeadlineWhileReading(t *testing.T) {
 	client, server := net.Pipe()
 	defer client.Close()
-	r := &replay{Conn: server}
+	r := &bufferedConn{Conn: server}
 	defer r.Close()
 	_ = r.SetReadDeadline(time.Now().Add(time.Minute))
 	ended := make(chan error)
@@ -168,8 +168,8 @@ func TestReplayDeadlineWhileReading(t *testing.T) {
 	}
 }
 
-func (r *replay) isReading() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.reading
+func (c *bufferedConn) isReading() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.reading
 }

@@ -19,13 +19,13 @@ import (
 // As long as it is in the lot and no request of it is being served, one goroutine
 // listens to the client (listen.go).
 type conn struct {
-	lot     *Lot
-	net     net.Conn
-	raw     syscall.RawConn // nil if net has none
-	tls     *tlsconn.Conn   // net, if it is encrypted; with neither raw nor tls everything is written slowly
-	remote  string          // its address, once it is known
-	chunked bool            // HTTP/1.1; otherwise the end of the connection ends the body
-	keep    bool            // another request may follow
+	pool      *Pool
+	net       net.Conn
+	raw       syscall.RawConn // nil if net has none
+	tls       *tlsconn.Conn   // net, if it is encrypted; with neither raw nor tls everything is written slowly
+	remote    string          // its address, once it is known
+	chunked   bool            // HTTP/1.1; otherwise the end of the connection ends the body
+	keepAlive bool            // another request may follow
 
 	// Owned by the goroutine that listens.
 	in       *buffer
@@ -34,12 +34,12 @@ type conn struct {
 
 	// mu is held while something is written, but not by writeSlowly. It is
 	// taken before a hub's lock.
-	mu      sync.Mutex
-	watcher *watch.Watcher // nil when it is the client's turn
-	stream  bool
-	slow    bool   // writeSlowly is at work and nobody else may write
-	gone    bool   // the client has left, and nobody listens any more
-	early   []byte // what came before the answer to the last request was complete
+	mu           sync.Mutex
+	watcher      *watch.Watcher // nil when it is the client's turn
+	stream       bool
+	blocked      bool   // writeSlowly is at work and nobody else may write
+	disconnected bool   // the client has left, and nobody listens any more
+	pipelined    []byte // what came before the answer to the last request was complete
 
 	// Guarded by lot.queue.mu.
 	queued bool
@@ -47,21 +47,21 @@ type conn struct {
 }
 
 // newConn puts nc, which has been counted, into the lot.
-func (l *Lot) newConn(nc net.Conn) *conn {
-	c := &conn{lot: l, net: nc}
+func (p *Pool) newConn(nc net.Conn) *conn {
+	c := &conn{pool: p, net: nc}
 	c.readable = c.readNow
 	c.tls, _ = nc.(*tlsconn.Conn)
 	if sc, ok := nc.(syscall.Conn); ok {
 		c.raw, _ = sc.SyscallConn()
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.conns[c] = struct{}{}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.conns[c] = struct{}{}
 	return c
 }
 
-// takeOver takes r's connection from net/http when the head is written.
-func (l *Lot) takeOver(w http.ResponseWriter, r *http.Request) (*conn, error) {
+// hijack takes r's connection from net/http when the head is written.
+func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	client := http.NewResponseController(w)
 	if r.ContentLength != 0 {
 		w.Header().Set("Connection", "close") // some of the body may be unread
@@ -72,23 +72,23 @@ func (l *Lot) takeOver(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	}
 	nc, rw, err := client.Hijack()
 	if err != nil {
-		l.config.Logger.Error().Err(err).Msg("a watch cannot wait")
+		p.config.Logger.Error().Err(err).Msg("a watch cannot wait")
 		return nil, err
 	}
-	var early []byte
+	var pipelined []byte
 	if n := rw.Reader.Buffered(); n > 0 {
-		early, _ = rw.Peek(n)
-		early = bytes.Clone(early) // and not all of the buffer
+		pipelined, _ = rw.Peek(n)
+		pipelined = bytes.Clone(pipelined) // and not all of the buffer
 	}
-	if re := replayOf(nc); re != nil {
-		nc, early = re.Conn, append(early, re.early...)
+	if bc := bufferedConnOf(nc); bc != nil {
+		nc, pipelined = bc.Conn, append(pipelined, bc.buffered...)
 	}
-	c := l.newConn(nc)
+	c := p.newConn(nc)
 	c.remote = r.RemoteAddr
 	c.chunked = r.ProtoAtLeast(1, 1)
-	c.keep = c.chunked && !r.Close && r.ContentLength == 0
-	if c.keep {
-		c.early = early
+	c.keepAlive = c.chunked && !r.Close && r.ContentLength == 0
+	if c.keepAlive {
+		c.pipelined = pipelined
 	}
 	return c, nil
 }
@@ -102,12 +102,12 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	}
 	defer head.release()
 	c.watcher, c.stream = watcher, stream
-	c.lot.watches.Add(1)
-	if c.lot.closing.Load() { // end may have been here before
+	c.pool.watches.Add(1)
+	if c.pool.closing.Load() { // end may have been here before
 		watcher.Close()
 	}
-	c.lot.running.Add(1)
-	go c.listen()
+	c.pool.running.Add(1)
+	go c.readLoop()
 	c.deliverLocked(head)
 }
 
@@ -127,29 +127,29 @@ func (c *conn) end() {
 // close ends the connection. It may be called more than once.
 func (c *conn) close() {
 	_ = c.net.Close()
-	c.lot.remove(c)
+	c.pool.remove(c)
 }
 
-// answeredLocked is called when the answer is complete: it is the client's turn.
-func (c *conn) answeredLocked() {
+// finishLocked is called when the answer is complete: it is the client's turn.
+func (c *conn) finishLocked() {
 	c.watcher = nil
-	c.lot.watches.Add(-1)
+	c.pool.watches.Add(-1)
 	switch {
-	case !c.keep || c.gone || c.lot.closing.Load():
+	case !c.keepAlive || c.disconnected || c.pool.closing.Load():
 		c.close()
-	case c.early != nil:
+	case c.pipelined != nil:
 		_ = c.net.SetReadDeadline(time.Unix(1, 0)) // who listens has the next request already
 	default:
-		_ = c.net.SetReadDeadline(time.Now().Add(c.lot.config.IdleTimeout))
+		_ = c.net.SetReadDeadline(time.Now().Add(c.pool.config.IdleTimeout))
 	}
 }
 
-// abandonLocked gives up a client that cannot be written to.
-func (c *conn) abandonLocked() {
+// abortLocked gives up a client that cannot be written to.
+func (c *conn) abortLocked() {
 	if c.watcher != nil {
 		c.watcher.Close()
 		c.watcher = nil
-		c.lot.watches.Add(-1)
+		c.pool.watches.Add(-1)
 	}
 	c.close()
 }
@@ -160,6 +160,6 @@ func (c *conn) recoverLocked() {
 	if cause == nil {
 		return
 	}
-	c.lot.config.Logger.Error().Interface("panic", cause).Bytes("stack", debug.Stack()).Msg("a watch panicked")
-	c.abandonLocked()
+	c.pool.config.Logger.Error().Interface("panic", cause).Bytes("stack", debug.Stack()).Msg("a watch panicked")
+	c.abortLocked()
 }

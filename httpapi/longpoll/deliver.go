@@ -9,24 +9,24 @@ import (
 // batchBytes is about how much is written at once.
 const batchBytes = 64 << 10
 
-// copiedBytes is the longest event that is copied, so that a small one is
+// maxCopiedBytes is the longest event that is copied, so that a small one is
 // written together with what stands around it.
-const copiedBytes = 16 << 10
+const maxCopiedBytes = 16 << 10
 
-// state is how a watch goes on after what has been gathered is written.
-type state uint8
+// watchState is how a watch goes on after what has been gathered is written.
+type watchState uint8
 
 const (
-	waits state = iota // for its watcher to wake it
-	more               // there may be more at once
-	over               // the answer is complete
+	stateWaiting watchState = iota // for its watcher to wake it
+	stateMore                      // there may be more at once
+	stateDone                      // the answer is complete
 )
 
 // deliver sends what the watcher has, using b.
 func (c *conn) deliver(b *buffer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.watcher != nil && !c.slow {
+	if c.watcher != nil && !c.blocked {
 		b.reset()
 		c.deliverLocked(b)
 	}
@@ -40,71 +40,71 @@ func (c *conn) deliverLocked(b *buffer) {
 	rest, err := b.tryWrite(c)
 	switch {
 	case err != nil:
-		c.abandonLocked()
+		c.abortLocked()
 	case rest != nil:
-		c.slow = true
-		c.watcher.LetGo()
-		c.lot.running.Add(1)
-		go c.writeSlowly(rest, b.event, next)
+		c.blocked = true
+		c.watcher.DropBuffered()
+		c.pool.running.Add(1)
+		go c.writeBlocking(rest, b.event, next)
 	default:
-		c.goOnLocked(next)
+		c.continueLocked(next)
 	}
 }
 
-// goOnLocked is called when what was gathered is written.
-func (c *conn) goOnLocked(next state) {
+// continueLocked is called when what was gathered is written.
+func (c *conn) continueLocked(next watchState) {
 	switch next {
-	case waits:
-	case more:
+	case stateWaiting:
+	case stateMore:
 		c.Wake() // after the others
-	case over:
-		c.answeredLocked()
+	case stateDone:
+		c.finishLocked()
 	}
 }
 
 // gatherLocked adds the events that are there to b.
-func (c *conn) gatherLocked(b *buffer) state {
+func (c *conn) gatherLocked(b *buffer) watchState {
 	for len(b.b) < batchBytes {
 		e, err := c.watcher.Poll(c)
 		switch {
 		case err != nil:
-			c.lot.logFailure(err)
+			c.pool.logFailure(err)
 			if c.chunked {
 				b.b = append(b.b, lastChunk...)
 			}
-			return over
+			return stateDone
 		case e == nil:
-			return waits
+			return stateWaiting
 		}
-		next := more
+		next := stateMore
 		if !c.stream {
-			next = over
+			next = stateDone
 		}
-		if c.addEvent(b, e.Encoded(c.lot.config.Encode), next); next == over || b.event != nil {
+		if c.addEvent(b, e.Encoded(c.pool.config.Encode), next); next == stateDone || b.event != nil {
 			return next
 		}
 	}
-	return more
+	return stateMore
 }
 
 var (
-	lastChunk = []byte("0\r\n\r\n")
-	lastLines = []byte("\r\n0\r\n\r\n") // both
+	lastChunk           = []byte("0\r\n\r\n")
+	lineEndAndLastChunk = []byte("\r\n0\r\n\r\n") // both
 )
 
 // addEvent adds an event to b, as a chunk unless the client is too old for
 // those, and the end of the answer if that is next.
-func (c *conn) addEvent(b *buffer, event []byte, next state) {
+func (c *conn) addEvent(b *buffer, event []byte, next watchState) {
 	var tail []byte
 	if c.chunked {
 		b.b = strconv.AppendUint(b.b, uint64(len(event)), 16)
 		b.b = append(b.b, lineEnd...)
 		tail = lineEnd
-		if next == over {
-			tail = lastLines
+		if next == stateDone {
+			tail = lineEndAndLastChunk
 		}
 	}
-	if len(event) > copiedBytes {
+	if len(event) > maxCopiedBytes {
 		b.event, b.tail = event, tail
 		return
 	}
@@ -112,23 +112,23 @@ func (c *conn) addEvent(b *buffer, event []byte, next state) {
 	b.b = append(b.b, tail...)
 }
 
-// writeSlowly writes rest, some of which may be the end of event, to a client that does not read
+// writeBlocking writes rest, some of which may be the end of event, to a client that does not read
 // fast enough, and goes on until it has caught up. The client has some time for
 // each batch, but once the hub has given it up no more than for one, and less when
 // too much is kept for such clients. Nothing but the batch is kept for it.
-func (c *conn) writeSlowly(rest net.Buffers, event []byte, next state) {
-	defer c.lot.running.Done()
+func (c *conn) writeBlocking(rest net.Buffers, event []byte, next watchState) {
+	defer c.pool.running.Done()
 	ended := c.watcher.Ended() // nobody changes c.watcher while c.slow
 	var b buffer
-	for givenUp := false; ; givenUp = isClosed(ended) {
-		if !givenUp {
-			_ = c.net.SetWriteDeadline(time.Now().Add(c.lot.config.WriteTimeout))
+	for dropped := false; ; dropped = isClosed(ended) {
+		if !dropped {
+			_ = c.net.SetWriteDeadline(time.Now().Add(c.pool.config.WriteTimeout))
 		}
-		kept := c.lot.stalled.keep(c.net, rest, event)
+		kept := c.pool.stalled.add(c.net, rest, event)
 		_, err := rest.WriteTo(c.net)
-		c.lot.stalled.release(kept)
+		c.pool.stalled.release(kept)
 		b.reset()
-		if next = c.caughtUp(&b, next, err); b.isEmpty() {
+		if next = c.nextBatch(&b, next, err); b.isEmpty() {
 			return
 		}
 		parts := b.parts()
@@ -136,25 +136,25 @@ func (c *conn) writeSlowly(rest net.Buffers, event []byte, next state) {
 	}
 }
 
-// caughtUp is called by writeSlowly when it has written what it had. If b is
+// nextBatch is called by writeSlowly when it has written what it had. If b is
 // still empty then, writeSlowly has done its work.
-func (c *conn) caughtUp(b *buffer, next state, err error) state {
+func (c *conn) nextBatch(b *buffer, next watchState, err error) watchState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.recoverLocked()
 	if err != nil {
-		c.abandonLocked()
-		return over
+		c.abortLocked()
+		return stateDone
 	}
-	if next != over {
+	if next != stateDone {
 		next = c.gatherLocked(b)
 	}
 	if b.isEmpty() {
-		c.slow = false
+		c.blocked = false
 		_ = c.net.SetWriteDeadline(time.Time{})
-		c.goOnLocked(next)
+		c.continueLocked(next)
 	} else {
-		c.watcher.LetGo()
+		c.watcher.DropBuffered()
 	}
 	return next
 }

@@ -12,25 +12,25 @@ import (
 // Listener, r's context does not end with the client (see replay). The handler
 // must have read the body, and calls stop once before it returns.
 func OnDisconnect(r *http.Request, cancel func()) (stop func()) {
-	re := replayOf(httpserver.ConnOf(r))
-	if re == nil || !re.ahead.TryLock() {
+	bc := bufferedConnOf(httpserver.ConnOf(r))
+	if bc == nil || !bc.readAhead.TryLock() {
 		return cancel // net/http reads ahead itself
 	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer cancel()
-		for buf := make([]byte, 256); len(re.early) <= maxEarly; {
-			n, err := re.readInTime(buf)
-			if re.early = append(re.early, buf[:n]...); err != nil {
+		for buf := make([]byte, 256); len(bc.buffered) <= maxPipelined; {
+			n, err := bc.readSocket(buf)
+			if bc.buffered = append(bc.buffered, buf[:n]...); err != nil {
 				return
 			}
 		}
 	}()
 	return func() {
-		_ = re.SetReadDeadline(time.Unix(1, 0)) // fails only if the read does
+		_ = bc.SetReadDeadline(time.Unix(1, 0)) // fails only if the read does
 		<-done
-		_ = re.SetReadDeadline(time.Time{})
-		re.ahead.Unlock()
+		_ = bc.SetReadDeadline(time.Time{})
+		bc.readAhead.Unlock()
 	}
 }

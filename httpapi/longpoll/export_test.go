@@ -1,4 +1,4 @@
 package longpoll
 
 // Connections returns how many connections are in the lot.
-func (l *Lot) Connections() int { return len(l.all()) }
+func (p *Pool) Connections() int { return len(p.all()) }

@@ -24,15 +24,15 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// patience bounds every wait.
-const patience = time.Minute
+// testTimeout bounds every wait.
+const testTimeout = time.Minute
 
-// stand is a server whose watches park: a real store, a real hub, and a
+// fixture is a server whose watches park: a real store, a real hub, and a
 // handler that answers everything else with what it was asked.
-type stand struct {
+type fixture struct {
 	t       *testing.T
 	hub     *watch.Hub
-	lot     *longpoll.Lot
+	pool    *longpoll.Pool
 	http    *http.Server
 	address string
 	tls     *tls.Config // of clients, nil for plain HTTP
@@ -43,26 +43,26 @@ type stand struct {
 	index uint64
 }
 
-// way is how connections come to the lot.
-type way string
+// transport is how connections come to the lot.
+type transport string
 
 const (
-	admitted  way = "admitted"   // at once
-	taken     way = "taken over" // from net/http
-	bare      way = "bare"       // at once, and it cannot see what they are made of
-	encrypted way = "encrypted"  // at once, over TLS
+	intercepted transport = "intercepted" // at once
+	hijacked    transport = "hijacked"    // from net/http
+	bare        transport = "bare"        // at once, and it cannot see what they are made of
+	encrypted   transport = "encrypted"   // at once, over TLS
 )
 
-var ways = []way{admitted, taken, bare, encrypted}
+var transports = []transport{intercepted, hijacked, bare, encrypted}
 
-// newStand starts a server that ends with the test.
-func newStand(t *testing.T, c longpoll.Config, by way) *stand {
+// newFixture starts a server that ends with the test.
+func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	t.Helper()
 	st, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &stand{t: t, st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20)}
+	s := &fixture{t: t, st: st, hub: watch.NewHub(st, st.Frontier(), 1<<20)}
 	t.Cleanup(func() {
 		s.hub.Close()
 		if err := st.Close(); err != nil {
@@ -74,18 +74,18 @@ func newStand(t *testing.T, c longpoll.Config, by way) *stand {
 		c.Encode = encode
 	}
 	if c.WriteTimeout == 0 {
-		c.WriteTimeout = patience
+		c.WriteTimeout = testTimeout
 	}
 	if c.MaxStalled == 0 {
 		c.MaxStalled = 1 << 30
 	}
 	if c.HeaderTimeout == 0 {
-		c.HeaderTimeout = patience
+		c.HeaderTimeout = testTimeout
 	}
 	if c.IdleTimeout == 0 {
-		c.IdleTimeout = patience
+		c.IdleTimeout = testTimeout
 	}
-	s.lot = longpoll.New(c)
+	s.pool = longpoll.New(c)
 	s.http = &http.Server{Handler: c.Handler, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -98,11 +98,11 @@ func newStand(t *testing.T, c longpoll.Config, by way) *stand {
 	if by == bare {
 		l = bareListener{l}
 	}
-	if by != taken {
-		l = s.lot.Admit(l)
+	if by != hijacked {
+		l = s.pool.Intercept(l)
 	}
 	var serving sync.WaitGroup
-	for _, l := range []net.Listener{l, s.lot.Listener()} {
+	for _, l := range []net.Listener{l, s.pool.Listener()} {
 		serving.Go(func() {
 			if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 				t.Errorf("serve: %v", err)
@@ -117,28 +117,28 @@ func newStand(t *testing.T, c longpoll.Config, by way) *stand {
 }
 
 // close ends the server and sees to it that nothing is left.
-func (s *stand) close(t *testing.T) {
+func (s *fixture) close(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if err := s.http.Shutdown(ctx); err != nil {
 		t.Errorf("shut down: %v", err)
 	}
-	if err := s.lot.Close(ctx); err != nil {
-		t.Errorf("close the lot: %v", err)
+	if err := s.pool.Close(ctx); err != nil {
+		t.Errorf("close the pool: %v", err)
 	}
-	if n := s.lot.Watches(); n != 0 {
+	if n := s.pool.Watches(); n != 0 {
 		t.Errorf("%d watches are still counted", n)
 	}
 	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/longpoll.(") })
 }
 
 // encrypt returns l with mutual TLS.
-func (s *stand) encrypt(t *testing.T, l net.Listener) net.Listener {
+func (s *fixture) encrypt(t *testing.T, l net.Listener) net.Listener {
 	t.Helper()
 	ca := tlstest.NewCA(t)
 	cert := ca.Issue("a")
-	credentials, err := tlsconn.Load(tlsconn.Config{CertFile: cert.File, KeyFile: cert.KeyFile, CAFile: ca.File, HandshakeTimeout: patience})
+	credentials, err := tlsconn.Load(tlsconn.Config{CertFile: cert.File, KeyFile: cert.KeyFile, CAFile: ca.File, HandshakeTimeout: testTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func (l bareListener) Accept() (net.Conn, error) {
 
 // handle watches the path if wait=true, panics at /panic, reads no body at
 // /refused, and otherwise says what it was asked.
-func (s *stand) handle(w http.ResponseWriter, r *http.Request) {
+func (s *fixture) handle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Date", "now")
 	q := r.URL.Query()
 	switch {
@@ -181,7 +181,7 @@ func (s *stand) handle(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-B", "2")
 		w.Header().Set("Content-Type", "text/plain")
 		w.Header().Set("X-A", "1")
-		s.lot.Park(w, r, watcher, stream)
+		s.pool.Park(w, r, watcher, stream)
 	default:
 		body, _ := io.ReadAll(r.Body)
 		text := fmt.Sprintf("%s %s %s\n", r.Method, r.URL.Path, body)
@@ -193,7 +193,7 @@ func (s *stand) handle(w http.ResponseWriter, r *http.Request) {
 // encode writes an event as its index and value.
 func encode(e *store.Event) []byte { return fmt.Appendf(nil, "%d %s\n", e.Index, e.Node.Value) }
 
-func (s *stand) set(key, value string) {
+func (s *fixture) set(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.raft++
@@ -201,15 +201,15 @@ func (s *stand) set(key, value string) {
 	s.hub.Publish(r.Index, r.Event)
 }
 
-// waiting waits until n watchers are on the hub.
-func (s *stand) waiting(t *testing.T, n int) {
+// awaitWatchers waits until n watchers are on the hub.
+func (s *fixture) awaitWatchers(t *testing.T, n int) {
 	t.Helper()
 	eventually(t, fmt.Sprint(n, " watchers"), func() bool { return s.hub.Watchers() == n })
 }
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited in vain: %s", what)
 		}
@@ -224,14 +224,14 @@ type client struct {
 	tcp *net.TCPConn // Conn, or what is below its TLS
 }
 
-func (s *stand) dial(t *testing.T) *client {
+func (s *fixture) dial(t *testing.T) *client {
 	t.Helper()
 	c, err := net.Dial("tcp", s.address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(testTimeout))
 	conn := c
 	if s.tls != nil {
 		conn = tls.Client(c, s.tls)
@@ -282,8 +282,8 @@ func get(target string, headers ...string) string {
 
 func chunk(text string) string { return fmt.Sprintf("%x\r\n%s\r\n", len(text), text) }
 
-// said is the answer to a request that is no watch.
-func said(method, path, body string) string {
+// echoResponse is the answer to a request that is no watch.
+func echoResponse(method, path, body string) string {
 	text := fmt.Sprintf("%s %s %s\n", method, path, body)
 	return fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\nDate: now\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n%s", len(text), text)
 }

@@ -22,8 +22,8 @@ var (
 	host      = []byte("host")
 	keepAlive = []byte("keep-alive")
 
-	// unusual are headers that make net/http do something.
-	unusual = [...][]byte{
+	// specialHeaders are headers that make net/http do something.
+	specialHeaders = [...][]byte{
 		[]byte("content-length"), []byte("transfer-encoding"), []byte("te"), []byte("trailer"),
 		[]byte("expect"), []byte("upgrade"), []byte("http2-settings"), []byte("proxy-connection"),
 	}
@@ -60,7 +60,7 @@ func isPlainHeader(name, value []byte) bool {
 	if len(name) == 0 || !consistsOf(name, inName) || !consistsOf(value, inValue) || !bytes.Equal(value, bytes.TrimSpace(value)) {
 		return false
 	}
-	for _, u := range unusual {
+	for _, u := range specialHeaders {
 		if bytes.EqualFold(name, u) {
 			return false
 		}

@@ -15,60 +15,60 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// judge is net/http's server, asked what it makes of some bytes.
-type judge struct {
-	listener *handover
+// referenceServer is net/http's server, asked what it makes of some bytes.
+type referenceServer struct {
+	listener *handoffListener
 	served   []*http.Request // of the connection at hand
 	closed   chan struct{}   // a connection is done with
 }
 
-func newJudge(tb testing.TB) *judge {
-	j := &judge{listener: newHandover(), closed: make(chan struct{}, 1)}
+func newReferenceServer(tb testing.TB) *referenceServer {
+	ref := &referenceServer{listener: newHandoffListener(), closed: make(chan struct{}, 1)}
 	s := &http.Server{
 		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			r.Body = io.NopCloser(bytes.NewReader(body))
-			j.served = append(j.served, r)
+			ref.served = append(ref.served, r)
 		}),
 		ConnState: func(_ net.Conn, state http.ConnState) {
 			if state == http.StateClosed {
-				j.closed <- struct{}{}
+				ref.closed <- struct{}{}
 			}
 		},
 	}
 	done := make(chan error, 1)
-	go func() { done <- s.Serve(j.listener) }()
+	go func() { done <- s.Serve(ref.listener) }()
 	tb.Cleanup(func() {
 		_ = s.Close()
 		if err := <-done; !errors.Is(err, http.ErrServerClosed) {
 			tb.Error(err)
 		}
 	})
-	return j
+	return ref
 }
 
 // requests returns the requests that net/http finds in text.
-func (j *judge) requests(text []byte) []*http.Request {
-	j.served = nil
-	j.listener.conns <- &saying{text: bytes.NewReader(text)}
-	<-j.closed
-	return j.served
+func (ref *referenceServer) requests(text []byte) []*http.Request {
+	ref.served = nil
+	ref.listener.conns <- &scriptedConn{text: bytes.NewReader(text)}
+	<-ref.closed
+	return ref.served
 }
 
-// saying is a connection on which text comes and then the end.
-type saying struct{ text *bytes.Reader }
+// scriptedConn is a connection on which text comes and then the end.
+type scriptedConn struct{ text *bytes.Reader }
 
-func (s *saying) Read(p []byte) (int, error)       { return s.text.Read(p) }
-func (s *saying) Write(p []byte) (int, error)      { return len(p), nil }
-func (s *saying) Close() error                     { return nil }
-func (s *saying) LocalAddr() net.Addr              { return &net.TCPAddr{} }
-func (s *saying) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
-func (s *saying) SetDeadline(time.Time) error      { return nil }
-func (s *saying) SetReadDeadline(time.Time) error  { return nil }
-func (s *saying) SetWriteDeadline(time.Time) error { return nil }
+func (s *scriptedConn) Read(p []byte) (int, error)       { return s.text.Read(p) }
+func (s *scriptedConn) Write(p []byte) (int, error)      { return len(p), nil }
+func (s *scriptedConn) Close() error                     { return nil }
+func (s *scriptedConn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
+func (s *scriptedConn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
+func (s *scriptedConn) SetDeadline(time.Time) error      { return nil }
+func (s *scriptedConn) SetReadDeadline(time.Time) error  { return nil }
+func (s *scriptedConn) SetWriteDeadline(time.Time) error { return nil }
 
-// meaning is what a handler can know of a request.
-type meaning struct {
+// parsedRequest is what a handler can know of a request.
+type parsedRequest struct {
 	Method, URI, Proto, Host, Path, Query string
 	Header, Trailer                       http.Header
 	Length                                int64
@@ -77,9 +77,9 @@ type meaning struct {
 	Body                                  string
 }
 
-func meaningOf(r *http.Request) meaning {
+func parsedRequestOf(r *http.Request) parsedRequest {
 	body, _ := io.ReadAll(r.Body)
-	return meaning{
+	return parsedRequest{
 		Method: r.Method, URI: r.RequestURI, Proto: r.Proto, Host: r.Host, Path: r.URL.Path, Query: r.URL.RawQuery,
 		Header: r.Header, Trailer: r.Trailer, Length: r.ContentLength, Encoding: r.TransferEncoding, Close: r.Close, Body: string(body),
 	}
@@ -87,18 +87,18 @@ func meaningOf(r *http.Request) meaning {
 
 // compare fails if text is served here and net/http would not serve it, or
 // find anything else in it. It reports whether text is served here.
-func (j *judge) compare(t *testing.T, text []byte) (here bool) {
+func (ref *referenceServer) compare(t *testing.T, text []byte) (here bool) {
 	t.Helper()
-	l := &Lot{config: Config{Context: context.Background()}}
+	l := &Pool{config: Config{Context: context.Background()}}
 	r := l.parseWatch(text)
 	if r == nil {
 		return false
 	}
-	there := j.requests(text)
+	there := ref.requests(text)
 	if len(there) != 1 {
 		t.Fatalf("%q is served here, and net/http finds %d requests in it", text, len(there))
 	}
-	if diff := cmp.Diff(meaningOf(there[0]), meaningOf(r)); diff != "" {
+	if diff := cmp.Diff(parsedRequestOf(there[0]), parsedRequestOf(r)); diff != "" {
 		t.Fatalf("%q (-net/http +here):\n%s", text, diff)
 	}
 	return true
@@ -106,8 +106,8 @@ func (j *judge) compare(t *testing.T, text []byte) (here bool) {
 
 const plain = "GET /v2/keys/a?wait=true&waitIndex=7 HTTP/1.1\r\nHost: localhost:2379\r\nUser-Agent: curl/8.5.0\r\nAccept: */*\r\n\r\n"
 
-// pieces are what trouble is made of.
-var pieces = []string{
+// fragments are what trouble is made of.
+var fragments = []string{
 	"\r\n", "\n", "\r", " ", "\t", ":", ": ", " :", "\x00", "\x7f", "\x80", "é", "%", "%zz", "%0a", "#", "?", "//", "&", ";", "0", "44", ",", "\"", "\\", "_",
 	"Host: y\r\n", "Host:\r\n", "host: x y\r\n", "Content-Length: 44\r\n", "Content-Length : 44\r\n", "Content-Length: 0\r\n", "Content-Length:\r\n",
 	"Transfer-Encoding: chunked\r\n", "Transfer-Encoding : chunked\r\n", "Transfer-Encoding: identity\r\n", "Connection: close\r\n", "Connection: keep-alive\r\n",
@@ -116,14 +116,14 @@ var pieces = []string{
 	"\r\n\r\n", "PUT /v2/keys/smuggled HTTP/1.1\r\nHost: x\r\n\r\n",
 }
 
-// spoil makes a few changes to a plain request.
-func spoil(r *rand.Rand, text []byte) []byte {
+// mutate makes a few changes to a plain request.
+func mutate(r *rand.Rand, text []byte) []byte {
 	for range r.IntN(4) {
 		i := r.IntN(len(text) + 1)
 		if r.IntN(2) == 0 { // at the beginning of a line, where it matters most
 			i = max(0, bytes.LastIndex(text[:i], lineEnd)+len(lineEnd))
 		}
-		piece := []byte(pieces[r.IntN(len(pieces))])
+		piece := []byte(fragments[r.IntN(len(fragments))])
 		switch r.IntN(4) {
 		case 0: // instead of what is there
 			text = slices.Replace(text, i, min(len(text), i+len(piece)), piece...)
@@ -139,12 +139,12 @@ func spoil(r *rand.Rand, text []byte) []byte {
 // A request is served here only if net/http understands it in the same way. These are the same
 // requests each time; FuzzPlainWatch looks for others.
 func TestPlainWatchMeansTheSame(t *testing.T) {
-	j := newJudge(t)
+	ref := newReferenceServer(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	const tries = 30_000
 	here := 0
 	for range tries {
-		if j.compare(t, spoil(r, []byte(plain))) {
+		if ref.compare(t, mutate(r, []byte(plain))) {
 			here++
 		}
 	}
@@ -153,14 +153,14 @@ func TestPlainWatchMeansTheSame(t *testing.T) {
 	}
 }
 
-func TestUsualClientsAreServedHere(t *testing.T) {
-	j := newJudge(t)
+func TestCommonClientsSendPlainWatches(t *testing.T) {
+	ref := newReferenceServer(t)
 	for _, text := range []string{
 		plain,
 		"GET /v2/keys/a?quorum=false&recursive=true&sorted=false&wait=true HTTP/1.1\r\nHost: [::1]:2379\r\nUser-Agent: Go-http-client/1.1\r\nAccept-Encoding: gzip\r\n\r\n",
 		"GET /v2/keys/a%20b?wait=true HTTP/1.1\r\nHost: a.example\r\nUser-Agent: python-requests/2.31.0\r\nAccept-Encoding: gzip, deflate\r\nAccept: */*\r\nConnection: keep-alive\r\n\r\n",
 	} {
-		if !j.compare(t, []byte(text)) {
+		if !ref.compare(t, []byte(text)) {
 			t.Errorf("left to net/http: %q", text)
 		}
 	}
@@ -170,9 +170,9 @@ func FuzzPlainWatch(f *testing.F) {
 	r := rand.New(rand.NewPCG(3, 4))
 	f.Add([]byte(plain))
 	for range 200 {
-		f.Add(spoil(r, []byte(plain)))
+		f.Add(mutate(r, []byte(plain)))
 	}
 	f.Add([]byte("GET /a?wait=true HTTP/1.1\r\nHost: x\r\nContent-Length : 44\r\n\r\n"))
-	j := newJudge(f)
-	f.Fuzz(func(t *testing.T, text []byte) { j.compare(t, text) })
+	ref := newReferenceServer(f)
+	f.Fuzz(func(t *testing.T, text []byte) { ref.compare(t, text) })
 }

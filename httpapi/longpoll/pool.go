@@ -46,13 +46,13 @@ type Config struct {
 	Logger zerolog.Logger
 }
 
-// Lot keeps the connections of watches that wait. Its methods may be called
+// Pool keeps the connections of watches that wait. Its methods may be called
 // from many goroutines at once.
-type Lot struct {
-	config   Config
-	handover *handover
-	closing  atomic.Bool  // set under mu
-	watches  atomic.Int64 // connections that have a watcher
+type Pool struct {
+	config  Config
+	handoff *handoffListener
+	closing atomic.Bool  // set under mu
+	watches atomic.Int64 // connections that have a watcher
 
 	// running counts the connections and the goroutines that serve them. Only
 	// who is counted already adds to it, but for enter.
@@ -61,55 +61,55 @@ type Lot struct {
 	mu    sync.Mutex // taken after conn.mu where both are held
 	conns map[*conn]struct{}
 
-	queue   queue
-	stalled stalled
+	queue   sendQueue
+	stalled stalledWrites
 	workers *workers
 }
 
 // New returns an empty Lot. An http.Server has to serve its Listener and, to
 // be of most use, what it listens on through Admit.
-func New(c Config) *Lot {
-	return &Lot{
-		config:   c,
-		handover: newHandover(),
-		conns:    map[*conn]struct{}{},
-		queue:    queue{idle: runtime.GOMAXPROCS(0)},
-		stalled:  stalled{limit: c.MaxStalled},
-		workers:  newWorkers(),
+func New(c Config) *Pool {
+	return &Pool{
+		config:  c,
+		handoff: newHandoffListener(),
+		conns:   map[*conn]struct{}{},
+		queue:   sendQueue{idle: runtime.GOMAXPROCS(0)},
+		stalled: stalledWrites{limit: c.MaxStalled},
+		workers: newWorkers(),
 	}
 }
 
 // Watches returns how many watches are open in the lot.
-func (l *Lot) Watches() int { return int(l.watches.Load()) }
+func (p *Pool) Watches() int { return int(p.watches.Load()) }
 
 // Listener returns the connections whose next request is not for the lot.
-func (l *Lot) Listener() net.Listener { return l.handover }
+func (p *Pool) Listener() net.Listener { return p.handoff }
 
-// Admit returns a listener that lets the connections of from into the lot,
+// Intercept returns a listener that lets the connections of from into the lot,
 // and returns none but its errors. Those who begin with a watch, thousands of
 // them perhaps at once after a restart, so never cost what net/http needs.
-func (l *Lot) Admit(from net.Listener) net.Listener { return &gate{from, l} }
+func (p *Pool) Intercept(from net.Listener) net.Listener { return &interceptListener{from, p} }
 
-type gate struct {
+type interceptListener struct {
 	net.Listener
-	lot *Lot
+	pool *Pool
 }
 
-func (g *gate) Accept() (net.Conn, error) {
+func (l *interceptListener) Accept() (net.Conn, error) {
 	for {
-		nc, err := g.Listener.Accept()
+		nc, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		if !g.lot.enter() {
+		if !l.pool.reserve() {
 			_ = nc.Close()
 			continue
 		}
-		_ = nc.SetReadDeadline(time.Now().Add(g.lot.config.HeaderTimeout)) // before Close may shorten it
-		c := g.lot.newConn(nc)
-		c.chunked, c.keep = true, true // as far as requests are served here
-		g.lot.running.Add(1)
-		go c.listen()
+		_ = nc.SetReadDeadline(time.Now().Add(l.pool.config.HeaderTimeout)) // before Close may shorten it
+		c := l.pool.newConn(nc)
+		c.chunked, c.keepAlive = true, true // as far as requests are served here
+		l.pool.running.Add(1)
+		go c.readLoop()
 	}
 }
 
@@ -117,28 +117,28 @@ func (g *gate) Accept() (net.Conn, error) {
 // watcher: with one event or, if stream is set, with all until the client goes
 // or the watcher is ended. It closes the watcher. It returns at once, usually
 // before any event has come; the handler must return then, too.
-func (l *Lot) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watcher, stream bool) {
-	if a := answerBehind(w); a != nil {
-		a.park(watcher, stream)
+func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watcher, stream bool) {
+	if trial := trialWriterOf(w); trial != nil {
+		trial.park(watcher, stream)
 		return
 	}
 	if !stream {
 		if e, err := watcher.Poll(nil); e != nil || err != nil {
 			watcher.Close()
-			l.logFailure(err)
-			l.answerNow(w, e)
+			p.logFailure(err)
+			p.respondNow(w, e)
 			return
 		}
 	}
-	if !l.enter() {
+	if !p.reserve() {
 		watcher.Close()
-		l.answerNow(w, nil)
+		p.respondNow(w, nil)
 		return
 	}
-	c, err := l.takeOver(w, r)
+	c, err := p.hijack(w, r)
 	if err != nil {
 		watcher.Close()
-		l.running.Done()
+		p.running.Done()
 		return // the client is gone
 	}
 	c.park(nil, watcher, stream)
@@ -146,42 +146,42 @@ func (l *Lot) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watche
 
 var chunkedEncoding = []string{"chunked"}
 
-// answerNow answers with e, or with nothing if it is nil, and leaves the
+// respondNow answers with e, or with nothing if it is nil, and leaves the
 // connection where it is.
-func (l *Lot) answerNow(w http.ResponseWriter, e *store.Event) {
+func (p *Pool) respondNow(w http.ResponseWriter, e *store.Event) {
 	w.Header()["Transfer-Encoding"] = chunkedEncoding // or net/http would count
 	w.WriteHeader(http.StatusOK)
 	if e == nil {
 		return
 	}
-	body := e.Encoded(l.config.Encode)
+	body := e.Encoded(p.config.Encode)
 	if len(body) > batchBytes {
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(l.config.WriteTimeout))
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(p.config.WriteTimeout))
 	}
 	_, _ = w.Write(body) // a client that is gone is of no interest
 }
 
 // logFailure says why a watch ends, unless that is to be expected.
-func (l *Lot) logFailure(err error) {
+func (p *Pool) logFailure(err error) {
 	if err != nil && !errors.Is(err, watch.ErrEnded) {
-		l.config.Logger.Warn().Err(err).Msg("a watch failed")
+		p.config.Logger.Warn().Err(err).Msg("a watch failed")
 	}
 }
 
 // Close ends all watches, closes their connections and waits until that is
 // done. When ctx ends first, what is left is cut off and the error is ctx's.
-func (l *Lot) Close(ctx context.Context) error {
-	l.mu.Lock()
-	l.closing.Store(true)
-	l.mu.Unlock()
-	_ = l.handover.Close()
-	l.workers.release()
-	for _, c := range l.all() {
+func (p *Pool) Close(ctx context.Context) error {
+	p.mu.Lock()
+	p.closing.Store(true)
+	p.mu.Unlock()
+	_ = p.handoff.Close()
+	p.workers.release()
+	for _, c := range p.all() {
 		c.end()
 	}
 	done := make(chan struct{})
 	go func() {
-		l.running.Wait()
+		p.running.Wait()
 		close(done)
 	}()
 	select {
@@ -189,36 +189,36 @@ func (l *Lot) Close(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 	}
-	for _, c := range l.all() {
+	for _, c := range p.all() {
 		_ = c.net.Close()
 	}
 	<-done
 	return ctx.Err()
 }
 
-func (l *Lot) all() []*conn {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Collect(maps.Keys(l.conns))
+func (p *Pool) all() []*conn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Keys(p.conns))
 }
 
-// enter counts one more connection, if the lot is still open.
-func (l *Lot) enter() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closing.Load() {
+// reserve counts one more connection, if the lot is still open.
+func (p *Pool) reserve() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closing.Load() {
 		return false
 	}
-	l.running.Add(1)
+	p.running.Add(1)
 	return true
 }
 
 // remove takes c off the lot. Nothing happens the second time.
-func (l *Lot) remove(c *conn) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if _, ok := l.conns[c]; ok {
-		delete(l.conns, c)
-		l.running.Done()
+func (p *Pool) remove(c *conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if _, ok := p.conns[c]; ok {
+		delete(p.conns, c)
+		p.running.Done()
 	}
 }

@@ -26,9 +26,9 @@ var conversations = map[string][]string{
 	},
 	"another request in between": {
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk,
-		"> " + get("/x"), "< " + said("GET", "/x", ""),
+		"> " + get("/x"), "< " + echoResponse("GET", "/x", ""),
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("5 v5\n") + lastChunk,
-		"> PUT /x HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbo", "> dy", "< " + said("PUT", "/x", "body"),
+		"> PUT /x HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbo", "> dy", "< " + echoResponse("PUT", "/x", "body"),
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("6 v6\n") + lastChunk,
 	},
 	"a request in pieces": {
@@ -38,11 +38,11 @@ var conversations = map[string][]string{
 	"requests that do not wait for answers": {
 		"> " + get("/a?wait=true") + get("/a?wait=true") + get("/x") + get("/a?wait=true"), "wait 1",
 		"< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk, "wait 1",
-		"< " + chunkedHead, "set", "< " + chunk("5 v5\n") + lastChunk + said("GET", "/x", "") + chunkedHead, "set", "< " + chunk("6 v6\n") + lastChunk,
+		"< " + chunkedHead, "set", "< " + chunk("5 v5\n") + lastChunk + echoResponse("GET", "/x", "") + chunkedHead, "set", "< " + chunk("6 v6\n") + lastChunk,
 	},
 	"a request that comes while one waits": {
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk,
-		"> " + get("/a?wait=true"), "< " + chunkedHead, "> " + get("/x"), "set", "< " + chunk("5 v5\n") + lastChunk + said("GET", "/x", ""),
+		"> " + get("/a?wait=true"), "< " + chunkedHead, "> " + get("/x"), "set", "< " + chunk("5 v5\n") + lastChunk + echoResponse("GET", "/x", ""),
 	},
 	"the past at once": {
 		"set", "set", "set",
@@ -50,7 +50,7 @@ var conversations = map[string][]string{
 		"> " + get("/a?wait=true&from=5") + get("/a?wait=true&from=7"), "< " + chunkedHead + chunk("5 v5\n") + lastChunk + chunkedHead,
 		"set", "< " + chunk("7 v7\n") + lastChunk,
 		"> " + get("/a?wait=true&from=5"), "< " + chunkedHead + chunk("5 v5\n") + lastChunk,
-		"> " + get("/a?wait=true&from=6") + get("/x"), "< " + chunkedHead + chunk("6 v6\n") + lastChunk + said("GET", "/x", ""),
+		"> " + get("/a?wait=true&from=6") + get("/x"), "< " + chunkedHead + chunk("6 v6\n") + lastChunk + echoResponse("GET", "/x", ""),
 	},
 	"a stream": {
 		"set", "set",
@@ -82,9 +82,9 @@ var conversations = map[string][]string{
 	},
 	"a watch that cannot be": {
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk,
-		"> POST /a?wait=true HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n", "< " + said("POST", "/a", ""),
+		"> POST /a?wait=true HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n", "< " + echoResponse("POST", "/a", ""),
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("5 v5\n") + lastChunk,
-		"> " + get("/x?also=wait=true"), "< " + said("GET", "/x", ""),
+		"> " + get("/x?also=wait=true"), "< " + echoResponse("GET", "/x", ""),
 	},
 	"nonsense": {
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk,
@@ -116,9 +116,9 @@ var conversations = map[string][]string{
 
 func TestConversations(t *testing.T) {
 	for name, steps := range conversations {
-		for _, by := range ways {
+		for _, by := range transports {
 			t.Run(fmt.Sprint(name, ", ", by), func(t *testing.T) {
-				s := newStand(t, longpoll.Config{}, by)
+				s := newFixture(t, longpoll.Config{}, by)
 				c := s.dial(t)
 				index := 4
 				for _, step := range steps {
@@ -134,7 +134,7 @@ func TestConversations(t *testing.T) {
 					case "wait":
 						var n int
 						_, _ = fmt.Sscan(rest, &n)
-						s.waiting(t, n)
+						s.awaitWatchers(t, n)
 					case "half":
 						_ = c.tcp.CloseWrite()
 					case "end":
@@ -149,9 +149,9 @@ func TestConversations(t *testing.T) {
 // A client that is refused while it still sends gets to read why, whatever its
 // connection has been before.
 func TestRefusedWhileSending(t *testing.T) {
-	for _, by := range []way{admitted, taken} {
+	for _, by := range []transport{intercepted, hijacked} {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, longpoll.Config{}, by)
+			s := newFixture(t, longpoll.Config{}, by)
 			c := s.dial(t)
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)
@@ -170,7 +170,7 @@ func TestRefusedWhileSending(t *testing.T) {
 // and gets nothing twice while somebody writes.
 func TestOneConnection(t *testing.T) {
 	const writes = 500
-	s := newStand(t, longpoll.Config{}, admitted)
+	s := newFixture(t, longpoll.Config{}, intercepted)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	writing.Go(func() {
@@ -184,7 +184,7 @@ func TestOneConnection(t *testing.T) {
 		c.expect(chunkedHead + chunk(fmt.Sprintf("%d v%d\n", i, i)) + lastChunk)
 		if i%7 == 0 {
 			c.send(get("/x"))
-			c.expect(said("GET", "/x", ""))
+			c.expect(echoResponse("GET", "/x", ""))
 		}
 	}
 }
@@ -192,7 +192,7 @@ func TestOneConnection(t *testing.T) {
 // An event that comes at the moment in which a watch parks is not lost.
 func TestEventWhileParking(t *testing.T) {
 	const rounds = 500
-	s := newStand(t, longpoll.Config{}, admitted)
+	s := newFixture(t, longpoll.Config{}, intercepted)
 	c := s.dial(t)
 	for i := 4; i < 4+rounds; i++ {
 		var writing sync.WaitGroup
@@ -204,13 +204,13 @@ func TestEventWhileParking(t *testing.T) {
 }
 
 // Thousands wait, get their event, and leave nothing behind.
-func TestMany(t *testing.T) {
+func TestManyWatches(t *testing.T) {
 	const clients = 2000
-	s := newStand(t, longpoll.Config{}, admitted)
+	s := newFixture(t, longpoll.Config{}, intercepted)
 	s.set("/a", "v")
 	c := s.dial(t)
 	c.send(get("/x"))
-	c.expect(said("GET", "/x", ""))
+	c.expect(echoResponse("GET", "/x", ""))
 	before := runtime.NumGoroutine()
 	all := make([]*client, clients)
 	for i := range all {
@@ -221,7 +221,7 @@ func TestMany(t *testing.T) {
 		for _, c := range all {
 			c.expect(chunkedHead)
 		}
-		s.waiting(t, clients)
+		s.awaitWatchers(t, clients)
 		s.set("/a", "v")
 		for _, c := range all {
 			c.expect(chunk(fmt.Sprintf("%d v\n", round+5)) + lastChunk)
@@ -231,7 +231,7 @@ func TestMany(t *testing.T) {
 	for _, c := range all {
 		_ = c.Close()
 	}
-	s.waiting(t, 0)
+	s.awaitWatchers(t, 0)
 	// A few workers stay, and the store may be about to write.
 	eventually(t, "the goroutines are gone", func() bool { return runtime.NumGoroutine() <= before+2*runtime.GOMAXPROCS(0)+4 })
 }
@@ -244,7 +244,7 @@ func stacks() string {
 // A connection without a request ends, and one that waits does not.
 func TestIdleTimeout(t *testing.T) {
 	const limit = time.Second // in which the next request has to come, on a busy machine too
-	s := newStand(t, longpoll.Config{IdleTimeout: limit}, admitted)
+	s := newFixture(t, longpoll.Config{IdleTimeout: limit}, intercepted)
 	patient, idle := s.dial(t), s.dial(t)
 	for _, c := range []*client{patient, idle} {
 		c.send(get("/a?wait=true"))
@@ -265,16 +265,16 @@ func TestIdleTimeout(t *testing.T) {
 
 // A connection that never asks for anything ends as soon as net/http's would.
 func TestNoRequest(t *testing.T) {
-	for _, by := range ways {
+	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {
-			newStand(t, longpoll.Config{HeaderTimeout: 50 * time.Millisecond}, by).dial(t).expectEnd()
+			newFixture(t, longpoll.Config{HeaderTimeout: 50 * time.Millisecond}, by).dial(t).expectEnd()
 		})
 	}
 }
 
 // Half a request after a watch has as much time as half a first request.
 func TestHalfARequest(t *testing.T) {
-	s := newStand(t, longpoll.Config{HeaderTimeout: time.Second}, admitted)
+	s := newFixture(t, longpoll.Config{HeaderTimeout: time.Second}, intercepted)
 	c := s.dial(t)
 	c.send(get("/a?wait=true"))
 	c.expect(chunkedHead)
@@ -299,7 +299,7 @@ func TestHalfARequest(t *testing.T) {
 
 // Close ends what waits with an empty body and cuts what is idle.
 func TestClose(t *testing.T) {
-	s := newStand(t, longpoll.Config{}, admitted)
+	s := newFixture(t, longpoll.Config{}, intercepted)
 	var waiting []*client
 	for _, target := range []string{"/a?wait=true", "/b?wait=true", "/b?wait=true&stream=true"} {
 		for range 20 {
@@ -322,13 +322,13 @@ func TestClose(t *testing.T) {
 		c.expectEnd()
 		_ = c.Close()
 	}
-	s.waiting(t, 0)
+	s.awaitWatchers(t, 0)
 }
 
 // Close comes while clients park and come back: everybody gets an end.
-func TestCloseInTheMiddle(t *testing.T) {
+func TestCloseUnderLoad(t *testing.T) {
 	for range 20 {
-		s := newStand(t, longpoll.Config{}, admitted)
+		s := newFixture(t, longpoll.Config{}, intercepted)
 		var clients, writing sync.WaitGroup
 		var stop atomic.Bool
 		writing.Go(func() {
@@ -361,18 +361,18 @@ func TestCloseInTheMiddle(t *testing.T) {
 		clients.Wait()
 		stop.Store(true)
 		writing.Wait()
-		s.waiting(t, 0)
+		s.awaitWatchers(t, 0)
 	}
 }
 
 // A panic of a sender costs its connection and nothing else.
 func TestPanicWhileSending(t *testing.T) {
-	s := newStand(t, longpoll.Config{Encode: func(e *store.Event) []byte {
+	s := newFixture(t, longpoll.Config{Encode: func(e *store.Event) []byte {
 		if e.Node.Value == "bad" {
 			panic("told to")
 		}
 		return encode(e)
-	}}, admitted)
+	}}, intercepted)
 	c, other := s.dial(t), s.dial(t)
 	c.send(get("/a?wait=true"))
 	c.expect(chunkedHead)
@@ -382,12 +382,12 @@ func TestPanicWhileSending(t *testing.T) {
 	c.expectEnd()
 	s.set("/b", "good")
 	other.expect(chunk("5 good\n") + lastChunk)
-	s.waiting(t, 0)
+	s.awaitWatchers(t, 0)
 }
 
 // A watcher that has to look back again, because a snapshot came, does so.
-func TestLookBackWhileParked(t *testing.T) {
-	s := newStand(t, longpoll.Config{}, admitted)
+func TestCatchUpWhileParked(t *testing.T) {
+	s := newFixture(t, longpoll.Config{}, intercepted)
 	c := s.dial(t)
 	c.send(get("/a?wait=true&stream=true"))
 	c.expect(chunkedHead)

@@ -6,50 +6,50 @@ import (
 	"syscall"
 )
 
-// maxEarly is how much a client may send before the answer to its watch is
+// maxPipelined is how much a client may send before the answer to its watch is
 // complete: some next requests. All of it is read, because the end of a
 // connection is only seen behind what came before it.
-const maxEarly = 16 << 10
+const maxPipelined = 16 << 10
 
-// listen waits for the client to leave or to say something, until there is a
+// readLoop waits for the client to leave or to say something, until there is a
 // request to serve.
-func (c *conn) listen() {
-	defer c.lot.running.Done()
+func (c *conn) readLoop() {
+	defer c.pool.running.Done()
 	for {
 		in, err := c.read()
-		if !c.heard(in, err) {
+		if !c.handleRead(in, err) {
 			return
 		}
 	}
 }
 
-// heard deals with what the client said, or with the end of the connection or
+// handleRead deals with what the client said, or with the end of the connection or
 // of the time it had, and reports whether there is more to listen for.
-func (c *conn) heard(in *buffer, err error) (goOn bool) {
+func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case err != nil:
-	case c.watcher == nil && c.keep && c.early == nil:
-		c.lot.start(job{c, in})
+	case c.watcher == nil && c.keepAlive && c.pipelined == nil:
+		c.pool.start(job{c, in})
 		return false
-	case c.keep:
-		c.early = append(c.early, in.b...)
+	case c.keepAlive:
+		c.pipelined = append(c.pipelined, in.b...)
 		in.release()
 	default:
 		in.release() // nobody will answer
 	}
 	switch {
-	case c.watcher != nil && (err != nil || len(c.early) > maxEarly):
+	case c.watcher != nil && (err != nil || len(c.pipelined) > maxPipelined):
 		// What it asked for behind a watch that it did not wait for is not done.
-		c.gone, c.early = true, nil
+		c.disconnected, c.pipelined = true, nil
 		c.watcher.Close() // which wakes c: a sender ends the answer
 		return false
 	case c.watcher != nil:
 		return true
-	case c.early != nil:
-		c.lot.start(job{c, &buffer{b: c.early}})
-		c.early = nil
+	case c.pipelined != nil:
+		c.pool.start(job{c, &buffer{b: c.pipelined}})
+		c.pipelined = nil
 	default:
 		c.close()
 	}

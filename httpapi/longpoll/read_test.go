@@ -25,19 +25,19 @@ func TestClientLeaves(t *testing.T) {
 		"half-close": func(c *net.TCPConn) { _ = c.CloseWrite() },
 		"reset":      func(c *net.TCPConn) { _ = c.SetLinger(0); _ = c.Close() },
 	}
-	for _, by := range ways {
+	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, longpoll.Config{}, by)
+			s := newFixture(t, longpoll.Config{}, by)
 			for what, text := range said {
 				for how, leave := range leave {
 					c := s.dial(t)
 					c.send(get("/a?wait=true"))
 					c.expect(chunkedHead)
-					s.waiting(t, 1)
+					s.awaitWatchers(t, 1)
 					_, _ = c.Write([]byte(text)) // fails when the server has had enough
 					leave(c.tcp)
 					eventually(t, fmt.Sprintf("nobody is there after %s and a %s", what, how), func() bool {
-						return s.hub.Watchers() == 0 && s.lot.Connections() == 0
+						return s.hub.Watchers() == 0 && s.pool.Connections() == 0
 					})
 				}
 			}
@@ -46,20 +46,20 @@ func TestClientLeaves(t *testing.T) {
 }
 
 // What comes in pieces while a watch waits is answered after it, in order.
-func TestEarlyRequestInPieces(t *testing.T) {
-	for _, by := range ways {
+func TestPipelinedRequestInPieces(t *testing.T) {
+	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {
-			s := newStand(t, longpoll.Config{}, by)
+			s := newFixture(t, longpoll.Config{}, by)
 			c := s.dial(t)
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)
 			for _, piece := range strings.SplitAfter("PUT /x HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbody"+get("/a?wait=true"), "\n") {
 				c.send(piece)
 			}
-			s.waiting(t, 1)
+			s.awaitWatchers(t, 1)
 			s.set("/a", "v")
-			c.expect(chunk("4 v\n") + lastChunk + said("PUT", "/x", "body") + chunkedHead)
-			s.waiting(t, 1)
+			c.expect(chunk("4 v\n") + lastChunk + echoResponse("PUT", "/x", "body") + chunkedHead)
+			s.awaitWatchers(t, 1)
 			s.set("/a", "v")
 			c.expect(chunk("5 v\n") + lastChunk)
 		})

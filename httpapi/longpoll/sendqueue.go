@@ -2,8 +2,8 @@ package longpoll
 
 import "sync"
 
-// queue holds the connections that may have something to send, each once.
-type queue struct {
+// sendQueue holds the connections that may have something to send, each once.
+type sendQueue struct {
 	mu         sync.Mutex
 	head, tail *conn // linked by conn.next
 	idle       int   // senders that are not running
@@ -11,7 +11,7 @@ type queue struct {
 
 // Wake queues c for a sender.
 func (c *conn) Wake() {
-	q := &c.lot.queue
+	q := &c.pool.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if c.queued {
@@ -26,16 +26,16 @@ func (c *conn) Wake() {
 	q.tail = c
 	if q.idle > 0 {
 		q.idle--
-		c.lot.start(job{})
+		c.pool.start(job{})
 	}
 }
 
-// handful is how many connections a sender takes from the queue at once.
-const handful = 16
+// sendBatch is how many connections a sender takes from the queue at once.
+const sendBatch = 16
 
 // take moves up to len(batch) connections from the queue into it. If there
 // are none, a sender has to end.
-func (q *queue) take(batch []*conn, sender bool) (n int) {
+func (q *sendQueue) take(batch []*conn, sender bool) (n int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for n < len(batch) && q.head != nil {
@@ -52,9 +52,9 @@ func (q *queue) take(batch []*conn, sender bool) (n int) {
 
 // send writes what there is for a handful of connections from the queue. It
 // reports whether there were any.
-func (l *Lot) send(sender bool) bool {
-	var batch [handful]*conn
-	n := l.queue.take(batch[:], sender)
+func (p *Pool) send(sender bool) bool {
+	var batch [sendBatch]*conn
+	n := p.queue.take(batch[:], sender)
 	if n == 0 {
 		return false
 	}

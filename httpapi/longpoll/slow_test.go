@@ -16,29 +16,29 @@ import (
 // value is of an event that is not copied.
 var value = strings.Repeat("x", 128<<10)
 
-// jam starts a stream that is not read, and writes until that stands still.
-func jam(t *testing.T, s *stand) (c *client, written int) {
+// stallStream starts a stream that is not read, and writes until that stands still.
+func stallStream(t *testing.T, s *fixture) (c *client, written int) {
 	t.Helper()
 	c = s.dial(t)
 	c.send(get("/a?wait=true&stream=true&from=4"))
-	s.waiting(t, 1)
+	s.awaitWatchers(t, 1)
 	eventually(t, "the stream is stuck", func() bool {
 		s.set("/a", value)
 		written++
-		return strings.Contains(stacks(), "longpoll.(*conn).writeSlowly(")
+		return strings.Contains(stacks(), "longpoll.(*conn).writeBlocking(")
 	})
 	return c, written
 }
 
 // One who does not read holds up nobody, and gets everything, or the end.
-func TestOneDoesNotRead(t *testing.T) {
-	for _, by := range ways {
-		t.Run(string(by), func(t *testing.T) { oneDoesNotRead(t, newStand(t, longpoll.Config{}, by)) })
+func TestStalledClientBlocksNoOthers(t *testing.T) {
+	for _, by := range transports {
+		t.Run(string(by), func(t *testing.T) { checkStalledClient(t, newFixture(t, longpoll.Config{}, by)) })
 	}
 }
 
-func oneDoesNotRead(t *testing.T, s *stand) {
-	slow, written := jam(t, s)
+func checkStalledClient(t *testing.T, s *fixture) {
+	slow, written := stallStream(t, s)
 	others := make([]*client, 50)
 	for round := range 3 {
 		for i := range others {
@@ -73,33 +73,33 @@ func oneDoesNotRead(t *testing.T, s *stand) {
 
 // One who never reads is cut off in time.
 func TestWriteTimeout(t *testing.T) {
-	s := newStand(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, admitted)
+	s := newFixture(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, intercepted)
 	s.dial(t).send(get("/a?wait=true&stream=true"))
-	s.waiting(t, 1)
+	s.awaitWatchers(t, 1)
 	eventually(t, "it is cut off", func() bool {
 		s.set("/a", value)
 		return s.hub.Watchers() == 0
 	})
-	eventually(t, "nobody writes to it", func() bool { return !strings.Contains(stacks(), "writeSlowly") })
+	eventually(t, "nobody writes to it", func() bool { return !strings.Contains(stacks(), "writeBlocking") })
 }
 
 // Those who cannot be told in time are cut off.
 func TestCloseCutsOff(t *testing.T) {
-	s := newStand(t, longpoll.Config{}, admitted)
-	jam(t, s)
+	s := newFixture(t, longpoll.Config{}, intercepted)
+	stallStream(t, s)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if err := s.lot.Close(ctx); !errors.Is(err, context.Canceled) {
+	if err := s.pool.Close(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("close: %v", err)
 	}
-	s.waiting(t, 0)
+	s.awaitWatchers(t, 0)
 }
 
 // Clients that do not read large events are cut off when they are too many, long
 // before their time is up; others get theirs.
-func TestManyDoNotRead(t *testing.T) {
+func TestMaxStalled(t *testing.T) {
 	const clients, size = 8, 8 << 20 // more than sockets take
-	s := newStand(t, longpoll.Config{MaxStalled: 2 * size, WriteTimeout: time.Hour}, admitted)
+	s := newFixture(t, longpoll.Config{MaxStalled: 2 * size, WriteTimeout: time.Hour}, intercepted)
 	for i := range clients {
 		c := s.dial(t)
 		c.send(get(fmt.Sprintf("/%d?wait=true&stream=true", i)))
@@ -119,9 +119,9 @@ func TestManyDoNotRead(t *testing.T) {
 }
 
 // Answers that are too small for a deadline of their own fill the socket, too.
-func TestAsksAndNeverReads(t *testing.T) {
-	c := newStand(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, admitted).dial(t)
-	err := c.SetWriteDeadline(time.Now().Add(patience))
+func TestWriteTimeoutOfSmallResponses(t *testing.T) {
+	c := newFixture(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, intercepted).dial(t)
+	err := c.SetWriteDeadline(time.Now().Add(testTimeout))
 	for err == nil {
 		_, err = io.WriteString(c, get("/"+value[:16<<10]))
 	}

@@ -20,27 +20,27 @@ func (c *cutConn) SetWriteDeadline(time.Time) error {
 // An event counts once however many wait for it, and as a whole; the one who has
 // taken nothing for the longest time goes first.
 func TestStalled(t *testing.T) {
-	s := stalled{limit: 250}
+	s := stalledWrites{limit: 250}
 	clients := make([]cutConn, 6)
 	shared := make([]byte, 100)
-	first := s.keep(&clients[0], net.Buffers{make([]byte, 10)}, nil)
-	second := s.keep(&clients[1], net.Buffers{shared[99:]}, shared)
-	s.keep(&clients[2], net.Buffers{shared[50:]}, shared)
+	first := s.add(&clients[0], net.Buffers{make([]byte, 10)}, nil)
+	second := s.add(&clients[1], net.Buffers{shared[99:]}, shared)
+	s.add(&clients[2], net.Buffers{shared[50:]}, shared)
 	if s.bytes != 10+100+1+50 {
 		t.Errorf("%d bytes", s.bytes)
 	}
 	s.release(first)
-	first = s.keep(&clients[0], net.Buffers{make([]byte, 10)}, nil) // it went on
+	first = s.add(&clients[0], net.Buffers{make([]byte, 10)}, nil) // it went on
 	s.release(second)
 	s.release(second)
 	if s.bytes != 10+100+50 {
 		t.Errorf("%d bytes", s.bytes)
 	}
-	third := s.keep(&clients[3], net.Buffers{make([]byte, 100)}, nil)
+	third := s.add(&clients[3], net.Buffers{make([]byte, 100)}, nil)
 	if clients[0].cut || clients[1].cut || !clients[2].cut || clients[3].cut || s.bytes != 110 {
 		t.Errorf("%d bytes, %+v", s.bytes, clients)
 	}
-	last := s.keep(&clients[4], net.Buffers{make([]byte, 1000)}, nil) // alone it may be larger
+	last := s.add(&clients[4], net.Buffers{make([]byte, 1000)}, nil) // alone it may be larger
 	if !clients[0].cut || !clients[3].cut || clients[4].cut || s.bytes != 1000 {
 		t.Errorf("%d bytes, %+v", s.bytes, clients)
 	}

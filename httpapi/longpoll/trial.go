@@ -16,17 +16,17 @@ import (
 // hands the connection back to net/http.
 func (c *conn) serve(b *buffer) {
 	defer b.release()
-	if r := c.lot.parseWatch(b.b); r != nil {
+	if r := c.pool.parseWatch(b.b); r != nil {
 		if c.remote == "" {
 			c.remote = c.net.RemoteAddr().String()
 		}
 		r.RemoteAddr, r.TLS = c.remote, c.tlsState()
-		a := &answer{conn: c, header: make(http.Header, 8)}
-		if a.try(c.lot.config.Handler, r) {
+		trial := &trialWriter{conn: c, header: make(http.Header, 8)}
+		if trial.try(c.pool.config.Handler, r) {
 			return
 		}
 	}
-	c.handOver(b.b)
+	c.handOff(b.b)
 }
 
 // tlsState returns the value of Request.TLS.
@@ -40,20 +40,20 @@ func (c *conn) tlsState() *tls.ConnectionState {
 // parseWatch returns the request in text if text is the head of a plain
 // request that may be a watch, and nothing else. What could be understood in
 // two ways, or is only rarely seen, is left to net/http.
-func (l *Lot) parseWatch(text []byte) *http.Request {
+func (p *Pool) parseWatch(text []byte) *http.Request {
 	if len(text) > requestBytes || !isPlainWatch(text) {
 		return nil
 	}
-	p := parsers.Get().(*parser)
-	defer parsers.Put(p)
-	p.text.Reset(text)
-	p.r.Reset(&p.text)
-	r, err := http.ReadRequest(p.r)
+	parse := parsers.Get().(*parser)
+	defer parsers.Put(parse)
+	parse.text.Reset(text)
+	parse.r.Reset(&parse.text)
+	r, err := http.ReadRequest(parse.r)
 	if err != nil || r.ContentLength != 0 || r.Close {
 		return nil
 	}
 	r.Header.Del("Host") // as net/http's server does
-	return r.WithContext(l.config.Context)
+	return r.WithContext(p.config.Context)
 }
 
 // parser is what it takes to read a request from memory.
@@ -68,34 +68,34 @@ var parsers = sync.Pool{New: func() any {
 	return p
 }}
 
-// answer is the http.ResponseWriter of a request on a connection of the lot.
+// trialWriter is the http.ResponseWriter of a request on a connection of the lot.
 // All that can be done with it is to park.
-type answer struct {
+type trialWriter struct {
 	conn   *conn
 	header http.Header
 	parked bool
 }
 
-var errNotHere = errors.New("longpoll: the request has to be served by net/http")
+var errTrial = errors.New("longpoll: the request has to be served by net/http")
 
-func (a *answer) Header() http.Header       { return a.header }
-func (a *answer) WriteHeader(int)           {}
-func (a *answer) Write([]byte) (int, error) { return 0, errNotHere }
+func (t *trialWriter) Header() http.Header       { return t.header }
+func (t *trialWriter) WriteHeader(int)           {}
+func (t *trialWriter) Write([]byte) (int, error) { return 0, errTrial }
 
 // IsTrial reports whether w belongs to a request that a Lot only tries to park. A
 // handler that will not call Park should return at once, above all before it
 // waits: it gets the request again from net/http.
-func IsTrial(w http.ResponseWriter) bool { return answerBehind(w) != nil }
+func IsTrial(w http.ResponseWriter) bool { return trialWriterOf(w) != nil }
 
 // Discarded reports, after the handler, whether the request will be served again
 // by net/http. Middleware that counts or logs requests asks this.
-func (a *answer) Discarded() bool { return !a.parked }
+func (t *trialWriter) Discarded() bool { return !t.parked }
 
-// answerBehind returns the answer that w wraps, if there is one.
-func answerBehind(w http.ResponseWriter) *answer {
+// trialWriterOf returns the answer that w wraps, if there is one.
+func trialWriterOf(w http.ResponseWriter) *trialWriter {
 	for {
 		switch t := w.(type) {
-		case *answer:
+		case *trialWriter:
 			return t
 		case interface{ Unwrap() http.ResponseWriter }:
 			w = t.Unwrap()
@@ -106,27 +106,27 @@ func answerBehind(w http.ResponseWriter) *answer {
 }
 
 // try serves r and reports whether it is parked. If not, nothing has happened.
-func (a *answer) try(h http.Handler, r *http.Request) (parked bool) {
+func (t *trialWriter) try(h http.Handler, r *http.Request) (parked bool) {
 	defer func() {
 		_ = recover() // what panics here will panic again, in front of net/http
-		parked = a.parked
+		parked = t.parked
 	}()
-	h.ServeHTTP(a, r)
-	return a.parked
+	h.ServeHTTP(t, r)
+	return t.parked
 }
 
 // park writes the head and begins the watch.
-func (a *answer) park(watcher *watch.Watcher, stream bool) {
-	a.parked = true
+func (t *trialWriter) park(watcher *watch.Watcher, stream bool) {
+	t.parked = true
 	head := takeBuffer()
 	head.b = append(head.b, "HTTP/1.1 200 OK\r\n"...)
-	_ = a.header.Write(head) // to memory
-	if _, ok := a.header["Date"]; !ok {
+	_ = t.header.Write(head) // to memory
+	if _, ok := t.header["Date"]; !ok {
 		head.b = append(head.b, "Date: "...)
 		head.b = time.Now().UTC().AppendFormat(head.b, http.TimeFormat)
 		head.b = append(head.b, lineEnd...)
 	}
 	head.b = append(head.b, "Transfer-Encoding: chunked\r\n\r\n"...)
-	_ = a.conn.net.SetReadDeadline(time.Time{}) // the client need not say anything any more
-	a.conn.park(head, watcher, stream)
+	_ = t.conn.net.SetReadDeadline(time.Time{}) // the client need not say anything any more
+	t.conn.park(head, watcher, stream)
 }

@@ -10,7 +10,7 @@ import (
 // went into growing new ones.
 type workers struct {
 	jobs chan job      // to those who have nothing to do
-	kept chan struct{} // holds one for each of them
+	idle chan struct{} // holds one for each of them
 	done chan struct{} // closed when none is to be kept any more
 	once sync.Once
 }
@@ -24,7 +24,7 @@ type job struct {
 func newWorkers() *workers {
 	return &workers{
 		jobs: make(chan job),
-		kept: make(chan struct{}, 2*runtime.GOMAXPROCS(0)),
+		idle: make(chan struct{}, 2*runtime.GOMAXPROCS(0)),
 		done: make(chan struct{}),
 	}
 }
@@ -33,38 +33,38 @@ func newWorkers() *workers {
 func (w *workers) release() { w.once.Do(func() { close(w.done) }) }
 
 // start has j done by somebody. It does not wait. The caller is counted in l.running.
-func (l *Lot) start(j job) {
+func (p *Pool) start(j job) {
 	select {
-	case l.workers.jobs <- j:
+	case p.workers.jobs <- j:
 	default:
-		l.running.Add(1)
-		go l.work(j)
+		p.running.Add(1)
+		go p.work(j)
 	}
 }
 
 // work does j and then what else there is, if there are not workers enough.
 // Before a request comes a handful of deliveries, or the next requests of those
 // who have had theirs would hold up those who have not.
-func (l *Lot) work(j job) {
-	defer l.running.Done()
+func (p *Pool) work(j job) {
+	defer p.running.Done()
 	for {
 		if j.conn != nil {
-			l.send(false)
+			p.send(false)
 			j.conn.serve(j.in)
 		} else {
-			for l.send(true) {
+			for p.send(true) {
 			}
 		}
 		select {
-		case l.workers.kept <- struct{}{}:
+		case p.workers.idle <- struct{}{}:
 		default:
 			return
 		}
 		select {
-		case j = <-l.workers.jobs:
-			<-l.workers.kept
-		case <-l.workers.done:
-			<-l.workers.kept
+		case j = <-p.workers.jobs:
+			<-p.workers.idle
+		case <-p.workers.done:
+			<-p.workers.idle
 			return
 		}
 	}
