@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
 )
@@ -90,11 +91,11 @@ type Follower struct {
 // Errors of Do, Get and Watch beside *store.Error. Compare with errors.Is.
 var (
 	// ErrTimeout says no answer came in time. A write may still happen.
-	ErrTimeout = errors.New("etcdserver: request timed out")
+	ErrTimeout = replica.ErrTimeout
 	// ErrTimeoutLeader is ErrTimeout where the leader was lost meanwhile.
-	ErrTimeoutLeader = errors.New("etcdserver: request timed out, possibly due to previous leader failure")
+	ErrTimeoutLeader = replica.ErrTimeoutLeader
 	// ErrStopped says the member is going down.
-	ErrStopped = errors.New("etcdserver: server stopped")
+	ErrStopped = replica.ErrStopped
 	// ErrIndexTooHigh refuses an X-Etcd-Index that no member can have sent.
 	ErrIndexTooHigh = errors.New("no member has come to the index in the X-Etcd-Index header yet; send the one of this cluster's last answer, or none")
 	// ErrReadOnly refuses writes because the disk is nearly full.

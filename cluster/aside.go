@@ -13,6 +13,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -81,12 +82,12 @@ const asidePause = 5 * time.Millisecond
 // applyCommitted returns when all that is known to be committed is applied and
 // durable.
 func (a *aside) applyCommitted(ctx context.Context) error {
-	if err := a.await(ctx, metaShard, a.metaApplied.Load); err != nil {
+	if err := a.await(ctx, raftlog.MetaShard, a.metaApplied.Load); err != nil {
 		return err
 	}
 	for _, g := range a.groups {
 		applied := func() uint64 { _, raftIndex := g.st.Position(); return raftIndex }
-		if err := a.await(ctx, g.shard, applied); err != nil {
+		if err := a.await(ctx, g.Shard, applied); err != nil {
 			return err
 		}
 		if err := g.st.Flush(); err != nil {

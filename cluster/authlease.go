@@ -43,7 +43,7 @@ func (n *Node) LocalAuth() (t *auth.Table, current bool) {
 // concurrent calls the earlier may win, which only makes the lease shorter.
 func (n *Node) readAuth(ctx context.Context) (*auth.Table, error) {
 	begun := time.Since(n.started)
-	if err := n.metaGroup.readIndex(ctx); err != nil {
+	if err := n.metaGroup.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	n.authLeaseEnd.Store(max(n.authLeaseEnd.Load(), int64(begun+authLease)))

@@ -33,7 +33,7 @@ func (n *Node) balance(ctx context.Context) {
 	leads := make(map[uint64]int)
 	var mine *group
 	for _, g := range n.groups {
-		leader, _, _ := g.lead.now()
+		leader, _, _ := g.Leader()
 		leads[leader]++
 		if leader == n.id.MemberID {
 			mine = g
@@ -50,7 +50,7 @@ func (n *Node) balance(ctx context.Context) {
 		if !n.answersProbe(ctx, target) {
 			continue
 		}
-		moved := n.transfer(&mine.raftGroup, target, n.cfg.ElectionTimeout)
+		moved := mine.Replica.TransferLeader(target, n.cfg.ElectionTimeout)
 		mine.log.Info().Str("to", n.nameOf(target)).Bool("moved", moved).Msg("leadership given away to spread the load")
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 const (
@@ -44,7 +45,7 @@ func (n *Node) close() error {
 	}
 	var errs []error
 	if n.nh != nil {
-		errs = append(errs, n.nh.close())
+		errs = append(errs, n.nh.Close())
 	}
 	if n.server != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), peerCloseTimeout)
@@ -94,28 +95,23 @@ func (n *Node) handOver() {
 	deadline := time.Now().Add(handOverTimeout)
 	for _, g := range n.raftGroups() {
 		for _, target := range n.others() {
-			if !g.leads(n.id.MemberID) || time.Now().After(deadline) {
+			if !g.IsLeader() || time.Now().After(deadline) {
 				break
 			}
 			if _, ok := n.transport.Alive(target); ok {
-				n.transfer(g, target, min(time.Until(deadline), 300*time.Millisecond))
+				g.TransferLeader(target, min(time.Until(deadline), 300*time.Millisecond))
 			}
 		}
 	}
 }
 
 // raftGroups lists the meta group and the key groups.
-func (n *Node) raftGroups() []*raftGroup {
-	all := []*raftGroup{&n.metaGroup}
+func (n *Node) raftGroups() []*replica.Replica {
+	all := []*replica.Replica{n.metaGroup}
 	for _, g := range n.groups {
-		all = append(all, &g.raftGroup)
+		all = append(all, g.Replica)
 	}
 	return all
-}
-
-func (g *raftGroup) leads(member uint64) bool {
-	leader, _, _ := g.lead.now()
-	return leader == member
 }
 
 // others lists the ids of the other members.
@@ -127,24 +123,4 @@ func (n *Node) others() []uint64 {
 		}
 	}
 	return ids
-}
-
-// transfer asks for a group's leadership to go to target and waits until it
-// has left this member. The request may be ignored, by a target that is behind.
-func (n *Node) transfer(g *raftGroup, target uint64, wait time.Duration) bool {
-	_, _, changed := g.lead.now()
-	if err := n.nh.RequestLeaderTransfer(g.shard, target); err != nil {
-		return false
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	for g.leads(n.id.MemberID) {
-		select {
-		case <-changed:
-			_, _, changed = g.lead.now()
-		case <-timer.C:
-			return false
-		}
-	}
-	return true
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 )
 
-// TestCloseDuringRequests is for the race detector: without nodeHost's lock it
+// TestCloseDuringRequests is for the race detector: without raftlog.Host's lock it
 // sees calls use what Close clears. The crash itself is rare.
 func TestCloseDuringRequests(t *testing.T) {
 	t.Parallel()

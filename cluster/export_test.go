@@ -3,11 +3,11 @@ package cluster
 // ProposeRaw puts bytes into the log of a key group, or with -1 of the meta group,
 // as somebody who speaks raft to a member can.
 func (n *Node) ProposeRaw(group int, entry []byte) error {
-	g := &n.metaGroup
+	g := n.metaGroup
 	if group >= 0 {
-		g = &n.groups[group].raftGroup
+		g = n.groups[group].Replica
 	}
-	rs, err := g.nh.Propose(g.session, entry, g.timeout)
+	rs, err := g.Submit(entry)
 	if err != nil {
 		return err
 	}
@@ -17,7 +17,7 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 }
 
 // SkippedMeta returns how many entries of the meta group could not be read.
-func (n *Node) SkippedMeta() uint64 { return n.meta.unread.count.Load() }
+func (n *Node) SkippedMeta() uint64 { return n.meta.unread.Count() }
 
 // FreezeMeta keeps this member from applying the meta group's log until thaw is called.
 func (n *Node) FreezeMeta() (thaw func()) {

@@ -31,7 +31,7 @@ func (n *Node) takeIn(ctx context.Context, j peer.JoinRequest) (peer.JoinAnswer,
 		return peer.JoinAnswer{}, &peer.RefusedError{Reason: "cluster: join: the number of the data directory is missing"}
 	}
 	j.PeerURLs = CanonicalPeerURLs(j.PeerURLs)
-	if err := n.metaGroup.readIndex(ctx); err != nil {
+	if err := n.metaGroup.ReadIndex(ctx); err != nil {
 		return peer.JoinAnswer{}, err
 	}
 	r, err := n.placeFor(ctx, &j)

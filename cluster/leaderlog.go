@@ -134,12 +134,12 @@ func (n *Node) runLeaderLog(ctx context.Context) {
 func (n *Node) leads() []lead {
 	var out []lead
 	for _, g := range n.raftGroups() {
-		leader, term, _ := g.lead.now()
-		since := g.lead.since()
+		leader, term, _ := g.Leader()
+		since := g.LeaderInfo().Since
 		if since.IsZero() {
 			since = n.started
 		}
-		out = append(out, lead{g.name(), leader, term, since})
+		out = append(out, lead{g.Name(), leader, term, since})
 	}
 	return out
 }

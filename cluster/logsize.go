@@ -64,7 +64,7 @@ func (n *Node) runLogSize(ctx context.Context, g *group) {
 func (n *Node) dropLog(ctx context.Context, g *group, index uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, snapshotWait)
 	defer cancel()
-	_, err := n.nh.SyncRequestSnapshot(ctx, g.shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionIndex: index})
+	_, err := n.nh.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionIndex: index})
 	if errors.Is(err, dragonboat.ErrRejected) { // there is one at that place already
 		return nil
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
 // To Pebble a log that is damaged at some place is one whose last write was cut
@@ -104,7 +106,7 @@ func (l *witnessedLog) open(path string) (err error) {
 	if l.f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
-	for shard := uint64(metaShard); shard <= keyShard(MaxGroups-1); shard++ {
+	for shard := uint64(raftlog.MetaShard); shard <= raftlog.KeyShard(MaxGroups-1); shard++ {
 		b := make([]byte, logRecordSize)
 		if _, err := l.f.ReadAt(b, recordOffset(shard)); err != nil && !errors.Is(err, io.EOF) {
 			return errors.Join(fmt.Errorf("cluster: %w", err), l.f.Close())
@@ -212,7 +214,7 @@ func (l *witnessedLog) check(shard, replica uint64, known func(shard, replica ui
 	if err != nil {
 		return fmt.Errorf("it cannot be read: %w", err)
 	}
-	if shard == metaShard && !pb.IsEmptySnapshot(snapshot) {
+	if shard == raftlog.MetaShard && !pb.IsEmptySnapshot(snapshot) {
 		if err := checkSnapshot(l.dir, shard, replica, snapshot.Index); err != nil {
 			return err
 		}
@@ -237,9 +239,9 @@ func (l *witnessedLog) check(shard, replica uint64, known func(shard, replica ui
 // checkLogs makes sure that this member still has every entry and vote it has promised.
 func (n *Node) checkLogs(log *witnessedLog) error {
 	for _, g := range n.raftGroups() {
-		err := log.check(g.shard, n.id.MemberID, n.nh.HasNodeInfo)
+		err := log.check(g.Shard, n.id.MemberID, n.nh.HasNodeInfo)
 		if err != nil {
-			return n.logDamaged(fmt.Sprintf("the raft log of group %s", groupNames([]uint64{g.shard})[0]), err)
+			return n.logDamaged(fmt.Sprintf("the raft log of group %s", groupNames([]uint64{g.Shard})[0]), err)
 		}
 	}
 	return nil

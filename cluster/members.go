@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -10,7 +12,7 @@ func (n *Node) Members() []Member { return n.meta.members() }
 // Leader returns the member that leads the first key group, which is the whole
 // key space unless there are several.
 func (n *Node) Leader() (Member, bool) {
-	leader, _, _ := n.groups[0].lead.now()
+	leader, _, _ := n.groups[0].Leader()
 	return n.meta.member(leader)
 }
 
@@ -41,10 +43,10 @@ func (n *Node) peerMembers() []peer.Member {
 
 // Status reports on this member and its replicas.
 func (n *Node) Status() Status {
-	leader, term, _ := n.groups[0].lead.now()
+	leader, term, _ := n.groups[0].Leader()
 	s := Status{
 		ClusterID: n.id.ClusterID, ID: n.id.MemberID, Name: n.cfg.Name,
-		Leader: leader, LeaderSince: n.groups[0].lead.since(), Term: term, StartTime: n.started,
+		Leader: leader, LeaderSince: n.groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
 	}
 	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
 	for _, m := range n.meta.members() {
@@ -52,15 +54,15 @@ func (n *Node) Status() Status {
 			s.Followers = append(s.Followers, Follower{m.ID, n.transport.AppendsTo(m.ID)})
 		}
 	}
-	voters := n.allVoters()
-	leader, term, _ = n.metaGroup.lead.now()
-	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[metaShard]}
+	voters := replica.VotersByShard(n.nh)
+	leader, term, _ = n.metaGroup.Leader()
+	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[raftlog.MetaShard]}
 	for _, g := range n.groups {
-		leader, term, _ := g.lead.now()
+		leader, term, _ := g.Leader()
 		raftIndex, index, hash := g.st.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
 			Group: g.id, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.shard], Keys: g.st.Stats(), Skipped: g.unread.count.Load(), StoreBytes: n.storeBytes(g),
+			Voters: voters[g.Shard], Keys: g.st.Stats(), Skipped: g.unread.Count(), StoreBytes: n.storeBytes(g),
 		})
 		s.Watchers += g.hub.Watchers()
 		s.ClosedIndex = index

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -143,14 +144,14 @@ func (n *Node) answers(ctx context.Context, m Member) bool {
 // awaitChange returns when every group has taken up a change, or says which
 // have not when the request's time is over.
 func (n *Node) awaitChange(ctx context.Context, id, member uint64, remove bool) error {
-	timer := time.NewTimer(n.metaGroup.timeout)
+	timer := time.NewTimer(n.metaGroup.Timeout)
 	defer timer.Stop()
 	for {
 		c, pending, changed := n.meta.change()
 		if !pending || c.ID != id {
 			return nil
 		}
-		if remove && member == n.id.MemberID && slices.Equal(c.Left, []uint64{metaShard}) {
+		if remove && member == n.id.MemberID && slices.Equal(c.Left, []uint64{raftlog.MetaShard}) {
 			return nil // this member will not hear of the last step, its own
 		}
 		select {

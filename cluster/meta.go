@@ -12,6 +12,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // meta is this member's replica of the meta group: a state machine of
@@ -21,7 +22,7 @@ type meta struct {
 	mu      sync.RWMutex
 	table   table
 	changed chan struct{} // closed when the table changes
-	unread  unread
+	unread  replica.Skipped
 
 	authTable atomic.Pointer[auth.Table] // table.Auth, which every request reads
 }
@@ -93,14 +94,14 @@ func (m *meta) change() (c change, pending bool, changed <-chan struct{}) {
 func (m *meta) Update(e sm.Entry) (sm.Result, error) {
 	var cmd metaCommand
 	if err := json.Unmarshal(e.Cmd, &cmd); err != nil {
-		m.unread.skip(e.Index, err)
+		m.unread.Add(e.Index, err)
 		return sm.Result{}, nil
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	o, err := m.table.apply(&cmd, e.Index)
 	if err != nil {
-		m.unread.skip(e.Index, err)
+		m.unread.Add(e.Index, err)
 		return sm.Result{}, nil
 	}
 	m.authTable.Store(m.table.Auth)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
 )
@@ -76,16 +77,16 @@ func (n *Node) collectLeaders(s samples) {
 	all := true
 	for _, g := range n.raftGroups() {
 		label := "meta"
-		if g.shard != metaShard {
-			label = strconv.FormatUint(g.shard-firstKeyShard, 10)
+		if g.Shard != raftlog.MetaShard {
+			label = strconv.FormatUint(g.Shard-raftlog.FirstKeyShard, 10)
 		}
 		s := s.with("group", label)
-		leader, term, _ := g.lead.now()
+		leader, term, _ := g.Leader()
 		all = all && leader != 0
 		s.flag("witan_group_has_leader", "Whether this member knows a leader of the group.", leader != 0)
 		s.flag("witan_group_is_leader", "Whether this member leads the group.", leader == n.id.MemberID)
 		s.gauge("witan_group_term", "The raft term of the group.", float64(term))
-		s.counter("witan_group_leader_changes_total", "New leaders that this member has seen.", g.lead.elected.Load())
+		s.counter("witan_group_leader_changes_total", "New leaders that this member has seen.", g.LeaderInfo().Changes)
 	}
 	s.flag("witan_has_leader", "Whether this member knows a leader of every group.", all)
 }
@@ -125,7 +126,7 @@ func (n *Node) collectWatchers(s samples) {
 }
 
 func (n *Node) collectLog(s samples, g *group) {
-	at, _ := replicas{n}.Position(g.shard)
+	at, _ := replicas{n}.Position(g.Shard)
 	index, applied := g.st.Position()
 	commit := max(at.Commit, applied) // the two are read at different moments
 	s.gauge("witan_group_last_index", "The last position in the raft log.", float64(at.Last))
@@ -163,12 +164,10 @@ func (n *Node) collectStore(s samples, g *group) {
 func (n *Node) storeBytes(g *group) int64 { return g.usage.of(groupDir(n.cfg.DataDir, g.id)) }
 
 func (g *group) collectProposals(s samples) {
-	g.mu.Lock()
-	made, failed, pending := g.next-1, g.failed, len(g.pending)
-	g.mu.Unlock()
-	s.counter("witan_proposals_total", "Commands proposed by this member.", made)
-	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", failed)
-	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(pending))
+	stats := g.proposer.Stats()
+	s.counter("witan_proposals_total", "Commands proposed by this member.", stats.Proposed)
+	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", stats.Failed)
+	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(stats.Pending))
 }
 
 // samples sends the metrics of one scrape, all with the same labels.

@@ -14,7 +14,11 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/groupclock"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
 )
@@ -29,7 +33,7 @@ type Node struct {
 	lock    *os.File // holds the data directory
 
 	meta      *meta
-	metaGroup raftGroup
+	metaGroup *replica.Replica
 	groups    []*group
 	order     *order // of events over several groups; nil with one
 	turn      atomic.Uint64
@@ -42,7 +46,7 @@ type Node struct {
 	strangers chan refusal // by members of other clusters, for runStrangers
 	transport *peer.Transport
 	server    *peer.Server
-	nh        *nodeHost
+	nh        *raftlog.Host
 	raftLog   *witnessedLog
 	boot      uint64 // a random number of this process
 
@@ -162,7 +166,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	}
 	n.published.Store(n.id.Published)
 	n.meta = newMeta(n.id)
-	n.meta.unread.log = n.log
+	n.meta.unread.Log = n.log
 	n.log.Info().Str("cluster", peer.Target(n.id.ClusterID)).Str("member", peer.Target(n.id.MemberID)).
 		Str("name", n.cfg.Name).Int("groups", n.id.Groups).Bool("restart", n.id.Started).Msg("starting member")
 	return nil
@@ -211,8 +215,8 @@ func (n *Node) openStores(ctx context.Context) error {
 	if err := n.space.check(); err != nil {
 		return err
 	}
-	handle := raftGroup{timeout: n.cfg.requestTimeout(), tick: newTiming(&n.cfg).tick, stopped: n.life.Stopped()}
-	n.metaGroup = handle.of(metaShard)
+	shared := replica.Config{Self: n.id.MemberID, Timeout: n.cfg.requestTimeout(), Tick: newTiming(&n.cfg).tick, Stopped: n.life.Stopped()}
+	n.metaGroup = replica.New(raftlog.MetaShard, shared)
 	_, size, err := freeSpace(n.cfg.DataDir)
 	if err != nil {
 		return err
@@ -226,20 +230,17 @@ func (n *Node) openStores(ctx context.Context) error {
 			return fmt.Errorf("cluster: group %d: %w", i, err)
 		}
 		g := &group{
-			raftGroup: handle.of(keyShard(i)),
-			id:        i, self: n.id.MemberID, boot: n.id.Boots, seed: n.id.Seed,
-			halt:   n.halt,
-			log:    n.log.With().Int("group", i).Logger(),
-			st:     st,
-			unread: unread{log: n.log.With().Int("group", i).Logger()},
-			hub:    watch.NewHub(st, st.Frontier(), n.cfg.tailBytes(n.id.Groups)),
-			slots:  make(chan struct{}, maxOutstanding),
-			large:  newLarge(),
-			next:   1, oldest: 1,
-			pending: make(map[uint64]*proposal),
+			Replica: replica.New(raftlog.KeyShard(i), shared),
+			id:      i, seed: n.id.Seed,
+			halt:    n.halt,
+			log:     n.log.With().Int("group", i).Logger(),
+			st:      st,
+			unread:  replica.Skipped{Log: n.log.With().Int("group", i).Logger()},
+			hub:     watch.NewHub(st, st.Frontier(), n.cfg.tailBytes(n.id.Groups)),
 			latency: n.latency,
 			logged:  newLogSize(logBytes(n.id.Groups, size)),
 		}
+		g.proposer = proposal.New(g.Replica, st, n.id.Boots, n.latency.proposal)
 		n.groups = append(n.groups, g)
 		frontiers = append(frontiers, st.Frontier())
 	}
@@ -261,7 +262,7 @@ func (n *Node) startBackground() {
 	ctx, stop := context.WithCancel(context.Background())
 	n.stop = stop
 	for _, g := range n.groups {
-		n.wg.Go(func() { g.runClock(ctx, n.cfg.Now) })
+		n.wg.Go(func() { groupclock.Run(ctx, g.Replica, g.st, n.cfg.Now) })
 		n.wg.Go(func() { n.runLogSize(ctx, g) })
 		n.wg.Go(func() {
 			select {

@@ -129,7 +129,7 @@ const tickPause = 50 * time.Millisecond
 // tick raises a group's frontier to floor. One is in flight per group at most.
 func (o *order) tick(ctx context.Context, g *group, floor uint64) {
 	cmd := store.Command{Op: store.OpTick, Floor: floor}
-	if _, err := g.do(ctx, &cmd); err != nil {
+	if _, err := g.proposer.Do(ctx, &cmd); err != nil {
 		timer := time.NewTimer(tickPause)
 		defer timer.Stop()
 		select {

@@ -8,6 +8,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -91,7 +92,7 @@ func (r replicas) Log(shard, index uint64) (last, term uint64, ok bool) {
 
 // Votes implements peer.Replicas.
 func (r replicas) Votes(shard uint64) bool {
-	return slices.Contains(r.n.voters(shard), r.n.id.MemberID)
+	return slices.Contains(replica.VotersByShard(r.n.nh)[shard], r.n.id.MemberID)
 }
 
 // Behind implements peer.Replicas.

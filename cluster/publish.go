@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // catchUpPause is between two attempts, most of which have taken long already.
@@ -56,7 +58,7 @@ func (n *Node) awaitExpulsion(wanted context.Context) error {
 }
 
 func (n *Node) catchUpOnce(ctx context.Context) error {
-	if err := readIndexes(ctx, n.raftGroups()); err != nil {
+	if err := replica.ReadIndexAll(ctx, n.raftGroups()); err != nil {
 		return fmt.Errorf("cluster: catch up: %w", err)
 	}
 	if err := n.sealLogs(ctx); err != nil {

@@ -83,7 +83,7 @@ func (q *quorumLog) look(ctx context.Context, since time.Time) {
 // otherVoters lists the other members that vote, and says how many voters there are. As long as this member does not know who votes, all do.
 func (n *Node) otherVoters() (others []Member, all int) {
 	others = n.otherMembers()
-	voters := n.voters(metaShard)
+	voters := n.metaGroup.Voters()
 	if len(voters) == 0 {
 		return others, len(others) + 1
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/config"
 
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/durable"
 )
@@ -45,7 +47,7 @@ func newTiming(c *Config) timing {
 }
 
 // nodeHostConfig is the configuration that was measured (engine §5).
-func nodeHostConfig(c *Config, id *identity, t timing, transport *peer.Transport, log config.LogDBFactory, l leaderListener) config.NodeHostConfig {
+func nodeHostConfig(c *Config, id *identity, t timing, transport *peer.Transport, log config.LogDBFactory, l replica.LeaderListener) config.NodeHostConfig {
 	logDB := config.GetTinyMemLogDBConfig()
 	logDB.Shards = logShards
 	logDB.KVWriteBufferSize = c.logBufferBytes()
@@ -92,7 +94,7 @@ func shardConfig(c *Config, id *identity, t timing, shard uint64) config.Config 
 
 // newNodeHost opens the raft log. A NodeHost that panics inside may come back
 // as nil without an error (engine §0.11).
-func newNodeHost(c config.NodeHostConfig) (*nodeHost, error) {
+func newNodeHost(c config.NodeHostConfig) (*raftlog.Host, error) {
 	tuneRaft()
 	nh, err := dragonboat.NewNodeHost(c)
 	if err != nil {
@@ -101,7 +103,7 @@ func newNodeHost(c config.NodeHostConfig) (*nodeHost, error) {
 	if nh == nil {
 		return nil, errors.New("cluster: open the raft log: it failed without saying why; the log above may tell")
 	}
-	return guardNodeHost(nh), nil
+	return raftlog.GuardHost(nh), nil
 }
 
 // settingsFile is where Dragonboat keeps the host name beside settings that

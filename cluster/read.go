@@ -2,12 +2,11 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -31,14 +30,14 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if n.order != nil {
 		cmd.Floor = max(n.frontier(), seen)
 	}
-	p, err := g.do(ctx, &cmd)
+	p, err := g.proposer.Do(ctx, &cmd)
 	if err != nil {
 		return Answer{}, err
 	}
-	_, term, _ := g.lead.now()
-	a := Answer{Event: p.result.Event, Batch: p.result.Batch, Index: p.result.Index, RaftIndex: p.raftIndex, Term: term}
-	if p.result.Err != nil {
-		return a, p.result.Err
+	_, term, _ := g.Leader()
+	a := Answer{Event: p.Event, Batch: p.Batch, Index: p.Index, RaftIndex: p.RaftIndex, Term: term}
+	if p.Err != nil {
+		return a, p.Err
 	}
 	if a.Event == nil && a.Batch == nil {
 		return a, ErrTimeout // done at an earlier try, and what it did is no longer known
@@ -89,7 +88,7 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	// What a client saw may be of another group. A linearizable read is not
 	// older than anything anybody saw.
 	if r.Quorum || r.Seen > g.st.Frontier() {
-		if err := g.readIndex(ctx); err != nil {
+		if err := g.ReadIndex(ctx); err != nil {
 			return Answer{}, err
 		}
 	}
@@ -97,7 +96,7 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 		return g.revisions(r.Key, *r.History)
 	}
 	found, serr := g.st.Read(r.Key, r.Recursive)
-	_, term, _ := g.lead.now()
+	_, term, _ := g.Leader()
 	a := Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: term}
 	if serr != nil {
 		return a, serr
@@ -111,7 +110,7 @@ func (g *group) revisions(k store.Key, q store.RevisionQuery) (Answer, error) {
 	if err != nil {
 		return Answer{}, fmt.Errorf("cluster: read history: %w", err)
 	}
-	_, term, _ := g.lead.now()
+	_, term, _ := g.Leader()
 	return Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: term}, nil
 }
 
@@ -144,7 +143,7 @@ func (n *Node) getRoot(ctx context.Context, r Read) (Answer, error) {
 		return Answer{Index: at}, serr
 	}
 	_, raftIndex := n.groups[0].st.Position()
-	_, term, _ := n.groups[0].lead.now()
+	_, term, _ := n.groups[0].Leader()
 	return Answer{Event: found.Event, Tree: found.Tree, Index: at, RaftIndex: raftIndex, Term: term}, nil
 }
 
@@ -159,32 +158,16 @@ func (n *Node) stores() []*store.Store {
 
 // readAll does a ReadIndex in every key group at once.
 func (n *Node) readAll(ctx context.Context) error {
-	var groups []*raftGroup
+	var groups []*replica.Replica
 	for _, g := range n.groups {
-		groups = append(groups, &g.raftGroup)
+		groups = append(groups, g.Replica)
 	}
-	return readIndexes(ctx, groups)
-}
-
-// readIndexes does a ReadIndex in all the groups at once and returns the first error.
-func readIndexes(ctx context.Context, groups []*raftGroup) error {
-	errs := make([]error, len(groups))
-	var wg sync.WaitGroup
-	for i, g := range groups {
-		wg.Go(func() { errs[i] = g.readIndex(ctx) })
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return replica.ReadIndexAll(ctx, groups)
 }
 
 // Healthy returns nil if a quorum of every group answered just now.
 func (n *Node) Healthy(ctx context.Context) error {
-	return readIndexes(ctx, n.raftGroups())
+	return replica.ReadIndexAll(ctx, n.raftGroups())
 }
 
 // Caught reports whether the member has caught up with its cluster since it started.
@@ -192,54 +175,3 @@ func (n *Node) Caught() bool { return n.life.Reached(lifecycle.Serving) }
 
 // ReadOnly reports whether writes are refused with ErrReadOnly.
 func (n *Node) ReadOnly() bool { return n.readOnly.Load() }
-
-// readIndex returns when this replica has applied everything that was
-// committed when it was called (Raft §6.4). It does not touch the log.
-func (g *raftGroup) readIndex(ctx context.Context) error {
-	deadline := time.Now().Add(g.timeout)
-	for {
-		err := g.readIndexOnce(ctx)
-		if !errors.Is(err, errAgain) {
-			return err
-		}
-		if !time.Now().Before(deadline) {
-			return ErrTimeout
-		}
-	}
-}
-
-// readAttempt is short because a read forwarded to a leader that is gone is
-// never answered (engine §2.4).
-const readAttempt = 500 * time.Millisecond
-
-func (g *raftGroup) readIndexOnce(ctx context.Context) error {
-	_, _, changed := g.lead.now()
-	// Not INodeUser's ReadIndex: that one is looked at with the next tick only.
-	rs, err := g.nh.ReadIndex(g.shard, g.attempt(readAttempt))
-	switch {
-	case err == nil:
-		select {
-		case r := <-rs.ResultC():
-			rs.Release()
-			switch {
-			case r.Completed():
-				return nil
-			case r.Timeout():
-				return errAgain
-			case !r.Dropped():
-				return ErrStopped
-			}
-		case <-changed: // the old leader may never answer
-			return errAgain
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-g.stopped:
-			return ErrStopped
-		}
-	case isStopped(err):
-		return ErrStopped
-	case !isDropped(err):
-		return fmt.Errorf("cluster: read: %w", err)
-	}
-	return g.pause(ctx, nil, changed)
-}

@@ -14,6 +14,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
 )
@@ -70,7 +71,7 @@ func (n *Node) openStore(ctx context.Context, group int, o store.Options) (*stor
 
 // logWasCut reports whether there is a snapshot of a group, so that its log does not begin with the first entry.
 func (n *Node) logWasCut(group int) bool {
-	of := fmt.Sprintf("snapshot-%d-%d", keyShard(group), n.id.MemberID)
+	of := fmt.Sprintf("snapshot-%d-%d", raftlog.KeyShard(group), n.id.MemberID)
 	found, err := filepath.Glob(filepath.Join(n.cfg.DataDir, raftDir, "*", "*", "snapshot-part-*", of, "snapshot-*"))
 	return err != nil || len(found) > 0
 }
@@ -154,7 +155,7 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 	g := n.groups[q.Group]
 	// What a quorum has is enough for any log. Without a quorum this one's may be, and who asks finds out.
 	if n.life.Reached(lifecycle.Serving) {
-		if err := g.readIndex(ctx); err != nil {
+		if err := g.ReadIndex(ctx); err != nil {
 			n.log.Warn().Err(err).Int("group", g.id).Msg("a store is given away that may be behind")
 		}
 	}
@@ -170,10 +171,10 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 // checkStore makes sure that the log goes on from the store of a group. It is
 // called before the replica starts, because Dragonboat panics otherwise.
 func (n *Node) checkStore(g *group, log raftio.ILogDB) error {
-	if !n.nh.HasNodeInfo(g.shard, n.id.MemberID) {
+	if !n.nh.HasNodeInfo(g.Shard, n.id.MemberID) {
 		return nil
 	}
-	snapshot, err := log.GetSnapshot(g.shard, n.id.MemberID)
+	snapshot, err := log.GetSnapshot(g.Shard, n.id.MemberID)
 	if err != nil {
 		return fmt.Errorf("cluster: group %d: read the raft log: %w; %s", g.id, err, lossAdvice)
 	}

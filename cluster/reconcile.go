@@ -10,6 +10,8 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -51,14 +53,14 @@ func (m *meta) wish(shard uint64) wish {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	w := wish{shard: shard, ready: make(map[uint64]bool), change: m.table.Change}
-	if shard == metaShard {
+	if shard == raftlog.MetaShard {
 		for id, r := range m.table.Members {
 			if !r.Leaving {
 				w.replicas = append(w.replicas, id)
 			}
 		}
 	} else {
-		w.replicas = slices.Clone(m.table.Replicas[shard-firstKeyShard])
+		w.replicas = slices.Clone(m.table.Replicas[shard-raftlog.FirstKeyShard])
 	}
 	slices.Sort(w.replicas)
 	for _, id := range w.replicas {
@@ -126,7 +128,7 @@ func (w *wish) leaving(have *dragonboat.Membership) (uint64, bool) {
 // group go last: without it a member does not know what goes on.
 func (w *wish) mayLeave() bool {
 	c := w.change
-	return w.shard != metaShard || c == nil || !c.Remove || slices.Equal(c.Left, []uint64{metaShard})
+	return w.shard != raftlog.MetaShard || c == nil || !c.Remove || slices.Equal(c.Left, []uint64{raftlog.MetaShard})
 }
 
 func has[V any](m map[uint64]V, id uint64) bool {
@@ -146,15 +148,15 @@ const (
 
 // runReconcile brings one group to the table whenever this member leads it and
 // something may have changed.
-func (n *Node) runReconcile(ctx context.Context, g *raftGroup) {
+func (n *Node) runReconcile(ctx context.Context, g *replica.Replica) {
 	for ctx.Err() == nil {
 		_, _, tableChanged := n.meta.change()
-		_, _, leadChanged := g.lead.now()
+		_, _, leadChanged := g.Leader()
 		var retry <-chan time.Time
-		if g.leads(n.id.MemberID) {
+		if g.IsLeader() {
 			pause, err := n.reconcile(ctx, g)
 			if err != nil {
-				n.log.Debug().Err(err).Str("group", g.name()).Msg("membership step did not work")
+				n.log.Debug().Err(err).Str("group", g.Name()).Msg("membership step did not work")
 				pause = reconcileRetry
 			}
 			if pause > 0 {
@@ -170,32 +172,30 @@ func (n *Node) runReconcile(ctx context.Context, g *raftGroup) {
 	}
 }
 
-func (g *raftGroup) name() string { return groupNames([]uint64{g.shard})[0] }
-
 // reconcile makes steps until none is left. It returns after which pause to
 // look again though nothing has changed, 0 if there is nothing to wait for.
-func (n *Node) reconcile(ctx context.Context, g *raftGroup) (pause time.Duration, err error) {
+func (n *Node) reconcile(ctx context.Context, g *replica.Replica) (pause time.Duration, err error) {
 	for {
 		s, pause, err := n.step(ctx, g)
 		if err != nil || s.kind == stepNone {
 			return pause, err
 		}
 		// Not only for people: tests stop members right after a step.
-		n.log.Info().Str("group", g.name()).Str("step", string(s.kind)).Str("member", peer.Target(s.member)).Msg("membership step")
+		n.log.Info().Str("group", g.Name()).Str("step", string(s.kind)).Str("member", peer.Target(s.member)).Msg("membership step")
 	}
 }
 
 // step makes the next step of a group, if there is one.
-func (n *Node) step(ctx context.Context, g *raftGroup) (s step, pause time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*g.attempt(stepTimeout/2))
+func (n *Node) step(ctx context.Context, g *replica.Replica) (s step, pause time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*g.AttemptTimeout(stepTimeout/2))
 	defer cancel()
-	if err := n.metaGroup.readIndex(ctx); err != nil { // not an old table
+	if err := n.metaGroup.ReadIndex(ctx); err != nil { // not an old table
 		return step{}, 0, err
 	}
-	w := n.meta.wish(g.shard)
-	have, err := n.nh.SyncGetShardMembership(ctx, g.shard)
+	w := n.meta.wish(g.Shard)
+	have, err := n.nh.SyncGetShardMembership(ctx, g.Shard)
 	if err != nil {
-		return step{}, 0, fmt.Errorf("cluster: read the membership of group %s: %w", g.name(), err)
+		return step{}, 0, fmt.Errorf("cluster: read the membership of group %s: %w", g.Name(), err)
 	}
 	if n.holdBack(ctx, &w, have) {
 		pause = learnerRetry
@@ -220,19 +220,19 @@ func (n *Node) holdBack(ctx context.Context, w *wish, have *dragonboat.Membershi
 
 // take makes one step. It is refused if the group's membership is not the one
 // the step was decided on.
-func (n *Node) take(ctx context.Context, g *raftGroup, s step, have *dragonboat.Membership, c *change) error {
+func (n *Node) take(ctx context.Context, g *replica.Replica, s step, have *dragonboat.Membership, c *change) error {
 	target := peer.Target(s.member)
 	switch s.kind {
 	case stepLearner:
-		return n.nh.SyncRequestAddNonVoting(ctx, g.shard, s.member, target, have.ConfigChangeID)
+		return n.nh.SyncRequestAddNonVoting(ctx, g.Shard, s.member, target, have.ConfigChangeID)
 	case stepPromote:
-		return n.nh.SyncRequestAddReplica(ctx, g.shard, s.member, target, have.ConfigChangeID)
+		return n.nh.SyncRequestAddReplica(ctx, g.Shard, s.member, target, have.ConfigChangeID)
 	case stepHandOver:
 		return n.handOverGroup(g, have)
 	case stepRemove:
-		return n.nh.SyncRequestDeleteReplica(ctx, g.shard, s.member, have.ConfigChangeID)
+		return n.nh.SyncRequestDeleteReplica(ctx, g.Shard, s.member, have.ConfigChangeID)
 	case stepReached:
-		_, err := n.proposeMeta(ctx, &metaCommand{Op: opReached, Change: c.ID, Shard: g.shard})
+		_, err := n.proposeMeta(ctx, &metaCommand{Op: opReached, Change: c.ID, Shard: g.Shard})
 		return err
 	}
 	return fmt.Errorf("cluster: there is no step %q", s.kind)
@@ -241,12 +241,12 @@ func (n *Node) take(ctx context.Context, g *raftGroup, s step, have *dragonboat.
 var errNoHeir = errors.New("cluster: no other voter takes the leadership over")
 
 // handOverGroup gives the leadership of a group to another voter.
-func (n *Node) handOverGroup(g *raftGroup, have *dragonboat.Membership) error {
+func (n *Node) handOverGroup(g *replica.Replica, have *dragonboat.Membership) error {
 	for _, heir := range slices.Sorted(maps.Keys(have.Nodes)) {
 		if heir == n.id.MemberID {
 			continue
 		}
-		if _, alive := n.transport.Alive(heir); alive && n.transfer(g, heir, n.cfg.ElectionTimeout) {
+		if _, alive := n.transport.Alive(heir); alive && g.TransferLeader(heir, n.cfg.ElectionTimeout) {
 			return nil
 		}
 	}

@@ -10,6 +10,8 @@ import (
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -85,7 +87,7 @@ type loggedEntry struct {
 
 // entriesFrom reads the entries with commands from a position to the end of a key group's log.
 func (a *aside) entriesFrom(group int, from uint64) (all []loggedEntry, err error) {
-	log, err := a.nh.GetLogReader(keyShard(group))
+	log, err := a.nh.GetLogReader(raftlog.KeyShard(group))
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +101,7 @@ func (a *aside) entriesFrom(group int, from uint64) (all []loggedEntry, err erro
 			continue
 		}
 		// The first byte is Dragonboat's. Replicas skip what they cannot read, too.
-		if commands, err := readEntry(entries[0].Cmd[1:], nil); err == nil {
+		if commands, err := proposal.DecodeEntry(entries[0].Cmd[1:], nil); err == nil {
 			all = append(all, loggedEntry{i, commands})
 		}
 	}

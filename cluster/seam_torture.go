@@ -19,19 +19,19 @@ func (n *Node) Groups() int { return len(n.groups) }
 // member, and waits until it has or ctx ends.
 func (n *Node) Lead(ctx context.Context, group int) error {
 	g := n.groups[group]
-	_, _, changed := g.lead.now()
-	if g.leads(n.id.MemberID) {
+	_, _, changed := g.Leader()
+	if g.IsLeader() {
 		return nil
 	}
-	if err := n.nh.RequestLeaderTransfer(g.shard, n.id.MemberID); err != nil {
+	if err := n.nh.RequestLeaderTransfer(g.Shard, n.id.MemberID); err != nil {
 		return fmt.Errorf("cluster: group %d: take the lead: %w", group, err)
 	}
-	for !g.leads(n.id.MemberID) {
+	for !g.IsLeader() {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("cluster: group %d: take the lead: %w", group, ctx.Err())
 		case <-changed:
-			_, _, changed = g.lead.now()
+			_, _, changed = g.Leader()
 		}
 	}
 	return nil
@@ -42,7 +42,7 @@ func (n *Node) Lead(ctx context.Context, group int) error {
 // index of the snapshot, 0 if there is one at that place already.
 func (n *Node) Snapshot(ctx context.Context, group int) (uint64, error) {
 	g := n.groups[group]
-	index, err := n.nh.SyncRequestSnapshot(ctx, g.shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
+	index, err := n.nh.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
 	if err != nil && !errors.Is(err, dragonboat.ErrRejected) {
 		return 0, fmt.Errorf("cluster: group %d: snapshot: %w", group, err)
 	}

@@ -34,9 +34,9 @@ func (n *Node) sealLogs(ctx context.Context) error {
 }
 
 func (n *Node) sealLog(ctx context.Context, g *group) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, g.timeout, ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, ErrTimeout)
 	defer cancel()
-	log, err := n.nh.GetLogReader(g.shard)
+	log, err := n.nh.GetLogReader(g.Shard)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (n *Node) sealLog(ctx context.Context, g *group) error {
 	// Dragonboat does not install a snapshot of a replica that has applied no
 	// command: it takes its state for the empty one, which it is not.
 	if _, raftIndex := g.st.Position(); raftIndex == 0 {
-		if _, err := g.do(ctx, &store.Command{Op: store.OpTick}); err != nil {
+		if _, err := g.proposer.Do(ctx, &store.Command{Op: store.OpTick}); err != nil {
 			return err
 		}
 	}
@@ -55,7 +55,7 @@ func (n *Node) sealLog(ctx context.Context, g *group) error {
 		}
 		// Rejected means that there is a snapshot already; the log is cut off
 		// some time after it was taken.
-		_, err := n.nh.SyncRequestSnapshot(ctx, g.shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true})
+		_, err := n.nh.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true})
 		if err != nil && !isAny(err, dragonboat.ErrRejected, dragonboat.ErrSystemBusy, dragonboat.ErrShardNotReady, dragonboat.ErrAborted) {
 			return err
 		}

@@ -8,6 +8,8 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -17,10 +19,7 @@ func (n *Node) openLog() (timing, error) {
 	if err := adoptHostName(filepath.Join(n.cfg.DataDir, raftDir)); err != nil {
 		return timing{}, err
 	}
-	listener := leaderListener{metaShard: n.metaGroup.lead}
-	for _, g := range n.groups {
-		listener[g.shard] = g.lead
-	}
+	listener := replica.LeaderListener(n.raftGroups())
 	t := newTiming(&n.cfg)
 	var err error
 	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log, latency: n.latency.fsync}}
@@ -65,19 +64,19 @@ func (n *Node) startMeta(t timing) error {
 }
 
 func (n *Node) startMetaWith(t timing, machine sm.CreateStateMachineFunc) error {
-	members, join, err := n.initialMembers(metaShard)
+	members, join, err := n.initialMembers(raftlog.MetaShard)
 	if err != nil {
 		return err
 	}
-	if err := n.nh.StartReplica(members, join, machine, shardConfig(&n.cfg, n.id, t, metaShard)); err != nil {
+	if err := n.nh.StartReplica(members, join, machine, shardConfig(&n.cfg, n.id, t, raftlog.MetaShard)); err != nil {
 		return fmt.Errorf("cluster: start the meta group: %w", err)
 	}
-	n.metaGroup.attach(n.nh)
+	n.metaGroup.Attach(n.nh)
 	return nil
 }
 
 func (n *Node) startGroup(g *group, t timing) error {
-	members, join, err := n.initialMembers(g.shard)
+	members, join, err := n.initialMembers(g.Shard)
 	if err != nil {
 		return err
 	}
@@ -88,12 +87,12 @@ func (n *Node) startGroup(g *group, t timing) error {
 		return err
 	}
 	machine := func(uint64, uint64) sm.IOnDiskStateMachine { return &keyMachine{g: g} }
-	if err := n.nh.StartOnDiskReplica(members, join, machine, shardConfig(&n.cfg, n.id, t, g.shard)); err != nil {
+	if err := n.nh.StartOnDiskReplica(members, join, machine, shardConfig(&n.cfg, n.id, t, g.Shard)); err != nil {
 		return fmt.Errorf("cluster: start group %d: %w", g.id, err)
 	}
 	// Dragonboat says nothing when the log ends before the store does, and
 	// then swallows new entries up to there (engine §0.4).
-	logReader, err := n.nh.GetLogReader(g.shard)
+	logReader, err := n.nh.GetLogReader(g.Shard)
 	if err != nil {
 		return fmt.Errorf("cluster: group %d: %w", g.id, err)
 	}
@@ -101,7 +100,7 @@ func (n *Node) startGroup(g *group, t timing) error {
 		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
 			g.id, n.cfg.DataDir, last, g.st.Applied(), lossAdvice)
 	}
-	g.attach(n.nh)
+	g.Attach(n.nh)
 	return nil
 }
 
@@ -123,18 +122,10 @@ func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Targe
 	return members, false, nil
 }
 
-// attach makes a started replica ready for proposals and reads.
-func (g *raftGroup) attach(nh *nodeHost) {
-	g.nh, g.session = nh, nh.GetNoOPSession(g.shard)
-	if leader, term, ok, err := nh.GetLeaderID(g.shard); err == nil && ok {
-		g.lead.set(leader, term)
-	}
-}
-
 // appliedOnDisk returns up to which log entry the state of a shard's replica is on the disk.
 func (n *Node) appliedOnDisk(shard uint64) uint64 {
 	for _, g := range n.groups {
-		if g.shard == shard {
+		if g.Shard == shard {
 			return g.st.Applied()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -55,8 +56,8 @@ func (m *keyMachine) update(entries []sm.Entry) error {
 		e := &entries[i]
 		first := len(m.commands)
 		var err error
-		if m.commands, err = readEntry(e.Cmd, m.commands); err != nil {
-			m.g.unread.skip(e.Index, err)
+		if m.commands, err = proposal.DecodeEntry(e.Cmd, m.commands); err != nil {
+			m.g.unread.Add(e.Index, err)
 			m.commands = append(m.commands[:first], store.Command{Op: store.OpTick}) // the log position moves on
 		}
 		if m.results, err = m.g.st.ApplyEntry(e.Index, m.commands[first:], m.results); err != nil {
@@ -76,7 +77,7 @@ func (m *keyMachine) update(entries []sm.Entry) error {
 		m.g.logged.add(e.Index, len(e.Cmd))
 	}
 	m.g.publish(m.g.st.Frontier(), events)
-	m.g.finish(m.commands, m.results, entries[len(entries)-1].Index)
+	m.g.proposer.Complete(m.commands, m.results, entries[len(entries)-1].Index)
 	// Nothing of them is kept from being collected until the next entries come.
 	clear(m.commands)
 	clear(m.results)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -103,7 +104,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	for _, g := range s.open.groups {
 		s.Indexes = append(s.Indexes, g.st.Frontier())
 	}
-	log, err := s.open.nh.GetLogReader(metaShard)
+	log, err := s.open.nh.GetLogReader(raftlog.MetaShard)
 	if err != nil {
 		return err
 	}

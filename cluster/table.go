@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
 // table is the state of the meta group: who the members are, which of them
@@ -256,9 +257,9 @@ func (t *table) update(cmd *metaCommand) outcome {
 
 // begin makes a change the one in progress. Every group has to take it up.
 func (t *table) begin(member, index uint64, remove bool) {
-	c := &change{ID: index, Member: member, Remove: remove, Left: []uint64{metaShard}}
+	c := &change{ID: index, Member: member, Remove: remove, Left: []uint64{raftlog.MetaShard}}
 	for g := range t.Replicas {
-		c.Left = append(c.Left, keyShard(g))
+		c.Left = append(c.Left, raftlog.KeyShard(g))
 	}
 	t.Change = c
 }
@@ -346,10 +347,10 @@ func (c *change) describe() string {
 func groupNames(shards []uint64) []string {
 	names := make([]string, len(shards))
 	for i, shard := range shards {
-		if shard == metaShard {
+		if shard == raftlog.MetaShard {
 			names[i] = "meta"
 		} else {
-			names[i] = fmt.Sprint(shard - firstKeyShard)
+			names[i] = fmt.Sprint(shard - raftlog.FirstKeyShard)
 		}
 	}
 	return names

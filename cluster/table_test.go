@@ -11,6 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/lni/dragonboat/v4"
+
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
 // founded returns the table of a cluster of founders 1…n that have all started.
@@ -220,7 +222,7 @@ type simulation struct {
 func newSimulation(m *meta) *simulation {
 	s := &simulation{m: m}
 	for i := range len(m.table.Replicas) + 1 {
-		g := &simGroup{shard: uint64(metaShard + i), voters: map[uint64]string{}, learners: map[uint64]string{}, gone: map[uint64]struct{}{}}
+		g := &simGroup{shard: uint64(raftlog.MetaShard + i), voters: map[uint64]string{}, learners: map[uint64]string{}, gone: map[uint64]struct{}{}}
 		for _, mb := range m.table.members() {
 			g.voters[mb.ID] = ""
 		}
@@ -258,7 +260,7 @@ func (s *simulation) work(t *testing.T, r *rand.Rand, g *simGroup, what string) 
 		if len(g.voters) == 0 {
 			t.Fatalf("%s: group %d lost its last voter", what, g.shard)
 		}
-		if g.shard == metaShard {
+		if g.shard == raftlog.MetaShard {
 			for _, other := range s.groups {
 				if _, ok := other.gone[st.member]; !ok {
 					t.Fatalf("%s: the meta group let go of %x before group %d did", what, st.member, other.shard)

@@ -117,17 +117,17 @@ func (r *DirReport) verifyLog(c *Config, id *identity) (err error) {
 
 // lookAtLog reads the log of one group. Nothing of it is applied.
 func (a *aside) lookAtLog(t timing, g *group, r *GroupReport) error {
-	members, join, err := a.initialMembers(g.shard)
+	members, join, err := a.initialMembers(g.Shard)
 	if err != nil {
 		return err
 	}
 	machine := func(uint64, uint64) sm.IOnDiskStateMachine { return bystander{r.RaftIndex} }
-	cfg := shardConfig(&a.cfg, a.id, t, g.shard)
+	cfg := shardConfig(&a.cfg, a.id, t, g.Shard)
 	cfg.SnapshotEntries = 0 // of a state machine that has no state
 	if err := a.nh.StartOnDiskReplica(members, join, machine, cfg); err != nil {
 		return err
 	}
-	log, err := a.nh.GetLogReader(g.shard)
+	log, err := a.nh.GetLogReader(g.Shard)
 	if err != nil {
 		return err
 	}

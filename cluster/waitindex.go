@@ -66,6 +66,6 @@ func (n *Node) getAt(ctx context.Context, r Read) (Answer, error) {
 		return Answer{Index: refused.Index}, refused
 	}
 	_, raftIndex := g.st.Position()
-	_, term, _ := g.lead.now()
+	_, term, _ := g.Leader()
 	return Answer{Event: found.Event, Tree: found.Tree, Index: r.At, RaftIndex: raftIndex, Term: term}, nil
 }

@@ -36,6 +36,6 @@ func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answ
 		a.Index = max(now, w.Index())
 	}
 	_, a.RaftIndex = g.st.Position()
-	_, a.Term, _ = g.lead.now()
+	_, a.Term, _ = g.Leader()
 	return w, a, nil
 }

@@ -78,7 +78,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
@@ -92,6 +92,25 @@ func rooms() map[string]room {
 		"cluster/peer": {
 			not:    map[string]string{badger: noStore, "github.com/go-chi/": noHTTP},
 			reason: "it moves bytes between members and need not know what they mean",
+		},
+		"cluster/internal/lifecycle": {
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "every part of a member may ask for its phase",
+		},
+		"cluster/internal/replica": {
+			ours:   []string{"cluster/internal/raftlog"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it does not know what log entries mean",
+		},
+		"cluster/internal/proposal": {
+			ours:   []string{"store", "cluster/peer", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it knows one key group and no watchers",
+		},
+		"cluster/internal/groupclock": {
+			ours:   []string{"store", "cluster/internal/proposal", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it only proposes advances",
 		},
 		"cluster/discovery": {
 			ours:   []string{"cluster"},

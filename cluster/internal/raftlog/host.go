@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"context"
@@ -11,13 +11,13 @@ import (
 	"github.com/lni/dragonboat/v4/statemachine"
 )
 
-// nodeHost is a dragonboat.NodeHost that may be closed while it is in use.
+// Host is a dragonboat.NodeHost that may be closed while it is in use.
 //
 // Dragonboat tests "closed" at the start of a request and uses its engine at the
 // end, and Close sets the engine to nil: a request that overlaps Close can crash
 // the process. So every method that starts a request is wrapped here. After
 // close has begun they return dragonboat.ErrClosed.
-type nodeHost struct {
+type Host struct {
 	*dragonboat.NodeHost
 
 	closing context.Context // ends when close begins
@@ -25,14 +25,14 @@ type nodeHost struct {
 	calls   sync.RWMutex // read-locked by each call in progress; close locks it for good
 }
 
-func guardNodeHost(nh *dragonboat.NodeHost) *nodeHost {
+func GuardHost(nh *dragonboat.NodeHost) *Host {
 	closing, cancel := context.WithCancel(context.Background())
-	return &nodeHost{NodeHost: nh, closing: closing, cancel: cancel}
+	return &Host{NodeHost: nh, closing: closing, cancel: cancel}
 }
 
-// close ends the calls in progress and closes the host, once. Dragonboat panics on
+// Close ends the calls in progress and closes the host, once. Dragonboat panics on
 // errors there; what matters is on disk already, so they are returned to be logged.
-func (h *nodeHost) close() (err error) {
+func (h *Host) Close() (err error) {
 	h.cancel()
 	h.calls.Lock()
 	defer func() {
@@ -40,12 +40,12 @@ func (h *nodeHost) close() (err error) {
 			err = fmt.Errorf("cluster: close the raft log: %v", p)
 		}
 	}()
-	h.Close()
+	h.NodeHost.Close()
 	return nil
 }
 
 // call runs f, which must not block, unless the host is closing.
-func (h *nodeHost) call(f func() error) error {
+func (h *Host) call(f func() error) error {
 	if !h.calls.TryRLock() {
 		return dragonboat.ErrClosed
 	}
@@ -54,7 +54,7 @@ func (h *nodeHost) call(f func() error) error {
 }
 
 // wait is call for an f that blocks until its context ends.
-func (h *nodeHost) wait(ctx context.Context, f func(context.Context) error) error {
+func (h *Host) wait(ctx context.Context, f func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(h.closing, cancel)()
@@ -66,31 +66,31 @@ func (h *nodeHost) wait(ctx context.Context, f func(context.Context) error) erro
 }
 
 // GetNodeHostInfo returns nil when the host is closed, as Dragonboat's does.
-func (h *nodeHost) GetNodeHostInfo(o dragonboat.NodeHostInfoOption) (info *dragonboat.NodeHostInfo) {
+func (h *Host) GetNodeHostInfo(o dragonboat.NodeHostInfoOption) (info *dragonboat.NodeHostInfo) {
 	_ = h.call(func() error { info = h.NodeHost.GetNodeHostInfo(o); return nil })
 	return info
 }
 
-func (h *nodeHost) Propose(s *client.Session, entry []byte, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
+func (h *Host) Propose(s *client.Session, entry []byte, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
 	err = h.call(func() error { rs, err = h.NodeHost.Propose(s, entry, timeout); return err })
 	return rs, err
 }
 
-func (h *nodeHost) ReadIndex(shard uint64, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
+func (h *Host) ReadIndex(shard uint64, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
 	err = h.call(func() error { rs, err = h.NodeHost.ReadIndex(shard, timeout); return err })
 	return rs, err
 }
 
-func (h *nodeHost) RequestLeaderTransfer(shard, target uint64) error {
+func (h *Host) RequestLeaderTransfer(shard, target uint64) error {
 	return h.call(func() error { return h.NodeHost.RequestLeaderTransfer(shard, target) })
 }
 
-func (h *nodeHost) SyncPropose(ctx context.Context, s *client.Session, entry []byte) (r statemachine.Result, err error) {
+func (h *Host) SyncPropose(ctx context.Context, s *client.Session, entry []byte) (r statemachine.Result, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error { r, err = h.NodeHost.SyncPropose(ctx, s, entry); return err })
 	return r, err
 }
 
-func (h *nodeHost) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonboat.SnapshotOption) (index uint64, err error) {
+func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonboat.SnapshotOption) (index uint64, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error {
 		index, err = h.NodeHost.SyncRequestSnapshot(ctx, shard, o)
 		return err
@@ -98,24 +98,24 @@ func (h *nodeHost) SyncRequestSnapshot(ctx context.Context, shard uint64, o drag
 	return index, err
 }
 
-func (h *nodeHost) SyncGetShardMembership(ctx context.Context, shard uint64) (m *dragonboat.Membership, err error) {
+func (h *Host) SyncGetShardMembership(ctx context.Context, shard uint64) (m *dragonboat.Membership, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error { m, err = h.NodeHost.SyncGetShardMembership(ctx, shard); return err })
 	return m, err
 }
 
-func (h *nodeHost) SyncRequestAddNonVoting(ctx context.Context, shard, member uint64, target string, change uint64) error {
+func (h *Host) SyncRequestAddNonVoting(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestAddNonVoting(ctx, shard, member, target, change)
 	})
 }
 
-func (h *nodeHost) SyncRequestAddReplica(ctx context.Context, shard, member uint64, target string, change uint64) error {
+func (h *Host) SyncRequestAddReplica(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestAddReplica(ctx, shard, member, target, change)
 	})
 }
 
-func (h *nodeHost) SyncRequestDeleteReplica(ctx context.Context, shard, member, change uint64) error {
+func (h *Host) SyncRequestDeleteReplica(ctx context.Context, shard, member, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestDeleteReplica(ctx, shard, member, change)
 	})

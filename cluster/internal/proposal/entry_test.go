@@ -1,4 +1,4 @@
-package cluster
+package proposal
 
 import (
 	"strings"
@@ -19,7 +19,7 @@ func TestEntry(t *testing.T) {
 	for i := range commands {
 		entry, scratch = appendCommand(entry, scratch, &commands[i])
 	}
-	got, err := readEntry(entry, nil)
+	got, err := DecodeEntry(entry, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestEntry(t *testing.T) {
 	}
 	whole := 0
 	for n := range entry {
-		got, err := readEntry(entry[:n], nil)
+		got, err := DecodeEntry(entry[:n], nil)
 		if err != nil {
 			continue
 		}

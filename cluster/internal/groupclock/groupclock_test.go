@@ -1,4 +1,4 @@
-package cluster
+package groupclock
 
 import (
 	"errors"
@@ -23,34 +23,32 @@ type raftLog struct {
 	entries []logged
 }
 
-// add appends what is proposed now and takes a while to arrive.
+// add logs cmd after the delay arrives, and applies it after the further delay commits.
 func (l *raftLog) add(cmd store.Command, arrives, commits time.Duration) {
 	l.entries = append(l.entries, logged{l.now + arrives, l.now + arrives + commits, cmd})
 	slices.SortStableFunc(l.entries, func(a, b logged) int { return int(a.appended - b.appended) })
 }
 
 // logWait is how long an advance may wait at the leader to be logged.
-const logWait = store.Tick - advanceMost
+const logWait = store.Tick - maxAdvance
 
-// TestClockIsNeverEarly lets the clocks of two members run over a log that
-// commits slowly, loses proposals, changes leaders, and takes in what a member
-// proposes that does not know yet that it was deposed. (It learns that with the
-// first message of its successor, and before that nothing of its comes through:
-// so such an advance may be superfluous, but is not long on its way.) Whatever
-// is written, the clock that follows it in the log must not gain more than the
-// real time and one tick.
+// TestClockIsNeverEarly simulates two members over a log that commits slowly, loses proposals and
+// changes leaders. The log also accepts advances from a deposed leader that does not know it yet.
+// (Such an advance is superfluous but never old: it gets through only after the first message of
+// the new leader, which also ends the old leadership.) After any write, the clock must not gain
+// more than the real time plus one tick.
 func TestClockIsNeverEarly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		depositions := rapid.Bool().Draw(t, "depositions")
 		slack := store.Tick
 		if depositions {
-			slack += advanceMost
+			slack += maxAdvance
 		}
 		var log raftLog
 		start := time.Now()
 		leader, term := 0, uint64(1)
 		known := []uint64{1, 1} // each member's term
-		clocks := make([]groupClock, 2)
+		clocks := make([]driver, 2)
 		for i := range clocks {
 			clocks[i].send = func(cmd store.Command) error {
 				arrives := millis(t, "logged", int(logWait/time.Millisecond))
@@ -125,13 +123,13 @@ func checkNeverEarly(t *rapid.T, log []logged, slack time.Duration) {
 	}
 }
 
-// A clock nobody disturbs keeps real time.
+// Without faults the group clock follows real time.
 func TestClockKeepsTime(t *testing.T) {
 	const slow = 700 * time.Millisecond // commit, much longer than a step
 	var log []logged
 	var now time.Duration
 	start := time.Now()
-	c := groupClock{send: func(cmd store.Command) error {
+	c := driver{send: func(cmd store.Command) error {
 		log = append(log, logged{now, now + slow, cmd})
 		return nil
 	}}
@@ -140,18 +138,18 @@ func TestClockKeepsTime(t *testing.T) {
 		c.step(start.Add(now), replay(log, now), 1, true)
 	}
 	clock := time.Duration(replay(log, now))
-	if lag := now - clock; lag > slow+advanceMost || lag < 0 {
+	if lag := now - clock; lag > slow+maxAdvance || lag < 0 {
 		t.Errorf("after %v the clock is at %v", now, clock)
 	}
 }
 
-// A clock that steps back costs time, and the group never hears of it: an
-// advance of less than nothing is an entry that no replica can apply.
+// If the local clock goes back, the group clock loses time. No negative advance is proposed,
+// because no replica could apply it.
 func TestClockStepsBack(t *testing.T) {
 	var log []logged
 	var now time.Duration
 	start := time.Now()
-	c := groupClock{send: func(cmd store.Command) error {
+	c := driver{send: func(cmd store.Command) error {
 		if cmd.Step <= 0 {
 			t.Fatalf("an advance by %v was proposed", time.Duration(cmd.Step))
 		}

@@ -1,0 +1,85 @@
+package replica
+
+import (
+	"time"
+
+	"github.com/lni/dragonboat/v4/raftio"
+)
+
+// LeaderInfo is a replica's knowledge of its group's leader.
+type LeaderInfo struct {
+	ID      uint64 // member id, 0 if no leader is known
+	Term    uint64
+	Since   time.Time // when ID or Term last changed; zero if they never did
+	Changes uint64    // number of new leaders seen since the member started
+}
+
+// LeaderInfo returns the current leader with its statistics.
+func (r *Replica) LeaderInfo() LeaderInfo {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.leader
+}
+
+// Leader returns the leader's id (0 if unknown), the term, and a channel that is closed when
+// either of them changes.
+func (r *Replica) Leader() (id, term uint64, changed <-chan struct{}) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.leader.ID, r.leader.Term, r.changed
+}
+
+// Term returns the current raft term.
+func (r *Replica) Term() uint64 { return r.LeaderInfo().Term }
+
+// IsLeader reports whether this member leads the group.
+func (r *Replica) IsLeader() bool { return r.LeaderInfo().ID == r.Self }
+
+func (r *Replica) setLeader(id, term uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.leader.ID == id && r.leader.Term == term {
+		return
+	}
+	r.leader.ID, r.leader.Term, r.leader.Since = id, term, time.Now()
+	if id != 0 {
+		r.leader.Changes++
+	}
+	close(r.changed)
+	r.changed = make(chan struct{})
+}
+
+// TransferLeader asks raft to make target the leader, and reports whether this member stopped
+// leading within wait. Raft may ignore the request if the target's log is behind.
+func (r *Replica) TransferLeader(target uint64, wait time.Duration) bool {
+	_, _, changed := r.Leader()
+	if err := r.Host.RequestLeaderTransfer(r.Shard, target); err != nil {
+		return false
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	for r.IsLeader() {
+		select {
+		case <-changed:
+			_, _, changed = r.Leader()
+		case <-timer.C:
+			return false
+		}
+	}
+	return true
+}
+
+// LeaderListener passes Dragonboat's leader changes on to the replicas of a member.
+type LeaderListener []*Replica
+
+var _ raftio.IRaftEventListener = LeaderListener(nil)
+
+// LeaderUpdated implements raftio.IRaftEventListener. It must not block, because Dragonboat
+// delivers the events of all groups from one goroutine.
+func (l LeaderListener) LeaderUpdated(info raftio.LeaderInfo) {
+	for _, r := range l {
+		if r.Shard == info.ShardID {
+			r.setLeader(info.LeaderID, info.Term)
+		}
+	}
+}
