@@ -25,6 +25,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 )
@@ -66,7 +67,7 @@ func TestE2EAttacks(t *testing.T) {
 
 func (c *attackedCluster) start(i int) {
 	args := append(urlFlags(fmt.Sprint(i), c.clients[i], c.peers[i]), "--data-dir", c.dirs[i], "--initial-cluster", "0="+c.peers[0]+",1="+c.peers[1])
-	if isHTTPS(c.peers[i]) {
+	if config.IsHTTPS(c.peers[i]) {
 		args = slices.Concat(args, certFlags("", c.ca, c.cert), certFlags("peer-", c.ca, c.cert))
 	}
 	c.members[i] = launchCommand(c.t, exec.Command("sh", append([]string{"-c", `ulimit -n 256 && exec witan "$@"`, "sh"}, args...)...))
@@ -85,7 +86,7 @@ func (c certClient) dial(u string) net.Conn {
 	conn, err := net.Dial("tcp", address(u))
 	c.check(err)
 	c.t.Cleanup(func() { _ = conn.Close() })
-	c.check(conn.SetDeadline(time.Now().Add(patience)))
+	c.check(conn.SetDeadline(time.Now().Add(testTimeout)))
 	return conn
 }
 
@@ -116,15 +117,15 @@ func (c *attackedCluster) sendGarbage() {
 		binary.BigEndian.PutUint32(h[10:], crc32.ChecksumIEEE(h))
 		packets = append(packets, append([]byte{0xAE, 0x7D}, h...))
 	}
-	config := c.ca.ClientConfig(c.cert)
-	config.ServerName = "127.0.0.1"
+	tlsConfig := c.ca.ClientConfig(c.cert)
+	tlsConfig.ServerName = "127.0.0.1"
 	before := c.members[0].residentMiB(c.t)
 	for _, packet := range packets {
-		for _, encrypt := range slices.Compact([]bool{false, isHTTPS(c.peers[0])}) {
+		for _, encrypt := range slices.Compact([]bool{false, config.IsHTTPS(c.peers[0])}) {
 			tcp := c.dial(c.peers[0])
 			conn := tcp
 			if encrypt {
-				conn = tls.Client(tcp, config)
+				conn = tls.Client(tcp, tlsConfig)
 			}
 			_, _ = conn.Write(packet) // the member may close first
 			_ = tcp.(*net.TCPConn).CloseWrite()

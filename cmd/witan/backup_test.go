@@ -28,7 +28,7 @@ func TestBackupPage(t *testing.T) {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	for _, e := range all {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		cmd := exec.CommandContext(ctx, "sh", "-c", strings.ReplaceAll(e.command, "http://127.0.0.1:2379", p.url))
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
@@ -93,23 +93,10 @@ func TestScheduledBackups(t *testing.T) {
 	p = startProcess(t, data, flags...)
 	before := ownBackups(t, dir)
 	put(t, p.url, "/k", "v2")
-	b := backups{target: backupDir{dir: dir}, prefix: prefixOf(before[0]), interval: time.Hour}
-	if due := b.due(t.Context(), time.Now()); due < 50*time.Minute || due > time.Hour {
-		t.Errorf("the next one is due in %v", due)
-	}
-	if due := b.due(t.Context(), time.Now().Add(24*time.Hour)); due != 0 {
-		t.Errorf("a day later one is due in %v", due)
-	}
 	p.stop(t, syscall.SIGTERM)
 	if after := ownBackups(t, dir); after[len(after)-1] != before[len(before)-1] {
 		t.Errorf("%v were made after %v", after, before)
 	}
-}
-
-// prefixOf returns what a backup's name begins with, up to the cluster id.
-func prefixOf(name string) string {
-	parts := strings.SplitN(name, "-", 3)
-	return parts[0] + "-" + parts[1] + "-"
 }
 
 func ownBackups(t *testing.T, dir string) []string {
@@ -129,7 +116,7 @@ func ownBackups(t *testing.T, dir string) []string {
 // one called after.
 func awaitBackups(t *testing.T, dir string, n int, after string) []string {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if names := ownBackups(t, dir); len(names) == n && names[0] > after {
 			return names
 		}
@@ -143,12 +130,23 @@ func TestScheduledBackupFails(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	touch(t, file)
 	p := startProcess(t, t.TempDir(), "--backup-dir", file, "--backup-interval", "1s")
-	for deadline := time.Now().Add(patience); strings.Count(p.logged(), "a scheduled backup has failed") < 2; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); strings.Count(p.logged(), "a scheduled backup has failed") < 2; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("nothing is logged")
 		}
 	}
 	if code, body := put(t, p.url, "/k", "v"); code != http.StatusCreated {
 		t.Errorf("%d %s", code, body)
+	}
+}
+
+// touch makes an empty file and the directories it is in.
+func touch(t *testing.T, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

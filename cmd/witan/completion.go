@@ -6,6 +6,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 const completionHelp = `witan completion prints a script with which a shell completes commands and flags.
@@ -63,7 +65,7 @@ func runCompletion(args []string, stdout, stderr io.Writer) int {
 	}
 	shell, ok := shellScripts[name]
 	if !ok {
-		return complain(stderr, &usageError{errors.New("completion needs the name of a shell: bash, zsh or fish")})
+		return reportError(stderr, &config.UsageError{Err: errors.New("completion needs the name of a shell: bash, zsh or fish")})
 	}
 	var help, branches strings.Builder
 	writeHelp(&help)

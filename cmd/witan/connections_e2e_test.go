@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 )
 
@@ -33,13 +34,13 @@ func TestE2EManyConnections(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, c := startProcess(t, t.TempDir(), append(flags, "--handshake-timeout=1h", "--header-timeout=1h")...), newCertClient(t, ca, cert)
-			config := ca.ClientConfig(cert)
-			config.ServerName = "127.0.0.1"
+			tlsConfig := ca.ClientConfig(cert)
+			tlsConfig.ServerName = "127.0.0.1"
 			quiet, before := c.writeP99(m.url), m.residentMiB(t)
 			conns := make([]net.Conn, *connections)
 			for i := range conns {
-				if conns[i] = c.dial(m.url); isHTTPS(m.url) {
-					conns[i] = tls.Client(conns[i], config)
+				if conns[i] = c.dial(m.url); config.IsHTTPS(m.url) {
+					conns[i] = tls.Client(conns[i], tlsConfig)
 				}
 				_, _ = io.WriteString(conns[i], "GET /v2/keys/w?wait=true HTTP/1.1\r\nHost: h\r\n\r\n")
 				c.readUntil(conns[i], "\r\n\r\n")
@@ -68,7 +69,7 @@ func (c certClient) writeP99(base string) time.Duration {
 }
 
 func (c certClient) readUntil(conn net.Conn, want string) {
-	c.check(conn.SetDeadline(time.Now().Add(patience)))
+	c.check(conn.SetDeadline(time.Now().Add(testTimeout)))
 	for got, buf := "", make([]byte, 512); !strings.Contains(got, want); {
 		n, err := conn.Read(buf)
 		c.check(err)

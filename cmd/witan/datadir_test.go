@@ -38,7 +38,7 @@ func TestDataDirectoryLost(t *testing.T) {
 			}
 			select {
 			case <-p.done:
-			case <-time.After(patience):
+			case <-time.After(testTimeout):
 				t.Fatal("the member goes on")
 			}
 			if code := p.cmd.ProcessState.ExitCode(); code != exitFailed {
@@ -68,7 +68,7 @@ func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended by itself
 	select {
 	case <-p.done:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("the member goes on")
 	}
 	if p.cmd.ProcessState.Success() {

@@ -181,7 +181,7 @@ func TestDisaster(t *testing.T) {
 		back := launch(t, dirs[1], settings[1]...)
 		select {
 		case <-back.done:
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Fatal("an old member stays")
 		}
 		if code := back.cmd.ProcessState.ExitCode(); code != exitOK || !strings.Contains(back.logged(), "permanently removed") {

@@ -17,11 +17,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 // startEtcd starts etcd 3.4 with a fresh data directory, or skips the test.
@@ -117,7 +116,7 @@ func checkCluster(t *testing.T, clients []string) {
 // eventually waits for something to become true.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("waited in vain: %s", what)
 		}
@@ -291,7 +290,7 @@ func TestDiscoveryFaults(t *testing.T) {
 			p := launch(t, t.TempDir(), append(peerFlags(t, "a"), strings.Fields(flags)...)...)
 			select {
 			case <-p.done:
-			case <-time.After(patience):
+			case <-time.After(testTimeout):
 				t.Fatal("it goes on")
 			}
 			if got := p.cmd.ProcessState.ExitCode(); got != exitFailed || !strings.Contains(p.logged(), want) {
@@ -310,30 +309,30 @@ func isNotFound(err error) bool {
 func TestDiscoverySRV(t *testing.T) {
 	peers := []string{freeURL(t), freeURL(t), freeURL(t)}
 	resolver := srvResolver(t, peers)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	programs := make([]*program, len(peers))
+	members := make([]*member, len(peers))
 	errs := make([]error, len(peers))
 	var starting sync.WaitGroup
 	for i, peer := range peers {
-		c, _, err := parseConfig([]string{
+		c, _, err := config.Parse([]string{
 			"--name", "infra" + string(rune('0'+i)), "--data-dir", t.TempDir(), "--discovery-srv", "example.com",
 			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 			"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:2379",
 		}, nil)
-		if err := errors.Join(err, c.validate(), c.validateStart()); err != nil {
+		if err := errors.Join(err, c.Validate(), c.ValidateStart()); err != nil {
 			t.Fatal(err)
 		}
-		c.resolver = resolver
-		c.observer = observe.New(observe.Config{})
-		starting.Go(func() { programs[i], errs[i] = open(ctx, c, newLogger(zerolog.NewTestWriter(t), "warn")) })
+		s := testService(t, c)
+		s.resolver = resolver
+		starting.Go(func() { members[i], errs[i] = s.openMember(ctx) })
 	}
 	starting.Wait()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
 	var clients []string
-	for _, p := range programs {
+	for _, p := range members {
 		defer func() {
 			if err := p.close(); err != nil {
 				t.Errorf("close: %v", err)

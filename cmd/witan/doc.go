@@ -1,24 +1,16 @@
-// Command witan runs one member of a witan cluster.
+// Command witan runs one member of a witan cluster, or a gateway to one.
 //
-// It takes etcd's flags (with one dash or two) and ETCD_* variables, so that
-// the unit files, compose files and test harnesses people have keep working;
-// `witan --help` lists them. Everything about configuration is in this
-// package: the packages below get structs.
+// It takes etcd's flags and ETCD_* variables; `witan --help` lists them. The subcommands health,
+// restore, recover, verify, completion and man each have a file here.
 //
-//	main.go         the process: signals, exit status
-//	run.go          one run: configuration, checks, start, wait, stop
-//	program.go      the parts of a member, opened and closed in order
-//	config.go       the settings and where they come from
-//	flags.go        the flags that do something
-//	ignored.go      etcd's flags that do not
-//	environment.go  settings from variables
-//	file.go         settings from a configuration file
-//	show.go         --print-config
-//	nearest.go      what somebody may have meant
-//	validate.go     which settings make sense together
-//	urls.go         URL lists, the initial cluster
-//	backup.go       scheduled backups of a running member
-//	restore.go      witan restore
-//	verify.go       witan verify
-//	discovery.go    where the initial cluster comes from when it is not listed
+// This package only connects the parts: run parses the settings, service.serve chooses between
+// member and gateway, and member.go and gateway.go open and close the parts in order. Code that can
+// be tested without a server is in packages below internal:
+//
+//	config    the flag table; parsing and validation of settings
+//	backups   scheduled backups, in a directory or in S3 (package s3)
+//	memlimit  the memory limit of the process and of the Go heap
+//	fdlimit   the share of file descriptors that clients may use
+//	systemd   readiness, watchdog and journal
+//	workdir   a workaround that must run before Dragonboat is initialized
 package main

@@ -6,54 +6,55 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
-	"time"
 
-	"github.com/rs/zerolog"
-
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi/gateway"
 )
 
 // runGateway forwards what clients ask to the members of a cluster until ctx
 // ends, which is no error (contract §5.8).
-func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
-	if c.Proxy == "off" {
-		log.Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", c.DataDir)
+func (s *service) runGateway(ctx context.Context) error {
+	if s.cfg.Proxy == "off" {
+		s.log.Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", s.cfg.DataDir)
 	}
 	// Not in doubts: the data directory or discovery can also make this a gateway.
-	for name, given := range map[string]bool{"audit-log": c.AuditLog != "", "enable-pprof": c.EnablePprof} {
+	for name, given := range map[string]bool{"audit-log": s.cfg.AuditLog != "", "enable-pprof": s.cfg.EnablePprof} {
 		if given {
-			log.Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
+			s.log.Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
 		}
 	}
-	memory := findMemory(&c)
-	memory.say(log)
-	defer memory.limitHeap(0)()
-	files, err := fileLimit()
+	memory := memlimit.Find(s.cfg.MemoryBytes)
+	memory.Log(s.log)
+	defer memory.LimitHeap(0)()
+	files, err := fdlimit.Max()
 	if err != nil {
 		return err
 	}
-	if err := c.openTLS(memory, log); err != nil {
+	if err := s.openTLS(memory); err != nil {
 		return err
 	}
-	defer c.credentials.close()
-	clients, err := listen(ctx, "listen-client-urls", c.ListenClient)
+	defer s.credentials.close()
+	clients, err := listen(ctx, "listen-client-urls", s.cfg.ListenClient)
 	if err != nil {
 		return err
 	}
-	g := gateway.Open(c.gateway(memory, log))
-	stopChecks, err := c.serveChecks(ctx, g.Checks(), log)
+	g := gateway.Open(s.gatewayConfig(memory))
+	stopChecks, err := s.serveMetricsURLs(ctx, g.Checks())
 	defer stopChecks()
 	// Clients are answered from the beginning, if only that no member is known.
 	var serving sync.WaitGroup
 	ended := make(chan error, len(clients))
-	limit := c.Limits.slots((files-reservedFiles)/2, clients) // every client may need a connection to a member
+	slots := s.clientSlots((files-fdlimit.Reserved)/2, clients) // every client may need a connection to a member
 	for _, l := range clients {
-		serving.Go(func() { ended <- g.Serve(l.withTLS(limit.limit(l), c.credentials)) })
+		serving.Go(func() { ended <- g.Serve(l.withTLS(slots.Listen(l), s.credentials)) })
 	}
 	if err == nil {
-		err = c.followMembers(ctx, g, clients, ended, log)
+		err = s.followMembers(ctx, g, clients, ended)
 	}
-	err = errors.Join(err, notifySystemd("STOPPING=1"))
+	err = errors.Join(err, systemd.Notify("STOPPING=1"))
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if e := g.Close(drain); e != nil {
@@ -66,89 +67,74 @@ func runGateway(ctx context.Context, c config, log zerolog.Logger) error {
 
 // followMembers finds the members and lets the gateway follow them until ctx
 // ends, which is no error, or a listener breaks.
-func (c *config) followMembers(ctx context.Context, g *gateway.Gateway, clients []port, ended <-chan error, log zerolog.Logger) error {
-	peers, err := c.gatewayPeers(ctx, log)
+func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients []port, ended <-chan error) error {
+	peers, err := s.gatewayPeers(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
-			log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the gateway had started")
+			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the gateway had started")
 			return nil
 		}
 		return err
 	}
 	g.Follow(peers)
 	for _, l := range clients {
-		l.announce(log)
+		l.announce(s.log)
 	}
 	// Whether there are members yet is /readyz's to say: a gateway may well
 	// start before them.
-	if err := notifySystemd("READY=1"); err != nil {
-		log.Warn().Err(err).Msg("systemd was not told that the gateway is ready")
+	if err := systemd.Notify("READY=1"); err != nil {
+		s.log.Warn().Err(err).Msg("systemd was not told that the gateway is ready")
 	}
-	defer startWatchdog(func() {}, log)()
+	defer systemd.StartWatchdog(func() {}, s.log)()
 	select {
 	case <-ctx.Done():
-		log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")
-		c.delayShutdown(g.Drain, log)
+		s.log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")
+		s.delayShutdown(g.Drain)
 		return nil
 	case err = <-ended:
 		return fmt.Errorf("serving clients ended: %w", err)
 	}
 }
 
-func closeAll(listeners []port) {
-	for _, l := range listeners {
-		_ = l.Close() // those that were served are closed already
-	}
-}
-
 // gatewayPeers returns the peer URLs to begin with: what the last run has left
 // in the data directory, or what the flags say or lead to.
-func (c *config) gatewayPeers(ctx context.Context, log zerolog.Logger) ([]string, error) {
-	urls, err := gateway.SavedPeers(c.gatewayFile())
+func (s *service) gatewayPeers(ctx context.Context) ([]string, error) {
+	urls, err := gateway.SavedPeers(s.gatewayFile())
 	if err != nil {
 		return nil, err
 	}
 	if len(urls) > 0 {
-		log.Info().Strs("peer-urls", urls).Msgf("the members are those in %s, not what flags say", c.gatewayFile())
+		s.log.Info().Strs("peer-urls", urls).Msgf("the members are those in %s, not what flags say", s.gatewayFile())
 		return urls, nil
 	}
-	peers, err := c.findMembers(ctx, log)
+	peers, err := s.findMembers(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var errs []error
-	for _, p := range peers {
-		for _, u := range p.URLs {
-			if err := checkURL(u, toAdvertise); err != nil {
-				errs = append(errs, fmt.Errorf("--initial-cluster: %w", err))
-			}
-			urls = append(urls, u)
-		}
-	}
+	urls, errs := config.PeerURLs(peers)
 	return urls, errors.Join(errs...)
 }
 
-func (c *config) gatewayFile() string { return filepath.Join(c.DataDir, "proxy", "cluster") }
+func (s *service) gatewayFile() string { return filepath.Join(s.cfg.DataDir, "proxy", "cluster") }
 
-// gateway returns the settings of the gateway.
-func (c *config) gateway(m memory, log zerolog.Logger) gateway.Config {
-	ms := func(n uint) time.Duration { return time.Duration(n) * time.Millisecond }
+// gatewayConfig returns the settings of the gateway.
+func (s *service) gatewayConfig(memory memlimit.Limit) gateway.Config {
 	return gateway.Config{
-		Observer:     c.observer,
-		Logger:       log,
-		File:         c.gatewayFile(),
-		ReadOnly:     c.Proxy == "readonly",
-		CORS:         c.CORS,
-		Hosts:        c.HostWhitelist,
-		MemoryLimit:  m.limit,
-		PeerTLS:      c.credentials.peers,
-		ClientTLS:    c.credentials.outgoing,
-		FailureWait:  ms(c.ProxyFailureWait),
-		Refresh:      ms(c.ProxyRefresh),
-		DialTimeout:  ms(c.ProxyDialTimeout),
-		WriteTimeout: ms(c.ProxyWriteTimeout),
-		ReadTimeout:  ms(c.ProxyReadTimeout),
+		Observer:     s.observer,
+		Logger:       s.log,
+		File:         s.gatewayFile(),
+		ReadOnly:     s.cfg.Proxy == "readonly",
+		CORS:         s.cfg.CORS,
+		Hosts:        s.cfg.HostWhitelist,
+		MemoryLimit:  memory.Bytes,
+		PeerTLS:      s.credentials.peers,
+		ClientTLS:    s.credentials.outgoing,
+		FailureWait:  milliseconds(s.cfg.ProxyFailureWait),
+		Refresh:      milliseconds(s.cfg.ProxyRefresh),
+		DialTimeout:  milliseconds(s.cfg.ProxyDialTimeout),
+		WriteTimeout: milliseconds(s.cfg.ProxyWriteTimeout),
+		ReadTimeout:  milliseconds(s.cfg.ProxyReadTimeout),
 
-		Limits: c.Limits.server(), Admission: c.Limits.admission(), BodyGrace: c.Limits.BodyTimeout,
+		Limits: serverLimits(&s.cfg.Limits), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 	}
 }

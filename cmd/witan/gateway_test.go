@@ -336,7 +336,7 @@ func TestGatewayTellsSystemd(t *testing.T) {
 	defer func() { _ = conn.Close() }()
 	t.Setenv("NOTIFY_SOCKET", socket)
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "a="+freeURL(t))
-	if err := conn.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	b := make([]byte, 64)

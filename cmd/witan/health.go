@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -13,10 +14,14 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 const healthHelp = `witan health asks members or gateways whether they are ready to serve.
@@ -44,7 +49,7 @@ const (
 
 // healthOptions are the flags of `witan health`.
 type healthOptions struct {
-	endpoints                 stringList
+	endpoints                 config.List
 	live                      bool
 	timeout, wait             time.Duration
 	caFile, certFile, keyFile string
@@ -59,11 +64,11 @@ func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer
 		return exitOK
 	}
 	if err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
 	client, err := o.client()
 	if err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
 	results := make([]error, len(o.endpoints))
 	var checks sync.WaitGroup
@@ -98,23 +103,23 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	case errors.Is(err, flag.ErrHelp):
 		return nil, err
 	case err != nil:
-		return nil, &usageError{fmt.Errorf("%w; see witan health --help", err)}
+		return nil, &config.UsageError{Err: fmt.Errorf("%w; see witan health --help", err)}
 	case s.NArg() > 0:
-		return nil, &usageError{fmt.Errorf("%q is not a flag; write witan health --endpoints URL,URL", s.Arg(0))}
+		return nil, &config.UsageError{Err: fmt.Errorf("%q is not a flag; write witan health --endpoints URL,URL", s.Arg(0))}
 	case o.timeout <= 0:
-		return nil, &usageError{errors.New("--timeout must be more than 0")}
+		return nil, &config.UsageError{Err: errors.New("--timeout must be more than 0")}
 	}
 	for _, endpoint := range o.endpoints {
 		if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return nil, &usageError{fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT", endpoint)}
+			return nil, &config.UsageError{Err: fmt.Errorf("--endpoints: %q is not a URL; write http://HOST:PORT", endpoint)}
 		}
 	}
 	if len(o.endpoints) > 0 {
 		return o, nil
 	}
 	local, err := localEndpoint(env)
-	o.endpoints = stringList{local}
-	if isHTTPS(local) {
+	o.endpoints = config.List{local}
+	if config.IsHTTPS(local) {
 		err = o.useLocalTLS(env)
 	}
 	return o, err
@@ -123,7 +128,7 @@ func parseHealthOptions(args, env []string) (*healthOptions, error) {
 // localEndpoint returns where a member started with env answers health checks.
 // A container's health check has the environment of its main process.
 func localEndpoint(env []string) (string, error) {
-	c, _, err := parseConfig(nil, env)
+	c, _, err := config.Parse(nil, env)
 	if err != nil {
 		return "", err
 	}
@@ -143,14 +148,14 @@ func localEndpoint(env []string) (string, error) {
 
 // client returns a client that ignores HTTP_PROXY: a proxy's health is not the question.
 func (o *healthOptions) client() (*http.Client, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
 	if o.caFile != "" {
 		pem, err := os.ReadFile(o.caFile)
 		if err != nil {
 			return nil, fmt.Errorf("--ca-file: %w", err)
 		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(pem) {
+		tlsConfig.RootCAs = x509.NewCertPool()
+		if !tlsConfig.RootCAs.AppendCertsFromPEM(pem) {
 			return nil, fmt.Errorf("--ca-file: %s has no certificate in PEM form", o.caFile)
 		}
 	}
@@ -159,9 +164,9 @@ func (o *healthOptions) client() (*http.Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
 		}
-		config.Certificates = []tls.Certificate{cert}
+		tlsConfig.Certificates = []tls.Certificate{cert}
 	}
-	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}, nil
+	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, nil
 }
 
 // check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
@@ -202,4 +207,36 @@ func askHealth(ctx context.Context, client *http.Client, target string) error {
 		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
 	}
 	return errors.New(strings.Join(answer.Reasons, "; "))
+}
+
+// useLocalTLS fills in what the flags leave open from the settings of the local
+// member. It trusts exactly that member's certificate, under a name from it:
+// the certificate is seldom valid for the loopback address.
+func (o *healthOptions) useLocalTLS(env []string) error {
+	c, _, err := config.Parse(nil, env)
+	if err != nil {
+		return err
+	}
+	side := c.TLS.Client
+	if side.SelfSigned() {
+		dir := c.SelfSignedDir("client")
+		side.CertFile, side.KeyFile = filepath.Join(dir, tlsconn.AutoCertFile), filepath.Join(dir, tlsconn.AutoKeyFile)
+	}
+	if o.certFile == "" && side.CAFile != "" {
+		o.certFile, o.keyFile = cmp.Or(side.ClientCertFile, side.CertFile), cmp.Or(side.ClientKeyFile, side.KeyFile)
+	}
+	if o.caFile != "" || side.CertFile == "" {
+		return nil
+	}
+	own, err := tls.LoadX509KeyPair(side.CertFile, side.KeyFile)
+	if err != nil {
+		return fmt.Errorf("the certificate of the local member: %w", err)
+	}
+	o.caFile = side.CertFile
+	if names := own.Leaf.DNSNames; len(names) > 0 {
+		o.serverName = strings.Replace(names[0], "*", "any", 1)
+	} else if ips := own.Leaf.IPAddresses; len(ips) > 0 {
+		o.serverName = ips[0].String()
+	}
+	return nil
 }

@@ -1,10 +1,11 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"runtime"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
@@ -12,14 +13,14 @@ const usageLine = `usage: witan [--name=value …]; witan --help lists the setti
 // claimedVersion is the etcd whose v2 API we speak. Clients and test harnesses
 // choose what to try by it (contract §4.4).
 const (
-	claimedVersion = "2.3.8"
+	etcdVersion    = "2.3.8"
 	clusterVersion = "2.3"
 )
 
 // writeVersion prints what etcd prints, since harnesses parse the first line,
 // and our own version after it.
 func writeVersion(w io.Writer) {
-	fmt.Fprintf(w, "etcd Version: %s\n", claimedVersion)
+	fmt.Fprintf(w, "etcd Version: %s\n", etcdVersion)
 	fmt.Fprintf(w, "Git SHA: %s\n", commit)
 	fmt.Fprintf(w, "Go Version: %s\n", runtime.Version())
 	fmt.Fprintf(w, "Go OS/Arch: %s/%s\n", runtime.GOOS, runtime.GOARCH)
@@ -28,8 +29,6 @@ func writeVersion(w io.Writer) {
 
 // writeHelp prints every flag that does something, by section.
 func writeHelp(w io.Writer) {
-	c := defaultConfig()
-	t := newFlagTable(&c)
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 API.
 
 usage: witan [--name=value …]
@@ -48,23 +47,11 @@ what came of it. Other flags of etcd are accepted; the log says which have no
 effect.
 `)
 	section := ""
-	for _, k := range t.known {
-		if k.section == "" {
-			continue // accepted, but nothing to recommend
-		}
-		if k.section != section {
-			section = k.section
+	for _, f := range config.FlagDocs() {
+		if f.Section != section {
+			section = f.Section
 			fmt.Fprintf(w, "\n%s:\n", section)
 		}
-		f := t.set.Lookup(k.name)
-		fmt.Fprintf(w, "  --%-28s %s%s\n", f.Name, f.Usage, defaultText(f))
+		fmt.Fprintf(w, "  --%-28s %s\n", f.Name, f.Help)
 	}
-}
-
-func defaultText(f *flag.Flag) string {
-	switch f.DefValue {
-	case "", "false":
-		return ""
-	}
-	return " (default " + f.DefValue + ")"
 }

@@ -52,28 +52,6 @@ func TestIPv6AndHostNames(t *testing.T) {
 	}
 }
 
-func TestURLsOfEveryFamily(t *testing.T) {
-	for _, tt := range []struct{ raw, address string }{
-		{"http://127.0.0.1:2379", "127.0.0.1:2379"},
-		{"http://localhost:0", "localhost:0"},
-		{"http://[::1]:2379", "[::1]:2379"},
-		{"http://[::]:0", "[::]:0"},
-		{"http://:2379", ":2379"},
-		{"http://[fe80::1%25eth0]:2379", "[fe80::1%eth0]:2379"},
-		{"http://node-1.example.com:2379", "node-1.example.com:2379"},
-	} {
-		if err := checkURL(tt.raw, toListen); err != nil {
-			t.Errorf("%s: %v", tt.raw, err)
-		}
-		if got := address(tt.raw); got != tt.address {
-			t.Errorf("address(%q) = %q, want %q", tt.raw, got, tt.address)
-		}
-	}
-	if peers, err := parseCluster([]string{"a=http://[::1]:2380", "a=http://a.example.com:2380"}); err != nil || len(peers) != 1 || len(peers[0].URLs) != 2 {
-		t.Errorf("got %v, %v", peers, err)
-	}
-}
-
 // TestZones listens on a link-local address, which needs a zone.
 func TestZones(t *testing.T) {
 	raw := linkLocalURL(t)

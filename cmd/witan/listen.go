@@ -2,16 +2,16 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"log"
 	"net"
-	"sync"
-	"syscall"
+	"net/http"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
 )
 
 // port is a TCP listener with the schemes that are served on it.
@@ -43,9 +43,7 @@ func (p port) announce(log zerolog.Logger) {
 func listen(ctx context.Context, flag string, urls []string) (listeners []port, err error) {
 	defer func() {
 		if err != nil {
-			for _, l := range listeners {
-				_ = l.Close()
-			}
+			closeAll(listeners)
 			listeners = nil
 		}
 	}()
@@ -64,114 +62,41 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 	return listeners, nil
 }
 
-// slots bounds how many connections are open at once over several listeners.
-// Whoever comes when all are taken waits in the kernel's queue: running out of
-// file descriptors would hit raft and the store as well.
-type slots chan struct{}
-
-// limit returns l with its connections counted against the slots.
-func (s slots) limit(l net.Listener) *limitedListener {
-	return &limitedListener{
-		Listener: l, slots: s, files: fileLimit, done: make(chan struct{}),
-		reserved: func() int { return reservedFiles },
-		came:     func(*limitedConn) {}, left: func(*limitedConn) {},
+func closeAll(listeners []port) {
+	for _, l := range listeners {
+		_ = l.Close() // those that were served are closed already
 	}
 }
 
-type limitedListener struct {
-	net.Listener
-	slots    slots
-	files    func() (int, error) // how many may be open now
-	reserved func() int          // how many of them are not for clients
-	came     func(*limitedConn)  // told of each connection, and of its end
-	left     func(*limitedConn)
-	done     chan struct{} // closed by Close
-	closed   sync.Once
-}
+// maxMetricsConnections is how many connections of monitors and supervisors are open at once at each address.
+const maxMetricsConnections = 16
 
-// Accept waits for a free slot, then for a connection.
-func (l *limitedListener) Accept() (net.Conn, error) {
-	select {
-	case l.slots <- struct{}{}:
-	case <-l.done:
-		return nil, net.ErrClosed
-	}
-	if !l.awaitFiles() {
-		<-l.slots
-		return nil, net.ErrClosed
-	}
-	conn, err := l.Listener.Accept()
+// serveMetricsURLs answers /health and its like with h at the URLs of
+// --listen-metrics-urls until it is stopped.
+func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop func(), err error) {
+	listeners, err := listen(ctx, "listen-metrics-urls", s.cfg.ListenMetrics)
 	if err != nil {
-		<-l.slots
-		return nil, err
+		return func() {}, err
 	}
-	c := &limitedConn{Conn: conn}
-	c.release = sync.OnceFunc(func() {
-		l.left(c)
-		<-l.slots
-	})
-	l.came(c)
-	return c, nil
-}
-
-// scarcePause is how often the limit is looked at while too few files may be open.
-const scarcePause = 100 * time.Millisecond
-
-// awaitFiles waits while the slots taken are more than the limit leaves for
-// clients: it can be lowered under a running process, and raft and the store
-// must have theirs. It reports false when the listener was closed.
-func (l *limitedListener) awaitFiles() bool {
-	for {
-		if files, err := l.files(); err != nil || len(l.slots) <= files-l.reserved() {
-			return true
-		}
-		select {
-		case <-l.done:
-			return false
-		case <-time.After(scarcePause):
-		}
+	server := &http.Server{
+		Handler: h, ReadHeaderTimeout: 5 * time.Second, WriteTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+		ErrorLog: log.New(s.log, "", 0), // or it would write plain lines between those in JSON
 	}
-}
-
-// Close also ends an Accept that waits for a slot.
-func (l *limitedListener) Close() error {
-	l.closed.Do(func() { close(l.done) })
-	return l.Listener.Close()
-}
-
-type limitedConn struct {
-	net.Conn
-	release func()
-	ended   bool // guarded by descriptors.mu
-}
-
-// SyscallConn lets a server write without waiting for the client.
-func (c *limitedConn) SyscallConn() (syscall.RawConn, error) {
-	sc, ok := c.Conn.(syscall.Conn)
-	if !ok {
-		return nil, errors.ErrUnsupported
+	for _, l := range listeners {
+		// It ends when it is closed; a listener that breaks is not worth the member.
+		go func() {
+			_ = server.Serve(l.withTLS(make(fdlimit.Slots, maxMetricsConnections).Listen(l), s.credentials))
+		}()
 	}
-	return sc.SyscallConn()
+	return func() { _ = server.Close() }, nil
 }
 
-// CloseWrite lets a server say all it has to say to a client that still sends.
-func (c *limitedConn) CloseWrite() error {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		return tcp.CloseWrite()
+// clientSlots returns the slots for client connections: as many as there are file descriptors
+// available, but at most --max-connections. A listener holds a slot while it waits, so the flag is
+// raised to the number of listeners.
+func (s *service) clientSlots(available int, listeners []port) fdlimit.Slots {
+	if n := s.cfg.Limits.Connections; n > 0 {
+		available = min(available, max(n, len(listeners)))
 	}
-	return errors.ErrUnsupported
-}
-
-// closeRead makes it look as if the client had nothing more to say.
-func (c *limitedConn) closeRead() {
-	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		_ = tcp.CloseRead() // or it is closed already
-	}
-}
-
-// Close gives the slot back, once.
-func (c *limitedConn) Close() error {
-	err := c.Conn.Close()
-	c.release()
-	return err
+	return make(fdlimit.Slots, available)
 }

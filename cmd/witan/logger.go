@@ -7,6 +7,8 @@ import (
 
 	"github.com/mattn/go-isatty"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 )
 
 // newLogger returns the logger of the whole process: plain lines if w is a
@@ -15,8 +17,8 @@ import (
 func newLogger(w io.Writer, level string) zerolog.Logger {
 	if f, ok := w.(*os.File); ok && isatty.IsTerminal(f.Fd()) {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "2006-01-02 15:04:05.000"}
-	} else if isJournal(w, os.Getenv("JOURNAL_STREAM")) {
-		w = journalWriter{w}
+	} else if systemd.IsJournal(w) {
+		w = systemd.LevelWriter{Writer: w}
 	}
 	if level == "dpanic" { // zap's name for panics in development
 		level = "panic"

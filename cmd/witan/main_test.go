@@ -22,7 +22,7 @@ func stubborn() {
 	fmt.Println("running")
 	<-ctx.Done()
 	fmt.Println(context.Cause(ctx))
-	time.Sleep(patience)
+	time.Sleep(testTimeout)
 }
 
 // TestScripts runs the command line as a user would (testdata/script).

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 const manHelp = `witan man prints the manual page witan(1).
@@ -70,7 +72,7 @@ func runMan(args []string, stdout, stderr io.Writer) int {
 	case isHelpFlag(args[0]):
 		fmt.Fprint(stdout, manHelp)
 	default:
-		return complain(stderr, &usageError{errors.New("man takes no arguments")})
+		return reportError(stderr, &config.UsageError{Err: errors.New("man takes no arguments")})
 	}
 	return exitOK
 }
@@ -81,21 +83,15 @@ func isHelpFlag(arg string) bool { return arg == "-h" || arg == "-help" || arg =
 func writeManual(w io.Writer) {
 	// \& keeps a dot or an apostrophe at the start of a line from being read as a request.
 	escape := strings.NewReplacer(`\`, `\e`, "-", `\-`, "…", "...", "\n", "\n\\&").Replace
-	c := defaultConfig()
-	t := newFlagTable(&c)
 	fmt.Fprintf(w, manualHead, version)
 	section := ""
-	for _, k := range t.known {
-		if k.section == "" {
-			continue
-		}
-		if k.section != section {
-			section = k.section
+	for _, f := range config.FlagDocs() {
+		if f.Section != section {
+			section = f.Section
 			fmt.Fprintf(w, ".SS %s\n", escape(section))
 		}
-		f := t.set.Lookup(k.name)
-		names := append([]string{"--" + k.name}, k.variables()...)
-		fmt.Fprintf(w, ".TP\n.B %s\n\\&%s\n", escape(strings.Join(names, ", ")), escape(f.Usage+defaultText(f)))
+		names := append([]string{"--" + f.Name}, f.Variables...)
+		fmt.Fprintf(w, ".TP\n.B %s\n\\&%s\n", escape(strings.Join(names, ", ")), escape(f.Help))
 	}
 	fmt.Fprintln(w, ".SH COMMANDS")
 	for _, s := range subcommands() {

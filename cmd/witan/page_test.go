@@ -23,7 +23,7 @@ func TestConfigurationPage(t *testing.T) {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	for _, e := range all {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		cmd := exec.CommandContext(ctx, "sh", "-c", shown.real.Replace(e.command))
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()

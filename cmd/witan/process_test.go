@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// patience is how long anything may take before a test gives up.
-const patience = 60 * time.Second
+// testTimeout is how long anything may take before a test gives up.
+const testTimeout = 60 * time.Second
 
 // process is a witan that runs as a process of its own.
 type process struct {
@@ -79,7 +79,7 @@ func (p *process) await(t *testing.T) {
 	case p.url = <-p.ready:
 	case <-p.done:
 		t.Fatalf("witan ended: %v", p.cmd.ProcessState)
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("witan is not ready")
 	}
 }
@@ -117,7 +117,7 @@ func (p *process) stop(t *testing.T, s syscall.Signal) syscall.WaitStatus {
 	}
 	select {
 	case <-p.done:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatalf("witan still runs after %v", s)
 	}
 	return p.cmd.ProcessState.Sys().(syscall.WaitStatus)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 const recoverHelp = `witan recover goes on with one member when a majority is lost for good.
@@ -40,10 +41,10 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		fmt.Fprint(stdout, recoverHelp)
 		return exitOK
 	case err != nil:
-		err = &usageError{err}
+		err = &config.UsageError{Err: err}
 	case len(dirs) == 0, *keep && !*apply, *apply && len(dirs) > 1,
 		slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
-		err = &usageError{errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
+		err = &config.UsageError{Err: errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
 	case *apply:
 		cfg.DataDir = dirs[0]
 		err = applyRecovery(ctx, cfg, *keep, stdout)
@@ -51,7 +52,7 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		err = planRecovery(ctx, cfg, dirs, stdout)
 	}
 	if err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
 	return exitOK
 }

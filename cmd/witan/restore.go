@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 )
 
 const restoreHelp = `witan restore makes the data directory of a member of a new cluster of a backup.
@@ -38,37 +41,37 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 		return exitOK
 	}
 	if err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
-	c, notes, err := parseConfig(rest, env)
-	warn(stderr, notes)
+	c, warnings, err := config.Parse(rest, env)
+	printWarnings(stderr, warnings)
 	if err == nil && c.Help {
 		fmt.Fprint(stdout, restoreHelp)
 		return exitOK
 	}
 	if err == nil {
-		err = c.validate()
+		err = c.Validate()
 	}
 	if err == nil && from == "" {
 		err = errors.New("--from: no backup given; write --from FILE")
 	}
 	if err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
-	memory := findMemory(&c)
-	defer memory.limitHeap(c.Groups)()
-	cfg := c.cluster(memory, newLogger(stderr, "warn"))
-	if c.given["groups"] == "" {
+	memory := memlimit.Find(c.MemoryBytes)
+	defer memory.LimitHeap(c.Groups)()
+	cfg := nodeConfig(&c, memory, newLogger(stderr, "warn"))
+	if !c.IsSet("groups") {
 		cfg.Groups = 0
 	}
 	if err := restoreFrom(ctx, from, bump, cfg, stdout); err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
 	return exitOK
 }
 
 func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Config, stdout io.Writer) (err error) {
-	in, err := openBackup(ctx, from)
+	in, err := backups.Open(ctx, from)
 	if err != nil {
 		return err
 	}
@@ -80,13 +83,13 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Conf
 	fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
 	if len(cfg.InitialCluster) > 1 {
-		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", others(&cfg))
+		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(&cfg))
 	}
 	return nil
 }
 
-// others names the members of the new cluster beside this one.
-func others(c *cluster.Config) string {
+// otherMembers names the members of the new cluster beside this one.
+func otherMembers(c *cluster.Config) string {
 	var names []string
 	for _, p := range c.InitialCluster {
 		if p.Name != c.Name {
@@ -109,7 +112,7 @@ func restoreFlags(args []string) (from string, bump uint64, rest []string, err e
 			rest, args = append(rest, args[0]), args[1:]
 			continue
 		case !inline && len(args) < 2:
-			return "", 0, nil, &usageError{fmt.Errorf("flag needs an argument: -%s", name)}
+			return "", 0, nil, &config.UsageError{Err: fmt.Errorf("flag needs an argument: -%s", name)}
 		case !inline:
 			value, args = args[1], args[1:]
 		}
@@ -117,7 +120,7 @@ func restoreFlags(args []string) (from string, bump uint64, rest []string, err e
 		if name == "from" {
 			from = value
 		} else if bump, err = strconv.ParseUint(value, 10, 64); err != nil {
-			return "", 0, nil, &usageError{fmt.Errorf("invalid value %q for flag -index-bump: it is not a whole number, 0 or more", value)}
+			return "", 0, nil, &config.UsageError{Err: fmt.Errorf("invalid value %q for flag -index-bump: it is not a whole number, 0 or more", value)}
 		}
 	}
 	return from, bump, rest, nil

@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
-	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/discovery"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 )
 
 // Exit statuses, as etcd has them (contract §5.1).
@@ -41,10 +38,10 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 			return runRecover(ctx, args[1:], stdout, stderr)
 		}
 	}
-	c, notes, err := parseConfig(args, env)
+	c, warnings, err := config.Parse(args, env)
 	if err != nil {
-		warn(stderr, notes)
-		return complain(stderr, err)
+		printWarnings(stderr, warnings)
+		return reportError(stderr, err)
 	}
 	switch {
 	case c.Help:
@@ -54,17 +51,18 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 		writeVersion(stdout)
 		return exitOK
 	case c.PrintConfig:
-		return printConfig(&c, notes, stdout, stderr)
+		return printConfig(&c, warnings, stdout, stderr)
 	}
-	if err := errors.Join(c.validate(), c.validateStart(), checkHost()); err != nil {
-		warn(stderr, notes)
-		return complain(stderr, err)
+	if err := errors.Join(c.Validate(), c.ValidateStart(), checkHost()); err != nil {
+		printWarnings(stderr, warnings)
+		return reportError(stderr, err)
 	}
 	log := newLogger(stderr, c.LogLevel)
-	for _, note := range notes {
-		log.Warn().Msg(note)
+	for _, warning := range warnings {
+		log.Warn().Msg(warning)
 	}
-	if err := serve(ctx, c, log); err != nil {
+	s := service{cfg: &c, log: log}
+	if err := s.serve(ctx); err != nil {
 		log.Error().Err(err).Msg("witan stops")
 		return exitFailed
 	}
@@ -72,76 +70,53 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 	return exitOK
 }
 
-// serve runs a member or a gateway until ctx ends, which is no error.
-func serve(ctx context.Context, c config, log zerolog.Logger) error {
-	log.Info().Str("version", version).Str("commit", commit).Str("data-dir", c.DataDir).Msg("witan starts")
-	stopObserver, err := c.startObserver(log)
-	if err != nil {
-		return err
-	}
-	defer stopObserver()
-	log = c.observer.Logger()
-	if c.isGateway() {
-		return runGateway(ctx, c, log)
-	}
-	p, err := open(ctx, c, log)
-	if errors.Is(err, discovery.ErrFull) && c.DiscoveryFallback == "proxy" {
-		log.Warn().Err(err).Msg("discovery cluster full, falling back to proxy")
-		c.Proxy = "on"
-		return runGateway(ctx, c, log)
-	}
-	if err != nil {
-		if ctx.Err() != nil {
-			log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the member had started")
-			return nil // to stop is what was asked for
-		}
-		if errors.Is(err, cluster.ErrExpelled) {
-			c.sayRemoved(log)
-			return nil
-		}
-		return err
-	}
-	p.announce()
-	// Status takes locks of raft, the stores and the watchers, so a deadlock there blocks it.
-	stopWatchdog := startWatchdog(func() { p.node.Status() }, log)
-	err = p.wait(ctx)
-	stopWatchdog()
-	return errors.Join(err, p.close())
-}
-
-// warn prints what is odd about the settings where there is no log yet.
-func warn(stderr io.Writer, notes []string) {
-	for _, note := range notes {
-		fmt.Fprintf(stderr, "witan: warning: %s\n", note)
+// printWarnings prints what is odd about the settings where there is no log yet.
+func printWarnings(stderr io.Writer, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintf(stderr, "witan: warning: %s\n", warning)
 	}
 }
 
-// complain prints what is wrong, one fault a line, and returns the status to
+// reportError prints what is wrong, one fault a line, and returns the status to
 // exit with.
-func complain(stderr io.Writer, err error) int {
-	if isJournal(stderr, os.Getenv("JOURNAL_STREAM")) {
-		stderr = journalLines{stderr}
+func reportError(stderr io.Writer, err error) int {
+	if systemd.IsJournal(stderr) {
+		stderr = systemd.ErrorWriter{Writer: stderr}
 	}
-	var usage *usageError
+	var usage *config.UsageError
 	if errors.As(err, &usage) {
 		fmt.Fprintf(stderr, "witan: %v\n%s\n", err, usageLine)
 		return exitUsage
 	}
-	for _, fault := range faults(err) {
-		fmt.Fprintf(stderr, "witan: %v\n", fault)
+	for _, e := range splitErrors(err) {
+		fmt.Fprintf(stderr, "witan: %v\n", e)
 	}
 	return exitFailed
 }
 
-// faults takes apart what errors.Join put together.
-func faults(err error) []error {
+// splitErrors takes apart what errors.Join put together.
+func splitErrors(err error) []error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		return []error{err}
 	}
 	var all []error
 	for _, e := range joined.Unwrap() {
-		all = append(all, faults(e)...)
+		all = append(all, splitErrors(e)...)
 	}
 	return all
+}
+
+// printConfig shows the settings in effect and what is wrong with them, and
+// starts nothing. The settings come first even if they are wrong: seeing where
+// each comes from is how to find out why.
+func printConfig(c *config.Config, warnings []string, stdout, stderr io.Writer) int {
+	if err := c.WriteYAML(stdout); err != nil {
+		return reportError(stderr, fmt.Errorf("--print-config: %w", err))
+	}
+	printWarnings(stderr, warnings)
+	if err := errors.Join(c.Validate(), c.ValidateStart()); err != nil {
+		return reportError(stderr, err)
+	}
+	return exitOK
 }

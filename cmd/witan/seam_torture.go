@@ -22,8 +22,8 @@ import (
 // seamVariable names the loopback address the seam listens on.
 const seamVariable = "TORTURE_LISTEN"
 
-// seamPatience bounds what the seam asks of the member.
-const seamPatience = 2 * time.Second
+// seamTimeout bounds what the seam asks of the member.
+const seamTimeout = 2 * time.Second
 
 // seam is where the torture suite takes hold of a member: its clocks, its
 // leaderships, its snapshots, and figures of the runtime. It listens from
@@ -62,7 +62,7 @@ func openSeam() (*seam, error) {
 	s.mux.HandleFunc("GET /clock", s.showClock)
 	s.mux.HandleFunc("GET /runtime", showRuntime)
 	s.mux.HandleFunc("GET /profile", pprof.Profile)
-	s.http = &http.Server{Handler: s.mux, ReadHeaderTimeout: seamPatience}
+	s.http = &http.Server{Handler: s.mux, ReadHeaderTimeout: seamTimeout}
 	go func() {
 		defer close(s.done)
 		_ = s.http.Serve(l)
@@ -96,7 +96,7 @@ func (s *seam) close() {
 	if s == nil || s.http == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*seamPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*seamTimeout)
 	defer cancel()
 	if s.http.Shutdown(ctx) != nil {
 		_ = s.http.Close()
@@ -112,7 +112,7 @@ func onGroup(n *cluster.Node, do func(context.Context, int) (any, error)) http.H
 			http.Error(w, "group: not one of the key groups", http.StatusBadRequest)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), seamPatience)
+		ctx, cancel := context.WithTimeout(r.Context(), seamTimeout)
 		defer cancel()
 		answer, err := do(ctx, group)
 		if err != nil {

@@ -275,7 +275,7 @@ func (s *story) move(name string) {
 // ctl runs etcdctl, writes down what it prints and returns that.
 func (s *story) ctl(args ...string) string {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), testTimeout)
 	defer cancel()
 	ctl := exec.CommandContext(ctx, "etcdctl", args...)
 	ctl.Env = []string{"ETCDCTL_API=2", "ETCDCTL_ENDPOINTS=" + s.node("etcd_node2").client + "," + s.node("etcd_node3").client}
@@ -339,14 +339,14 @@ func (s *story) await(name string) {
 	s.t.Helper()
 	select {
 	case <-s.node(name).done:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		s.t.Fatalf("%s still runs", name)
 	}
 }
 
 func (s *story) eventually(what string, condition func() bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(patience); !condition(); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !condition(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			s.t.Fatalf("waited too long until %s", what)
 		}

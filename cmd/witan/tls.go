@@ -2,21 +2,14 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
-	"net/url"
 	"os"
 	"os/signal"
-	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
@@ -42,66 +35,27 @@ type credentials struct {
 }
 
 // openTLS loads the certificates into c.credentials, which follow their files until they are closed.
-func (c *config) openTLS(m memory, log zerolog.Logger) (err error) {
-	f := &c.TLS
-	clients := c.tlsConfig(&f.Client, "client", slices.Concat(c.ListenClient, c.ListenMetrics), c.AdvertiseClient, log)
-	clients.MaxHandshakes = int(min(m.limit/memoryPerHandshake, maxHandshakes))
-	clients.HandshakeTimeout = c.Limits.HandshakeTimeout
-	peers := c.tlsConfig(&f.Peer, "peer", c.ListenPeer, c.AdvertisePeer, log)
-	peers.Peers = true
+func (s *service) openTLS(memory memlimit.Limit) (err error) {
+	f := &s.cfg.TLS
+	clients := s.cfg.ClientTLS(s.log)
+	clients.MaxHandshakes = int(min(memory.Bytes/memoryPerHandshake, maxHandshakes))
 
 	cr := new(credentials)
 	if cr.clients, err = tlsconn.Load(clients); err != nil {
 		return fmt.Errorf("TLS for clients: %w", err)
 	}
-	if cr.peers, err = tlsconn.Load(peers); err != nil {
+	if cr.peers, err = tlsconn.Load(s.cfg.PeerTLS(s.log)); err != nil {
 		return fmt.Errorf("TLS for peers: %w", err)
 	}
 	cr.outgoing = cr.peers // as in etcd
-	if f.Client.ClientCertFile != "" || f.Client.CAFile != "" && f.Peer.CAFile == "" {
+	if f.Client.ClientCertFile != "" || f.Client.CAFile != "" && f.Peer().CAFile == "" {
 		cr.outgoing = cr.clients
 	}
-	if f.Client.isSet() || f.Peer.isSet() {
+	if f.Client.IsSet() || f.Peer().IsSet() {
 		cr.startReloading()
 	}
-	c.credentials = cr
+	s.credentials = cr
 	return nil
-}
-
-// tlsConfig returns the settings of one side, "client" or "peer". c must be valid.
-func (c *config) tlsConfig(d *tlsSide, side string, listen, advertise []string, log zerolog.Logger) tlsconn.Config {
-	versions := map[string]uint16{"TLS1.2": tls.VersionTLS12, "TLS1.3": tls.VersionTLS13}
-	suites, _ := parseCipherSuites(c.TLS.CipherSuites)
-	config := tlsconn.Config{
-		CertFile: d.CertFile, KeyFile: d.KeyFile, ClientCertFile: d.ClientCertFile, ClientKeyFile: d.ClientKeyFile,
-		CAFile: d.CAFile, CRLFile: d.CRLFile,
-		AllowedCNs: d.AllowedCNs, AllowedHosts: d.AllowedHosts, SkipAddressCheck: d.SkipAddressCheck,
-		MinVersion: versions[c.TLS.MinVersion], MaxVersion: versions[c.TLS.MaxVersion], CipherSuites: suites,
-		Listens: hasHTTPS(listen),
-		Logger:  log.With().Str("component", "tls").Str("side", side).Logger(),
-	}
-	if d.selfSigned() {
-		config.AutoDir = c.selfSignedDir(side)
-		config.AutoHosts = ownHosts(slices.Concat(listen, advertise))
-		config.AutoValidity = time.Duration(c.TLS.AutoYears) * 365 * 24 * time.Hour
-	}
-	return config
-}
-
-func (c *config) selfSignedDir(side string) string {
-	return filepath.Join(c.DataDir, cluster.CertificatesDir, side)
-}
-
-// ownHosts returns the names and addresses by which a process with these URLs is reached.
-func ownHosts(urls []string) []string {
-	hosts := []string{"localhost", "127.0.0.1", "::1"}
-	for _, raw := range urls {
-		if u, err := url.Parse(raw); err == nil && u.Hostname() != "" && !isUnspecified(u.Hostname()) {
-			host, _, _ := strings.Cut(u.Hostname(), "%") // certificates have no zones
-			hosts = append(hosts, strings.TrimSuffix(host, "."))
-		}
-	}
-	return withoutRepeats(hosts)
 }
 
 // startReloading reads the files again when they change, and on SIGHUP.
@@ -135,10 +89,10 @@ func (cr *credentials) close() {
 	}
 }
 
-// warnOfOpenPeerPort warns, unless the operator has said that this is intended.
-func (c *config) warnOfOpenPeerPort(log zerolog.Logger) {
-	if urls := c.openPeerURLs(); len(urls) > 0 && !c.TLS.PeerInsecure {
-		log.Warn().Strs("urls", urls).
+// warnOfUnprotectedPeerPort warns, unless the operator has said that this is intended.
+func (s *service) warnOfUnprotectedPeerPort() {
+	if urls := s.cfg.UnprotectedPeerURLs(); len(urls) > 0 && !s.cfg.TLS.PeerInsecure {
+		s.log.Warn().Strs("urls", urls).
 			Msg("THE PEER PORT IS NOT PROTECTED: WHOEVER REACHES IT CAN JOIN THE CLUSTER AND READ AND CHANGE ALL DATA; use https with --peer-trusted-ca-file, or set --peer-insecure")
 	}
 }

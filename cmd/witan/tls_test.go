@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 )
 
@@ -39,7 +40,7 @@ type certClient struct {
 }
 
 func newCertClient(t *testing.T, ca *tlstest.CA, cert tlstest.Cert) certClient {
-	c := &http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: ca.ClientConfig(cert)}}
+	c := &http.Client{Timeout: testTimeout, Transport: &http.Transport{TLSClientConfig: ca.ClientConfig(cert)}}
 	t.Cleanup(c.CloseIdleConnections)
 	return certClient{c, t}
 }
@@ -125,26 +126,6 @@ func TestTLSEverywhere(t *testing.T) {
 	eventually(t, "SIGHUP reloads unchanged files", func() bool { return strings.Contains(a.logged(), peerCA.File) })
 }
 
-func TestTLSFlagFaults(t *testing.T) {
-	const https = "--listen-client-urls https://h:1 "
-	for args, want := range map[string]string{
-		https:                                   "set --cert-file and --key-file, or --auto-tls",
-		"--listen-metrics-urls https://h:1":     "needs a certificate",
-		https + "--auto-tls --client-cert-auth": "set --trusted-ca-file",
-		"--peer-cert-file a":                    "--peer-cert-file and --peer-key-file belong together",
-		"--peer-auto-tls --peer-ca-file a":      "--peer-trusted-ca-file refuses",
-		"--tls-min-version TLS1.1":              `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
-		"--cipher-suites ROT13":                 `"ROT13" is not known`,
-
-		"--listen-peer-urls https://h:1 --peer-auto-tls --peer-cert-allowed-cn a": "set --peer-trusted-ca-file",
-	} {
-		c, _ := parse(t, strings.Fields(args), nil)
-		if err := c.validate(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %s", args, err, want)
-		}
-	}
-}
-
 func TestOpenPeerPortWarning(t *testing.T) {
 	for args, warns := range map[string]bool{
 		"http://localhost:1,http://127.0.0.2:1,http://[::1]:1": false,
@@ -154,9 +135,13 @@ func TestOpenPeerPortWarning(t *testing.T) {
 		"https://h:1 --peer-trusted-ca-file a":            false,
 		"https://h:1,http://h:1 --peer-trusted-ca-file a": true,
 	} {
-		c, _ := parse(t, strings.Fields("--listen-peer-urls "+args), nil)
+		c, _, err := config.Parse(strings.Fields("--listen-peer-urls "+args), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
 		var log strings.Builder
-		if c.warnOfOpenPeerPort(newLogger(&log, "warn")); strings.Contains(log.String(), "NOT PROTECTED") != warns {
+		s := service{cfg: &c, log: newLogger(&log, "warn")}
+		if s.warnOfUnprotectedPeerPort(); strings.Contains(log.String(), "NOT PROTECTED") != warns {
 			t.Errorf("%s: the log is %q", args, log.String())
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
 const verifyHelp = `witan verify checks a backup, or the data directory of a member that is stopped.
@@ -22,14 +24,14 @@ something is wrong. A backup can be an s3:// URL, or - for standard input.
 // runVerify is `witan verify`.
 func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) != 1 {
-		return complain(stderr, &usageError{errors.New("verify needs the path of a backup or of a data directory")})
+		return reportError(stderr, &config.UsageError{Err: errors.New("verify needs the path of a backup or of a data directory")})
 	}
 	if isHelpFlag(args[0]) {
 		fmt.Fprint(stdout, verifyHelp)
 		return exitOK
 	}
 	if err := verify(ctx, args[0], stdout, stderr); err != nil {
-		return complain(stderr, err)
+		return reportError(stderr, err)
 	}
 	fmt.Fprintln(stdout, "nothing is wrong with it")
 	return exitOK
@@ -39,7 +41,7 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return verifyDir(path, stdout, stderr)
 	}
-	f, err := openBackup(ctx, path)
+	f, err := backups.Open(ctx, path)
 	if err != nil {
 		return err
 	}

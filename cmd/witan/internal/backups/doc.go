@@ -1,0 +1,3 @@
+// Package backups keeps a member's scheduled backups in a directory or in S3. It decides when to
+// make one, names it, deletes old ones and opens them for reading. It does not know their format.
+package backups

@@ -1,0 +1,35 @@
+package backups
+
+import (
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/witan-kv/witan/httpapi/observe"
+)
+
+// backupMetrics says how scheduled backups go. It is safe for concurrent use.
+type backupMetrics struct {
+	newest   atomic.Int64 // Unix time of the newest good backup; 0 if none is known
+	failures atomic.Uint64
+}
+
+// register adds the metrics to /metrics. Members without scheduled backups have none.
+func (m *backupMetrics) register(o *observe.Observer, interval time.Duration) {
+	o.Gauge("witan_backup_interval_seconds", "The value of --backup-interval.", interval.Seconds)
+	o.Gauge("witan_backup_last_success_timestamp_seconds", "When the newest good backup was made; 0 if none is known.",
+		func() float64 { return float64(m.newest.Load()) })
+	o.Gauge("witan_backup_age_seconds", "Age of the newest good backup; +Inf if none is known.", m.age)
+	o.Register(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "witan_backup_failures_total", Help: "Scheduled backups that have failed."},
+		func() float64 { return float64(m.failures.Load()) }))
+}
+
+func (m *backupMetrics) age() float64 {
+	newest := m.newest.Load()
+	if newest == 0 {
+		return math.Inf(1)
+	}
+	return max(0, time.Since(time.Unix(newest, 0)).Seconds())
+}

@@ -1,0 +1,74 @@
+package config
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// fromFlag is where a flag comes from that was set on the command line.
+const fromFlag = "flag"
+
+// applyArgs reads the command line and returns what is left of it.
+func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
+	args, warnings, err = p.prepare(args)
+	if err != nil {
+		return nil, warnings, err
+	}
+	if err := p.set.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return nil, nil, err
+	} else if err != nil {
+		return nil, warnings, &UsageError{err}
+	}
+	p.set.Visit(func(f *flag.Flag) { p.sources[f.Name] = fromFlag })
+	return p.set.Args(), warnings, nil
+}
+
+// prepare makes every flag among args known to the flag package, whose way of
+// reading them it follows, and takes remarks off their values: units pass
+// variables on as flags, --name="${ETCD_NAME}".
+func (p *parser) prepare(args []string) (prepared, warnings []string, err error) {
+	prepared = slices.Clone(args)
+	for i := 0; i < len(prepared); i++ {
+		arg := prepared[i]
+		if len(arg) < 2 || arg[0] != '-' || arg == "--" {
+			break // no more flags
+		}
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(arg[1:], "-"), "=")
+		if name == "" || name[0] == '-' || name == "h" {
+			break // the flag package knows what to say
+		}
+		f := p.set.Lookup(name)
+		if f == nil {
+			bare := !hasValue && (i+1 == len(prepared) || strings.HasPrefix(prepared[i+1], "-"))
+			if _, ok := p.acceptIgnored(name, bare); !ok {
+				return nil, warnings, &UsageError{fmt.Errorf("flag provided but not defined: -%s%s", name, didYouMean(nearest("--"+name, p.names("--"))))}
+			}
+			f = p.set.Lookup(name)
+		}
+		var more []string
+		switch {
+		case hasValue:
+			value, more = cleanValue("--"+name, name, value)
+			prepared[i] = "--" + name + "=" + value
+		case !takesNoValue(f) && i+1 < len(prepared):
+			i++
+			prepared[i], more = cleanValue("--"+name, name, prepared[i])
+		}
+		warnings = append(warnings, more...)
+	}
+	return prepared, warnings, nil
+}
+
+// names returns the names of the flags that do something, with a prefix.
+func (p *parser) names(prefix string) []string {
+	var names []string
+	for _, spec := range p.known {
+		if spec.warning == "" {
+			names = append(names, prefix+spec.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,94 @@
+package config
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestSystemdRemarks has lines of environment files and what a process was
+// given for each by systemd 252, EnvironmentFile=.
+func TestSystemdRemarks(t *testing.T) {
+	for _, tt := range []struct{ inFile, passed, value string }{
+		{`new  // remark`, `new  // remark`, `new`},
+		{`"new"  // remark`, `new// remark`, `new`},
+		{`"v3"   #r`, `v3#r`, `v3`},
+		{`v3   #r`, `v3   #r`, `v3`},
+		{`'single' # remark`, `single# remark`, `single`},
+		{`"http://10.0.0.1:2379"   // url`, `http://10.0.0.1:2379// url`, `http://10.0.0.1:2379`},
+		{`http://10.0.0.1:2379   # url`, `http://10.0.0.1:2379   # url`, `http://10.0.0.1:2379`},
+		{`"http://10.0.0.1:2379,http://127.0.0.1:2379"# glued`, `http://10.0.0.1:2379,http://127.0.0.1:2379# glued`, `http://10.0.0.1:2379,http://127.0.0.1:2379`},
+		{`"a=http://10.0.0.1:2380,b=http://10.0.0.2:2380" // all`, `a=http://10.0.0.1:2380,b=http://10.0.0.2:2380// all`, `a=http://10.0.0.1:2380,b=http://10.0.0.2:2380`},
+		{`  # nothing`, `# nothing`, ``},
+		{`""  // empty`, `// empty`, ``},
+		{`"x"` + "\t// tab", `x// tab`, `x`},
+		{`new // remark with "quotes" in it`, `new // remark with "quotes" in it`, `new`},
+		{`"new"  // it's so`, `new// it's so`, `new`},
+		{`"new"//glued`, `new//glued`, `new`},
+	} {
+		if value, _ := cleanValue("x", "initial-cluster-token", tt.passed); value != tt.value {
+			t.Errorf("%s in a file arrives as %s and is read as %q, want %q", tt.inFile, tt.passed, value, tt.value)
+		}
+	}
+}
+
+func TestCutRemark(t *testing.T) {
+	for _, tt := range []struct {
+		in, rest, comment string
+		path              bool
+	}{
+		{"http://h:1", "http://h:1", "", false},
+		{"http://h:1 // see http://g // there", "http://h:1", "// see http://g // there", false},
+		{"a=http://h:1, b=http://g:2", "a=http://h:1, b=http://g:2", "", false},
+		{"  // nothing but a remark", "", "// nothing but a remark", false},
+		{" spaces stay ", " spaces stay ", "", false},
+		{"", "", "", false},
+		{"2000#ms", "2000", "#ms", false},
+		{"/var/lib/etcd// the data", "/var/lib/etcd", "// the data", true},
+		{"/var/lib/etcd # the data", "/var/lib/etcd", "# the data", true},
+		{"//srv/etcd", "//srv/etcd", "", true},
+		{"//", "//", "", true},
+		{"/var//lib", "/var//lib", "", true},
+		{"/var///lib//", "/var///lib//", "", true},
+		{"/var/disk#1", "/var/disk#1", "", true},
+		{"https://d/v2/keys//token", "https://d/v2/keys//token", "", true},
+	} {
+		rest, comment := cutComment(tt.in, tt.path)
+		if rest != tt.rest || comment != tt.comment {
+			t.Errorf("cutRemark(%q) = %q, %q, want %q, %q", tt.in, rest, comment, tt.rest, tt.comment)
+		}
+	}
+}
+
+// TestRemarks reads an environment file of an operations guide as systemd
+// passes it on, as variables and, as CentOS' unit has it, as flags.
+func TestRemarks(t *testing.T) {
+	c, warnings := parse(t, []string{"--name=etcd_node1// this member's name", "--data-dir", "/var/lib/etcd  // its data"}, []string{
+		"ETCD_NAME=etcd_node1// this member's name",
+		"ETCD_LISTEN_CLIENT_URLS=http://10.0.0.1:2379,http://127.0.0.1:2379// for clients",
+		`ETCD_ADVERTISE_CLIENT_URLS="http://10.0.0.1:2379"`,
+		"ETCD_ELECTION_TIMEOUT=2000 # ms",
+		"ETCD_INITIAL_CLUSTER_TOKEN=// nothing",
+		"ETCD_BACKUP_DIR=ignored",
+		"WITAN_BACKUP_DIR=/disk#1",
+	})
+	want := []string{
+		`--name: "// this member's name" is taken for a remark and cut off; its value is "etcd_node1"`,
+		`--data-dir: "// its data" is taken for a remark and cut off; its value is "/var/lib/etcd"`,
+		`environment variable ETCD_ADVERTISE_CLIENT_URLS: the quotes around "http://10.0.0.1:2379" are taken off`,
+		`environment variable ETCD_ELECTION_TIMEOUT: "# ms" is taken for a remark and cut off; its value is "2000"`,
+		`environment variable ETCD_LISTEN_CLIENT_URLS: "// for clients" is taken for a remark and cut off; its value is "http://10.0.0.1:2379,http://127.0.0.1:2379"`,
+		`environment variable ETCD_INITIAL_CLUSTER_TOKEN: "// nothing" is taken for a remark and cut off; its value is ""`,
+		`environment variable WITAN_BACKUP_DIR: "/disk#1" has a # in it, which stays; if a remark begins there, remove it`,
+		`environment variable ETCD_BACKUP_DIR is not known and has no effect; did you mean WITAN_BACKUP_DIR?`,
+	}
+	if diff := cmp.Diff(want, warnings); diff != "" {
+		t.Errorf("notes (-want +got):\n%s", diff)
+	}
+	if c.Name != "etcd_node1" || c.DataDir != "/var/lib/etcd" || c.Election != 2000 || c.Token != "etcd-cluster" {
+		t.Errorf("name %q, data directory %q, election timeout %d, token %q", c.Name, c.DataDir, c.Election, c.Token)
+	}
+	if diff := cmp.Diff(List{"http://10.0.0.1:2379", "http://127.0.0.1:2379"}, c.ListenClient); diff != "" {
+		t.Errorf("client URLs (-want +got):\n%s", diff)
+	}
+}

@@ -1,0 +1,84 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// applyEnvironment sets the flags not given yet from their variables. It
+// returns what to say about variables that look like ours and are not, and
+// about values that are not taken as they are.
+func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
+	values := ownVariables(env)
+	for _, variable := range slices.Sorted(maps.Keys(values)) {
+		if name, isEtcd := strings.CutPrefix(variable, "ETCD_"); isEtcd && !p.hasVariable(variable) {
+			p.acceptIgnored(strings.ReplaceAll(strings.ToLower(name), "_", "-"), false)
+		}
+	}
+	var errs []error
+	for _, spec := range p.known {
+		for _, variable := range spec.variables() {
+			raw, ok := values[variable]
+			delete(values, variable)
+			if !ok || p.sources[spec.name] != "" {
+				continue
+			}
+			value, more := cleanValue("environment variable "+variable, spec.name, raw)
+			warnings = append(warnings, more...)
+			if value == "" {
+				continue
+			}
+			if err := p.apply(spec.name, value, variable); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w", variable, err))
+			}
+		}
+	}
+	for _, variable := range slices.Sorted(maps.Keys(values)) {
+		warnings = append(warnings, "environment variable "+variable+" is not known and has no effect"+didYouMean(p.nearestVariable(variable)))
+	}
+	return warnings, errors.Join(errs...)
+}
+
+// hasVariable reports whether a flag can be set by the variable.
+func (p *parser) hasVariable(variable string) bool {
+	return slices.ContainsFunc(p.known, func(spec flagSpec) bool { return slices.Contains(spec.variables(), variable) })
+}
+
+// nearestVariable returns the variable that an unknown one may stand for: of
+// the same family, if the flag has one there. "" if none is near.
+func (p *parser) nearestVariable(unknown string) string {
+	prefix, rest, _ := strings.Cut(unknown, "_")
+	var names []string
+	for _, spec := range p.known {
+		if !spec.isAction() {
+			names = append(names, spec.name)
+		}
+	}
+	name := nearest(rest, names)
+	for _, spec := range p.known {
+		if spec.name != name {
+			continue
+		}
+		variables := spec.variables()
+		if i := slices.IndexFunc(variables, func(v string) bool { return strings.HasPrefix(v, prefix+"_") }); i >= 0 {
+			return variables[i]
+		}
+		return variables[0]
+	}
+	return ""
+}
+
+// ownVariables returns the non-empty variables whose names start as ours do.
+func ownVariables(env []string) map[string]string {
+	values := map[string]string{}
+	for _, assignment := range env {
+		name, value, _ := strings.Cut(assignment, "=")
+		if value != "" && (strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "WITAN_")) {
+			values[name] = value
+		}
+	}
+	return values
+}

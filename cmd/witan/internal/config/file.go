@@ -1,0 +1,229 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// configFile is a configuration file as it is read: YAML, or JSON, which is
+// YAML, with the names of flags for keys. Null stands for a setting that is
+// left alone, as in the sample file of etcd.
+type configFile struct {
+	parser   *parser
+	path     string
+	lines    map[string]int // where each flag is set
+	warnings []string
+	errs     []error
+}
+
+// applyFile sets the flags not given yet from the file. Every fault of it is
+// reported, with its line. The notes are about what a variable keeps it from setting.
+func (p *parser) applyFile(path string) (warnings []string, err error) {
+	f := &configFile{parser: p, path: path, lines: map[string]int{}}
+	root, err := f.parse()
+	if err != nil {
+		return nil, err
+	}
+	if root != nil {
+		f.settings(root)
+	}
+	return f.warnings, errors.Join(f.errs...)
+}
+
+// parse returns the file's mapping, nil if the file says nothing.
+func (f *configFile) parse() (*yaml.Node, error) {
+	b, err := os.ReadFile(f.path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.origin(), err)
+	}
+	var document, second yaml.Node
+	dec := yaml.NewDecoder(bytes.NewReader(b))
+	if err := dec.Decode(&document); errors.Is(err, io.EOF) {
+		return nil, nil //nolint:nilnil // nothing is said
+	} else if err != nil {
+		return nil, f.syntaxError(err)
+	}
+	if err := dec.Decode(&second); err == nil {
+		return nil, fmt.Errorf("%s:%d: there is a second document; a configuration file has one", f.path, second.Line)
+	} else if !errors.Is(err, io.EOF) {
+		return nil, f.syntaxError(err)
+	}
+	root := document.Content[0]
+	if isNull(root) {
+		return nil, nil //nolint:nilnil // nothing is said
+	}
+	if root.Kind != yaml.MappingNode {
+		return nil, fmt.Errorf("%s:%d: there are no settings; write NAME: VALUE, one a line", f.path, root.Line)
+	}
+	return root, nil
+}
+
+// syntaxError says where the file stops being YAML.
+func (f *configFile) syntaxError(err error) error {
+	var at *yaml.LoadError
+	if errors.As(err, &at) {
+		return fmt.Errorf("%s:%d: this is not YAML: %s", f.path, at.Mark.Line, at.Message)
+	}
+	return fmt.Errorf("%s: %w", f.path, err)
+}
+
+// origin names what the file was named by.
+func (f *configFile) origin() string {
+	if by := f.parser.sources["config-file"]; by != fromFlag {
+		return by
+	}
+	return "--config-file"
+}
+
+// settings applies the keys at the top of the file.
+func (f *configFile) settings(root *yaml.Node) {
+	blocks := f.parser.blocks()
+	known := slices.Sorted(maps.Keys(blocks))
+	for _, spec := range f.parser.known {
+		if spec.inFile() && spec.warning == "" {
+			known = append(known, spec.name)
+		}
+	}
+	for key, value := range entries(root) {
+		switch spec, ok := f.parser.lookupOrAccept(key.Value); {
+		case blocks[key.Value] != nil:
+			f.block(key.Value, blocks[key.Value], value)
+		case key.Value == "config-file" || ok && spec.isAction():
+			f.errorf(key, "%s cannot be set in a file", key.Value)
+		case !ok:
+			f.errorf(key, "no setting is called %q%s", key.Value, didYouMean(nearest(key.Value, known)))
+		default:
+			f.setting(spec, key, value)
+		}
+	}
+}
+
+// block applies the keys of a block of etcd's for certificates, each of which
+// stands for a flag.
+func (f *configFile) block(name string, flags map[string]string, block *yaml.Node) {
+	if isNull(block) {
+		return
+	}
+	if block.Kind != yaml.MappingNode {
+		f.errorf(block, "%s is a block of settings; write them below it, one a line", name)
+		return
+	}
+	for key, value := range entries(block) {
+		// etcd's sample of 3.3 has peer-client-cert-auth in the block of peers.
+		flag := flags[strings.TrimPrefix(key.Value, "peer-")]
+		spec, ok := f.parser.lookupOrAccept(flag)
+		if flag == "" || !ok {
+			f.errorf(key, "no setting of %s is called %q%s", name, key.Value, didYouMean(nearest(key.Value, slices.Sorted(maps.Keys(flags)))))
+			continue
+		}
+		f.setting(spec, key, value)
+	}
+}
+
+// setting applies one entry.
+func (f *configFile) setting(spec flagSpec, key, value *yaml.Node) {
+	if first, ok := f.lines[spec.name]; ok {
+		f.errorf(key, "%s is set twice; the first time in line %d", key.Value, first)
+		return
+	}
+	f.lines[spec.name] = key.Line
+	if isNull(value) {
+		return
+	}
+	text, err := f.text(spec, value)
+	at := fmt.Sprintf("%s:%d", f.path, key.Line)
+	if err == nil {
+		f.warnIfOverridden(spec.name, text, at)
+		err = f.parser.apply(spec.name, text, at)
+	}
+	if err != nil {
+		f.errorf(key, "%s: %w", key.Value, err)
+	}
+}
+
+// warnIfOverridden notes a variable that wins over the file with another value. With
+// etcd the file wins: the variable may be a remnant of an older set-up.
+func (f *configFile) warnIfOverridden(name, text, at string) {
+	by := f.parser.sources[name]
+	if by == "" || by == fromFlag {
+		return
+	}
+	var other Config
+	p := newParser(&other)
+	if _, ok := p.lookupOrAccept(name); !ok || p.set.Set(name, text) != nil {
+		return
+	}
+	won, lost := f.parser.set.Lookup(name).Value.String(), p.set.Lookup(name).Value.String()
+	if won != lost {
+		f.warnings = append(f.warnings, fmt.Sprintf("environment variable %s: %q wins over %q of %s; unset it if the file should decide", by, won, lost, at))
+	}
+}
+
+// text returns a value as a flag would have it.
+func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
+	switch {
+	case value.Kind == yaml.ScalarNode:
+		return value.Value, nil
+	case value.Kind != yaml.SequenceNode:
+		return "", errors.New("there is a block of settings where a value should be")
+	case !f.parser.takesList(spec):
+		return "", errors.New("there is a list where a single value should be")
+	}
+	var items []string
+	for _, item := range value.Content {
+		item = resolveAlias(item)
+		if item.Kind != yaml.ScalarNode || isNull(item) {
+			return "", fmt.Errorf("the item in line %d is not a single value", item.Line)
+		}
+		items = append(items, item.Value)
+	}
+	return strings.Join(items, ","), nil
+}
+
+func (f *configFile) errorf(at *yaml.Node, format string, args ...any) {
+	f.errs = append(f.errs, fmt.Errorf("%s:%d: "+format, append([]any{f.path, at.Line}, args...)...))
+}
+
+// entries yields the keys and values of a mapping.
+func entries(mapping *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
+	return func(yield func(key, value *yaml.Node) bool) {
+		for i := 0; i+1 < len(mapping.Content); i += 2 {
+			if !yield(resolveAlias(mapping.Content[i]), resolveAlias(mapping.Content[i+1])) {
+				return
+			}
+		}
+	}
+}
+
+// resolveAlias follows an alias to what it stands for.
+func resolveAlias(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+// blocks returns the blocks that a file may contain. Each maps its keys to the names of flags.
+func (p *parser) blocks() map[string]map[string]string {
+	blocks := map[string]map[string]string{}
+	for _, spec := range p.known {
+		if key := spec.tag.Get("key"); key != "" {
+			if blocks[spec.block] == nil {
+				blocks[spec.block] = map[string]string{}
+			}
+			blocks[spec.block][key] = spec.name
+		}
+	}
+	return blocks
+}

@@ -1,0 +1,262 @@
+package config
+
+import (
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+)
+
+// Config holds every setting, and its struct tags are the table of all flags. The command line, the
+// environment variables, the configuration file, --help, the manual page, shell completion and
+// --print-config are all derived from it. To add a flag, add a field.
+//
+// A flag is a field of type string, bool, int, uint, uint64, float64, time.Duration or List, with
+// these tags:
+//
+//	flag      the name, which is also the key in the configuration file
+//	default   the default, written as on the command line; the zero value if absent
+//	validate  rules for this value alone; rules across flags are in Config.Validate
+//	help      the text in --help; a flag without one is hidden
+//	alias     a second, hidden name
+//	key       the key in the section's block of the configuration file
+//	refuse    why it is an error to set the flag
+//
+// A field of type section starts a section.
+//
+// The defaults are those of etcd 3.4, except for two of etcd 2.3. --snapshot-count is low, because
+// snapshots are cheap here and a restart replays the log since the last one. --cors allows no
+// origin, so that web pages cannot reach a store that has no users.
+type Config struct {
+	_ section `title:"Member" env:"WITAN ETCD"`
+
+	Name            string `flag:"name" default:"default" validate:"required,excludesall=0x2C=" help:"the member's name in the cluster"`
+	DataDir         string `flag:"data-dir" help:"where the member keeps its data (default NAME.etcd)"`
+	ListenClient    List   `flag:"listen-client-urls" default:"http://localhost:2379" help:"URLs to serve clients on"`
+	AdvertiseClient List   `flag:"advertise-client-urls" default:"http://localhost:2379" help:"client URLs told to others"`
+	ListenMetrics   List   `flag:"listen-metrics-urls" help:"URLs to serve /metrics, /health, /livez, /readyz and /version on, and nothing else"`
+	ListenPeer      List   `flag:"listen-peer-urls" default:"http://localhost:2380" help:"URLs to serve the other members on"`
+	SnapshotCount   uint64 `flag:"snapshot-count" default:"10000" validate:"min=1" help:"log entries between two snapshots"`
+	Heartbeat       uint   `flag:"heartbeat-interval" default:"100" validate:"min=1" help:"milliseconds between a leader's heartbeats"`
+	Election        uint   `flag:"election-timeout" default:"1000" validate:"min=1,max=50000" help:"milliseconds without a leader before an election"`
+	CORS            List   `flag:"cors" help:"origins that browsers may call from, * for all (default none)"`
+
+	_ section `title:"Cluster (used once, when the data directory is empty)" env:"WITAN ETCD"`
+
+	InitialCluster List   `flag:"initial-cluster" help:"all first members: NAME=URL,NAME=URL (default this one alone)"`
+	AdvertisePeer  List   `flag:"initial-advertise-peer-urls" default:"http://localhost:2380" help:"peer URLs told to others"`
+	ClusterState   string `flag:"initial-cluster-state" default:"new" validate:"oneof=new existing auto" help:"new; existing to join a running cluster; auto to join if there is one"`
+	Token          string `flag:"initial-cluster-token" default:"etcd-cluster" validate:"required" help:"keeps clusters apart: the same on all members"`
+
+	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
+
+	StrictReconfig  bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
+	ForceNewCluster bool `flag:"force-new-cluster" help:"go on alone with this member's data; the others are lost for good"`
+
+	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
+
+	Discovery         string `flag:"discovery" help:"URL where the first members find each other"`
+	DiscoveryProxy    string `flag:"discovery-proxy" help:"HTTP proxy to reach it through"`
+	DiscoveryFallback string `flag:"discovery-fallback" default:"proxy" validate:"oneof=proxy exit" help:"proxy or exit, when the cluster is full"`
+	DiscoverySRV      string `flag:"discovery-srv" help:"DNS domain whose SRV records name the first members"`
+	DiscoverySRVName  string `flag:"discovery-srv-name" help:"suffix of the service name to ask for"`
+
+	_ section `title:"Gateway (times in milliseconds)" env:"WITAN ETCD"`
+
+	Proxy             string `flag:"proxy" default:"off" validate:"oneof=off on readonly" help:"on or readonly: keep no data, forward requests to the members"`
+	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long a member that failed is left alone"`
+	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" validate:"min=1" help:"time between two looks at the list of members"`
+	ProxyDialTimeout  uint   `flag:"proxy-dial-timeout" default:"1000" help:"limit for connecting, 0 for none"`
+	ProxyWriteTimeout uint   `flag:"proxy-write-timeout" default:"5000" help:"limit for sending a request, 0 for none"`
+	ProxyReadTimeout  uint   `flag:"proxy-read-timeout" help:"limit for reading an answer, 0 for none (watches need that)"`
+
+	_ section `title:"Access" env:"WITAN ETCD"`
+
+	HostWhitelist List `flag:"host-whitelist" help:"host names that requests without TLS may be sent to (default all)"`
+	BcryptCost    int  `flag:"bcrypt-cost" default:"10" validate:"min=4,max=31" help:"cost of new password hashes; one more takes twice as long"`
+	EnablePprof   bool `flag:"enable-pprof" help:"serve /debug/pprof/; only to root while auth is enabled"`
+
+	_ section `title:"Access" env:"WITAN"`
+
+	AuthGuest string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"none, read or all: what guests may do when auth is first enabled"`
+	AuditLog  string `flag:"audit-log" help:"file that records who did what, - for standard output (default none)"`
+
+	TLS TLS
+
+	_ section `title:"Beyond etcd" env:"WITAN"`
+
+	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
+	BackupTo        string        `flag:"backup-to" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
+	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
+	BackupKeep      int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
+	Groups          int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; fixed for good"`
+	EventHistory    int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
+	MaxValueBytes   int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
+	MaxBatchBytes   int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
+	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default what the cgroup or the machine allows)"`
+	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with auto: a member that lost its data takes its own place again"`
+
+	Limits Limits
+
+	_ section `title:"Monitoring and shutdown" env:"WITAN"`
+
+	AccessLog        bool          `flag:"access-log" help:"log every request, with its X-Request-Id"`
+	TraceEndpoint    string        `flag:"trace-endpoint" validate:"omitempty,http_url" help:"OTLP/HTTP collector for traces, such as http://localhost:4318 (default no tracing)"`
+	TraceSampleRatio float64       `flag:"trace-sample-ratio" default:"1" validate:"min=0,max=1" help:"share of requests that begin a trace, 0 to 1"`
+	ShutdownDelay    time.Duration `flag:"shutdown-delay" validate:"min=0" help:"how long to keep serving after a signal to stop, while /readyz fails, such as 5s"`
+
+	_ section `title:"Logging" env:"WITAN ETCD"`
+
+	LogLevel string `flag:"log-level" default:"info" validate:"oneof=debug info warn error dpanic panic fatal" help:"debug, info, warn, error, panic or fatal"`
+	Debug    bool   `flag:"debug" help:"the same as --log-level=debug"`
+	EnableV2 bool   `flag:"enable-v2" default:"true" help:"accepted: the v2 API is always on"`
+
+	_ section `title:"Configuration file" env:"WITAN ETCD"`
+
+	ConfigFile string `flag:"config-file" help:"settings in YAML, with the names of flags for keys"`
+
+	_ section `title:"Information"`
+
+	PrintConfig bool `flag:"print-config" help:"print the settings in effect, as YAML"`
+	Version     bool `flag:"version" help:"print the version"`
+	Help        bool `flag:"help" help:"print this help"`
+
+	Legacy legacyFlags
+
+	// Parsed forms of flags, set by Validate.
+	Peers       []cluster.Peer // InitialCluster
+	BackupS3    *s3.Location   // BackupTo; nil if not set
+	MemoryBytes int64          // MemoryLimit; 0 if not set
+
+	sources map[string]string // see parser.sources
+}
+
+// Limits holds the flags of docs/limits.md.
+type Limits struct {
+	_ section `title:"Limits for clients" env:"WITAN"`
+
+	KeyBytes    int `flag:"max-key-bytes" default:"32768" validate:"min=1,max=32768" help:"longest key that can be written"`
+	KeyDepth    int `flag:"max-key-depth" default:"128" validate:"min=1,max=128" help:"most parts of a key that can be written"`
+	HeaderBytes int `flag:"max-header-bytes" default:"1048576" validate:"min=1024,max=1048576" help:"longest request line and headers"`
+	BodyBytes   int `flag:"max-body-bytes" default:"10485760" validate:"min=1024,max=67108864" help:"longest body of a request"`
+	BufferBytes int `flag:"max-buffer-bytes" validate:"min=0" help:"memory for large bodies and answers, 0 for an eighth of --memory-limit"`
+
+	Connections        int `flag:"max-connections" validate:"min=0" help:"open connections, 0 for what ulimit -n leaves"`
+	InFlight           int `flag:"max-inflight-requests" default:"8192" validate:"min=0" help:"requests served at once, without watches, 0 for no limit"`
+	InFlightPerAddress int `flag:"max-inflight-per-address" default:"4096" validate:"min=0" help:"requests of one IP address served at once, 0 for no limit"`
+	Watches            int `flag:"max-watches" default:"100000" validate:"min=0" help:"open watches, 0 for no limit"`
+	Rate               int `flag:"max-request-rate" validate:"min=0" help:"requests per second of one user or IP address, 0 for no limit"`
+
+	HandshakeTimeout time.Duration `flag:"handshake-timeout" default:"10s" validate:"min=100ms" help:"time for the TLS handshake"`
+	HeaderTimeout    time.Duration `flag:"header-timeout" default:"30s" validate:"min=100ms" help:"time to send the headers of a request"`
+	BodyTimeout      time.Duration `flag:"body-timeout" default:"30s" validate:"min=100ms" help:"time to send a body; each 32 KiB add a second"`
+	WriteTimeout     time.Duration `flag:"write-timeout" default:"10s" validate:"min=100ms" help:"time to read an event or 64 KiB of an answer"`
+	IdleTimeout      time.Duration `flag:"idle-timeout" default:"3m" validate:"min=100ms" help:"time between two requests of a connection"`
+}
+
+// TLS holds the flags of docs/security.md.
+type TLS struct {
+	Client    TLSSide
+	PeerFlags peerTLSSide // read through the method Peer
+
+	_ section `title:"TLS for peers" env:"WITAN"`
+
+	PeerInsecure bool `flag:"peer-insecure" help:"the network protects the peer port: do not warn of it"`
+
+	_ section `title:"TLS for both" env:"WITAN ETCD"`
+
+	MinVersion   string `flag:"tls-min-version" default:"TLS1.2" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3"`
+	MaxVersion   string `flag:"tls-max-version" validate:"omitempty,oneof=TLS1.2 TLS1.3" help:"TLS1.2 or TLS1.3 (default the newest)"`
+	CipherSuites List   `flag:"cipher-suites" help:"cipher suites of TLS 1.2, by their IANA names"`
+	AutoYears    uint   `flag:"self-signed-cert-validity" default:"1" validate:"min=1,max=100" help:"years that a self-signed certificate lasts"`
+}
+
+// TLSSide holds the TLS settings that exist once for clients and once for peers. Its tags are the
+// flags for clients.
+type TLSSide struct {
+	_ section `title:"TLS for clients" env:"WITAN ETCD" block:"client-transport-security"`
+
+	CertFile         string `flag:"cert-file" key:"cert-file" help:"certificate for https URLs, in PEM"`
+	KeyFile          string `flag:"key-file" key:"key-file" help:"key of --cert-file"`
+	ClientCertFile   string `flag:"client-cert-file" key:"client-cert-file" help:"another certificate for outgoing connections"`
+	ClientKeyFile    string `flag:"client-key-file" key:"client-key-file" help:"key of --client-cert-file"`
+	CAFile           string `flag:"trusted-ca-file" key:"trusted-ca-file" help:"CAs; whoever connects needs a certificate from one"`
+	LegacyCAFile     string `flag:"ca-file" key:"ca-file"`
+	CRLFile          string `flag:"client-crl-file" key:"crl-file" help:"list of revoked certificates"`
+	CertAuth         bool   `flag:"client-cert-auth" key:"client-cert-auth" help:"require a certificate; its common name is the user"`
+	Auto             bool   `flag:"auto-tls" key:"auto-tls" help:"make and renew a self-signed certificate"`
+	AllowedHosts     List   `flag:"client-cert-allowed-hostname" key:"allowed-hostname" help:"admit only certificates for one of these hosts"`
+	AllowedCNs       List   // no flag for clients
+	SkipAddressCheck bool   // no flag for clients
+}
+
+// peerTLSSide is TLSSide with the flags for peers. The compiler checks that the fields are the same.
+type peerTLSSide struct {
+	_ section `title:"TLS for peers" env:"WITAN ETCD" block:"peer-transport-security"`
+
+	CertFile         string `flag:"peer-cert-file" key:"cert-file" help:"certificate for https URLs, in PEM"`
+	KeyFile          string `flag:"peer-key-file" key:"key-file" help:"key of --peer-cert-file"`
+	ClientCertFile   string `flag:"peer-client-cert-file" key:"client-cert-file" help:"another certificate for outgoing connections"`
+	ClientKeyFile    string `flag:"peer-client-key-file" key:"client-key-file" help:"key of --peer-client-cert-file"`
+	CAFile           string `flag:"peer-trusted-ca-file" key:"trusted-ca-file" help:"CAs; whoever connects needs a certificate from one"`
+	LegacyCAFile     string `flag:"peer-ca-file" key:"ca-file"`
+	CRLFile          string `flag:"peer-crl-file" key:"crl-file" help:"list of revoked certificates"`
+	CertAuth         bool   `flag:"peer-client-cert-auth" key:"client-cert-auth" help:"require a certificate"`
+	Auto             bool   `flag:"peer-auto-tls" key:"auto-tls" help:"make and renew a self-signed certificate"`
+	AllowedHosts     List   `flag:"peer-cert-allowed-hostname" key:"allowed-hostname" help:"admit only certificates for one of these hosts"`
+	AllowedCNs       List   `flag:"peer-cert-allowed-cn" key:"allowed-cn" help:"admit only certificates with one of these common names"`
+	SkipAddressCheck bool   `flag:"peer-skip-client-san-verification" alias:"experimental-peer-skip-client-san-verification" key:"skip-client-san-verification" help:"admit a peer from an address that its certificate lacks"`
+}
+
+// legacyFlags are flags of etcd that have been replaced by others, or that ask for an unsupported
+// way to start. If they were ignored, the member would listen on other addresses or start alone,
+// so each is either translated (applyLegacy) or refused.
+type legacyFlags struct {
+	_ section `env:"WITAN ETCD"`
+
+	// HOST:PORT, as before etcd 2.0 (contract §5.2).
+	Addr         string `flag:"addr"`
+	BindAddr     string `flag:"bind-addr"`
+	PeerAddr     string `flag:"peer-addr"`
+	PeerBindAddr string `flag:"peer-bind-addr"`
+
+	// Since etcd 3.5: URLs for clients that use HTTP and not gRPC. Here all clients do.
+	ListenClientHTTP List `flag:"listen-client-http-urls"`
+
+	Peers              string `flag:"peers" refuse:"is no longer supported; use --initial-cluster"`
+	PeersFile          string `flag:"peers-file" refuse:"is no longer supported; use --initial-cluster"`
+	DiscoveryEndpoints string `flag:"discovery-endpoints" refuse:"asks for a discovery service of etcd 3, which witan cannot use; use --discovery with a URL"`
+	DiscoveryToken     string `flag:"discovery-token" refuse:"asks for a discovery service of etcd 3, which witan cannot use; use --discovery with a URL"`
+}
+
+// ignoredFlags returns the flags of etcd that are accepted and have no effect. The first group that
+// matches a name counts, and a flag of Config wins over all groups. Each name also matches with the
+// prefix "experimental-".
+func ignoredFlags() []ignoredGroup {
+	const (
+		noV3     = "it belongs to etcd's v3 API"
+		noDisk   = "files are kept and removed as snapshots need them"
+		oneLog   = "the log goes to standard error"
+		obsolete = "etcd 2.3 ignores it too"
+	)
+	return []ignoredGroup{
+		{"metric-", "--listen-metrics-urls uses the TLS settings for clients"},
+		{"wal-dir", "the log is kept inside --data-dir"},
+		{"max-snapshots max-wals snapshot-catchup-", noDisk},
+		{"max-request-bytes", "--max-value-bytes limits values, and --max-body-bytes bodies"},
+		{"auto-compaction-", "--event-history limits the history"},
+		{"pre-vote", "it is always on"},
+		{"v2-", "the v2 API is always on"},
+		{"log-package-levels", "--log-level sets the level of all parts"},
+		{"logger log-format", "the log is JSON, or plain text on a terminal"},
+		{"log-output log-rotation- enable-log-rotation disable-log-sampling", oneLog},
+		{"distributed-tracing- enable-distributed-tracing", "--trace-endpoint sends traces, by OTLP over HTTP"},
+		{"unsafe-no-fsync", "every write is synced"},
+		{"gRPC- grpc- enable-grpc- max-txn-ops max-concurrent-streams auth-token auth-token- lease- enable-lease- enable-v2v3 watch- txn- " +
+			"backend-bbolt- compact- compaction- v3demo bootstrap-defrag- stop-grpc- warning-unary- discovery-", noV3},
+		{"cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts " +
+			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv", obsolete},
+		{"backend- quota- socket- raft- initial-election- initial-corrupt- corrupt- warning- memory- max- downgrade- distributed- enable- " +
+			"feature-gates metrics wait-cluster- experimental-", ""},
+	}
+}

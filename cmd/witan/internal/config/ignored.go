@@ -1,0 +1,154 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// ignoredGroup is flags of etcd that are accepted and do nothing, known by how their
+// names begin: each release of etcd has new ones, and a configuration that
+// worked there should start here. Names are separated by spaces. The reason, if
+// there is one, is for the log.
+type ignoredGroup struct {
+	names  string
+	reason string
+}
+
+// ignoredGroupOf returns what a name belongs to. What was an experiment in one
+// release of etcd has the same name without the word in the next.
+func ignoredGroupOf(name string) (ignoredGroup, bool) {
+	for _, n := range []string{strings.TrimPrefix(name, "experimental-"), name} {
+		for _, f := range ignoredFlags() {
+			if slices.ContainsFunc(strings.Fields(f.names), func(known string) bool { return matchesPattern(n, known) }) {
+				return f, true
+			}
+		}
+	}
+	return ignoredGroup{}, false
+}
+
+// matchesPattern reports whether a flag is the known one, one of those that begin so,
+// or its plural.
+func matchesPattern(name, known string) bool {
+	return name == known || strings.HasSuffix(known, "-") && strings.HasPrefix(name, known) || name == known+"s"
+}
+
+// acceptIgnored registers a flag of etcd that has no feature here. It reports false
+// if no rule knows the name, or if it is more likely a slip of a flag that does
+// something. bare says that no value follows.
+func (p *parser) acceptIgnored(name string, bare bool) (flagSpec, bool) {
+	f, ok := ignoredGroupOf(name)
+	if !ok || p.isTypo(name) || strings.Contains(name, "=") { // a key in a file may have one; package flag panics for it
+		return flagSpec{}, false
+	}
+	warning := "flag --" + name + " is accepted but has no effect"
+	if f.reason != "" {
+		warning += ": " + f.reason
+	}
+	spec := flagSpec{name: name, envPrefixes: []string{"WITAN", "ETCD"}, warning: warning}
+	p.set.Var(&ignoredValue{bare: bare}, name, "")
+	p.known = append(p.known, spec)
+	return spec, true
+}
+
+// isTypo reports whether a name is that of a flag that does something, but for
+// a slip or two.
+func (p *parser) isTypo(name string) bool {
+	most := 1
+	if len(name) >= 12 {
+		most = 2
+	}
+	return slices.ContainsFunc(p.known, func(spec flagSpec) bool {
+		return spec.section != "" && distance(normalize(name), spec.name) <= most
+	})
+}
+
+// etcdDefaults are the defaults that flags without a feature have had in
+// releases of etcd, where they are not empty, 0 or false. Files that list every
+// setting have many of them.
+func etcdDefaults() map[string]string {
+	return map[string]string{
+		"auth-token":                        "simple",
+		"auth-token-ttl":                    "300",
+		"auto-compaction-mode":              "periodic",
+		"backend-bbolt-freelist-type":       "array map",
+		"compact-hash-check-time":           "1m0s 1m",
+		"compaction-batch-limit":            "1000",
+		"compaction-sleep-interval":         "10ms",
+		"discovery-dial-timeout":            "2s",
+		"discovery-insecure-transport":      "true",
+		"discovery-keepalive-time":          "2s",
+		"discovery-keepalive-timeout":       "6s",
+		"discovery-request-timeout":         "5s",
+		"distributed-tracing-address":       "localhost:4317",
+		"distributed-tracing-service-name":  "etcd",
+		"downgrade-check-time":              "5s",
+		"enable-grpc-gateway":               "true",
+		"grpc-addr":                         "127.0.0.1:2378",
+		"grpc-keepalive-interval":           "2h0m0s 2h",
+		"grpc-keepalive-min-time":           "5s",
+		"grpc-keepalive-timeout":            "20s",
+		"initial-election-tick-advance":     "true",
+		"log-format":                        "json",
+		"log-output":                        "default stderr",
+		"log-outputs":                       "default stderr",
+		"log-rotation-config-json":          `{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}`,
+		"logger":                            "zap capnslog",
+		"max-concurrent-streams":            "4294967295",
+		"max-learners":                      "1",
+		"max-request-bytes":                 "1572864",
+		"max-snapshots":                     "5",
+		"max-txn-ops":                       "128",
+		"max-wals":                          "5",
+		"metrics":                           "basic",
+		"pre-vote":                          "true",
+		"raft-read-timeout":                 "5s",
+		"raft-write-timeout":                "5s",
+		"snapshot-catchup-entries":          "5000",
+		"txn-mode-write-with-shared-buffer": "true",
+		"v2-deprecation":                    "not-yet write-only",
+		"wait-cluster-ready-timeout":        "5s",
+		"warning-apply-duration":            "100ms",
+		"warning-unary-request-duration":    "300ms",
+		"watch-progress-notify-interval":    "10m0s 10m",
+	}
+}
+
+// isEtcdDefault reports whether a value is what etcd does without the flag, so
+// that nobody needs to hear that it has no effect.
+func isEtcdDefault(name, value string) bool {
+	value = strings.ReplaceAll(value, " ", "")
+	if slices.Contains([]string{"", "0", "0s", "false"}, value) {
+		return true
+	}
+	defaults := etcdDefaults()[strings.ToLower(strings.TrimPrefix(name, "experimental-"))]
+	return slices.Contains(strings.Fields(defaults), value)
+}
+
+// ignoredValue is a flag that may have any value, or none.
+type ignoredValue struct {
+	text string
+	bare bool
+}
+
+func (v *ignoredValue) String() string { return v.text }
+
+// Set implements flag.Value.
+func (v *ignoredValue) Set(s string) error {
+	v.text = s
+	return nil
+}
+
+// IsBoolFlag tells the flag package whether a value follows.
+func (v *ignoredValue) IsBoolFlag() bool { return v.bare }
+
+// ignoredWarnings returns what to say about the flags that are set and do nothing.
+func (p *parser) ignoredWarnings() []string {
+	var warnings []string
+	for _, spec := range p.known {
+		if spec.warning != "" && !isEtcdDefault(spec.name, p.set.Lookup(spec.name).Value.String()) {
+			warnings = append(warnings, spec.warning)
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,70 @@
+package config
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestEtcdFlags gives every flag of etcd's releases 2.3 to 3.6 its default and
+// expects no word about it: as a flag, a variable, and in a file. With another
+// value there is one line if the flag has no effect.
+func TestEtcdFlags(t *testing.T) {
+	list, err := os.ReadFile("testdata/etcd-flags.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	release := ""
+	for line := range strings.Lines(string(list)) {
+		name, value, hasValue := strings.Cut(strings.TrimSpace(line), "=")
+		switch {
+		case name == "" || name[0] == '#':
+			continue
+		case name[0] == '[':
+			release = name
+			continue
+		case !hasValue:
+			value = "0"
+		}
+		variable := "ETCD_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+		if name != "config-file" {
+			writeFile(t, name+": '"+value+"'\n")
+		}
+		for _, in := range [][2][]string{
+			{{"--" + name + "=" + value}, nil},
+			{{"-" + name, value}, nil},
+			{nil, {variable + "=" + value}},
+			{{"--config-file=witan.yml"}, nil},
+		} {
+			if value == "false" || value == "true" {
+				in[0] = strings.Fields(strings.Join(in[0], "="))
+			}
+			if _, warnings, err := Parse(in[0], in[1]); err != nil || len(warnings) > 0 {
+				t.Errorf("%s %q: notes %q, error %v", release, in, warnings, err)
+			}
+		}
+		if _, ours := newParser(new(Config)).lookup(name); ours {
+			continue
+		}
+		for _, in := range [][2][]string{{{"--" + name + "=77"}, nil}, {nil, {variable + "=77"}}} {
+			if _, warnings := parse(t, in[0], in[1]); len(warnings) != 1 || !strings.HasPrefix(strings.ToLower(warnings[0]), "flag --"+strings.ToLower(name)+" is accepted but has no effect") {
+				t.Errorf("%s %q: notes %q", release, in, warnings)
+			}
+		}
+	}
+}
+
+// TestSlipsAreNoFlags expects help with a name that is near one that does
+// something, though a rule for etcd's flags would take it.
+func TestSlipsAreNoFlags(t *testing.T) {
+	for name, want := range map[string]string{
+		"max-value-byte": "--max-value-bytes", "log-levl": "--log-level", "discovery-srvname": "--discovery-srv-name",
+		"initial-clsuter": "--initial-cluster", "snapshot-counts": "--snapshot-count", "backup-dri": "--backup-dir",
+	} {
+		_, _, err := Parse([]string{"--" + name + "=1"}, nil)
+		if err == nil || !strings.HasSuffix(err.Error(), "did you mean "+want+"?") {
+			t.Errorf("--%s: %v", name, err)
+		}
+	}
+}

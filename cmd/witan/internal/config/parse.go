@@ -1,0 +1,131 @@
+package config
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// UsageError is a command line that cannot be understood: the usage line is
+// shown and the status is 2.
+type UsageError struct{ Err error }
+
+func (e *UsageError) Error() string { return e.Err.Error() }
+func (e *UsageError) Unwrap() error { return e.Err }
+
+// Parse reads the settings: a flag wins over a WITAN_* variable, that
+// over an ETCD_* variable, that over the configuration file, that over the
+// default. (With etcd a file makes all else ignored, which people kept falling
+// over.) The notes are for the log: what was given but does nothing, or not
+// what it seems to. They come with an error, too, since they may explain it.
+// Only the form is checked here, see validate.
+func Parse(args, env []string) (c Config, warnings []string, err error) {
+	c = defaults()
+	p := newParser(&c)
+	rest, warnings, err := p.applyArgs(args)
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		c.Help = true
+		return c, nil, nil
+	case err != nil:
+		return c, warnings, err
+	case len(rest) > 0:
+		return c, warnings, fmt.Errorf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", rest[0])
+	case c.Help || c.Version:
+		return c, nil, nil
+	}
+	more, err := p.applyEnvironment(env)
+	warnings = append(warnings, more...)
+	if c.ConfigFile != "" {
+		more, fileErr := p.applyFile(c.ConfigFile)
+		warnings, err = append(warnings, more...), errors.Join(err, fileErr)
+	}
+	warnings = append(p.ignoredWarnings(), warnings...)
+	if err != nil {
+		return c, warnings, err
+	}
+	c.sources = p.sources
+	c.derive()
+	return c, append(warnings, c.warnings()...), nil
+}
+
+// derive fills in the settings that follow from others.
+func (c *Config) derive() {
+	c.applyLegacy()
+	for _, urls := range []*List{&c.ListenPeer, &c.ListenClient, &c.ListenMetrics, &c.AdvertisePeer, &c.AdvertiseClient, &c.InitialCluster} {
+		*urls = unique(*urls)
+	}
+	if c.DataDir == "" {
+		c.DataDir = c.Name + ".etcd"
+	}
+	if c.InitialCluster == nil && c.Discovery == "" && c.DiscoverySRV == "" {
+		// etcd does this for a name other than "default"; there is no reason to
+		// refuse the default name with other peer URLs.
+		for _, u := range c.AdvertisePeer {
+			c.InitialCluster = append(c.InitialCluster, c.Name+"="+u)
+		}
+	}
+	c.EnableV2 = true // whatever the flag says
+	if c.Debug {
+		c.LogLevel = "debug"
+	}
+}
+
+// IsSet reports whether the command line, a variable or the file has set the named flag.
+func (c *Config) IsSet(name string) bool { return c.sources[name] != "" }
+
+// parser fills a Config from its sources. They are applied in order of precedence, and the first
+// one that sets a flag wins.
+type parser struct {
+	set     *flag.FlagSet
+	known   []flagSpec        // the flags of Config, then the ignored flags that were set
+	sources map[string]string // where each flag was set: fromFlag, a variable's name, or FILE:LINE
+}
+
+// newParser returns a parser that writes to c.
+func newParser(c *Config) *parser {
+	p := &parser{set: flag.NewFlagSet("witan", flag.ContinueOnError), known: c.specs(), sources: map[string]string{}}
+	p.set.SetOutput(io.Discard) // the caller of Parse prints the error
+	for _, spec := range p.known {
+		spec.define(p.set)
+	}
+	return p
+}
+
+// lookup returns what is known of the flag with the name.
+func (p *parser) lookup(name string) (flagSpec, bool) {
+	i := slices.IndexFunc(p.known, func(spec flagSpec) bool { return spec.name == name })
+	if i < 0 {
+		return flagSpec{}, false
+	}
+	return p.known[i], true
+}
+
+// lookupOrAccept is lookup that also knows etcd's flags without a feature here.
+func (p *parser) lookupOrAccept(name string) (flagSpec, bool) {
+	if spec, ok := p.lookup(name); ok {
+		return spec, true
+	}
+	return p.acceptIgnored(name, false)
+}
+
+// apply sets a flag to a value from elsewhere than the command line, unless
+// something stronger has set it before.
+func (p *parser) apply(name, value, from string) error {
+	if p.sources[name] != "" {
+		return nil
+	}
+	p.sources[name] = from
+	if err := p.set.Set(name, value); err != nil {
+		return fmt.Errorf("%q is not %s", value, describeType(p.set.Lookup(name).Value))
+	}
+	return nil
+}
+
+// takesList reports whether several values make sense for the flag.
+func (p *parser) takesList(spec flagSpec) bool {
+	_, isList := p.set.Lookup(spec.name).Value.(*List)
+	return isList || spec.warning != ""
+}

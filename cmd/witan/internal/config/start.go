@@ -1,0 +1,108 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster"
+)
+
+// ValidateStart reports faults that depend on what is in the data directory. A
+// member that has data starts from it whatever the flags for a first start say
+// (contract §5.3).
+func (c *Config) ValidateStart() error {
+	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
+		return fmt.Errorf("--data-dir: %s is not a directory", c.DataDir)
+	}
+	hasData, err := cluster.HasData(c.DataDir)
+	if err != nil {
+		return fmt.Errorf("--data-dir: %w", err)
+	}
+	var errs []error
+	if path := c.etcdData(); path != "" {
+		errs = append(errs, fmt.Errorf("--data-dir: %s is data of etcd, which witan cannot read; choose another directory", path))
+	}
+	if c.IsGateway() && !hasData {
+		return errors.Join(errs...)
+	}
+	if c.IsSet("listen-client-urls") && !c.IsSet("advertise-client-urls") {
+		errs = append(errs, errors.New("--advertise-client-urls is required when --listen-client-urls is set: "+
+			"clients must be told how to reach this member"))
+	}
+	if hasData {
+		return errors.Join(append(errs, c.checkMemberDir())...)
+	}
+	if c.Discovery == "" && c.DiscoverySRV == "" {
+		errs = append(errs, c.initialClusterErrors()...)
+	}
+	return errors.Join(errs...)
+}
+
+// checkMemberDir reports what keeps a member from starting from its data.
+func (c *Config) checkMemberDir() error {
+	switch {
+	case c.hasProxyData():
+		return fmt.Errorf("--data-dir: %s holds both a member and a gateway (proxy/); remove what is not wanted", c.DataDir)
+	case c.Proxy != "off":
+		return fmt.Errorf("--proxy=%s: %s holds a member, and a gateway has no data; choose another --data-dir or leave out --proxy", c.Proxy, c.DataDir)
+	}
+	return nil
+}
+
+// IsGateway reports whether to start as a gateway: because --proxy says so or
+// because this directory has been one's before (contract §5.3).
+func (c *Config) IsGateway() bool { return c.Proxy != "off" || c.hasProxyData() }
+
+func (c *Config) hasProxyData() bool {
+	_, err := os.Stat(filepath.Join(c.DataDir, "proxy"))
+	return err == nil
+}
+
+// initialClusterErrors reports what is wrong with the list of first members.
+func (c *Config) initialClusterErrors() []error {
+	all, errs := PeerURLs(c.Peers)
+	var own []string
+	for _, p := range c.Peers {
+		if p.Name == c.Name {
+			own = p.URLs
+		}
+	}
+	if u := firstDuplicate(all); u != "" {
+		errs = append(errs, fmt.Errorf("--initial-cluster: duplicate URL %s; every member needs its own", u))
+	}
+	switch {
+	case len(errs) > 0 || len(c.Peers) == 0:
+	case own == nil:
+		errs = append(errs, fmt.Errorf("couldn't find local name %q in the initial cluster configuration; "+
+			"add %s to --initial-cluster or change --name", c.Name, c.ownEntries()))
+	case !cluster.SameURLs(own, c.AdvertisePeer):
+		errs = append(errs, fmt.Errorf("--initial-cluster must include %s given --initial-advertise-peer-urls=%s",
+			c.ownEntries(), c.AdvertisePeer.String()))
+	}
+	return errs
+}
+
+// ownEntries is what the initial cluster should say about this member.
+func (c *Config) ownEntries() string {
+	entries := make([]string, len(c.AdvertisePeer))
+	for i, u := range c.AdvertisePeer {
+		entries[i] = c.Name + "=" + u
+	}
+	return strings.Join(entries, ",")
+}
+
+// etcdData returns the path of etcd's own data in the data directory, "" if
+// there is none. Starting beside it would look like an upgrade that lost
+// everything.
+func (c *Config) etcdData() string {
+	for _, name := range []string{"member/wal", "member/snap"} {
+		path := filepath.Join(c.DataDir, name)
+		if _, err := os.Stat(path); err == nil {
+			return path
+		}
+	}
+	return ""
+}

@@ -1,0 +1,144 @@
+package config
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster"
+)
+
+// urlUse says what a URL is for, which decides what it may look like.
+type urlUse int
+
+const (
+	toListen    urlUse = iota // any address of this machine, ":0" included
+	toAdvertise               // others connect to it
+)
+
+// checkURL says what is wrong with raw as one of a member's URLs, nil if
+// nothing is: http://HOST:PORT and not a byte more (contract §4.1).
+func checkURL(raw string, what urlUse) error {
+	u, err := url.Parse(raw)
+	if err != nil {
+		return fmt.Errorf("%q is not a URL; write http://HOST:PORT", raw)
+	}
+	if u.Scheme != "http" && u.Scheme != "https" {
+		return fmt.Errorf("%s: only http and https are served; write http://HOST:PORT", raw)
+	}
+	if u.Path != "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
+		return fmt.Errorf("%s: there must be nothing but http://HOST:PORT", raw)
+	}
+	if u.Port() == "" {
+		return fmt.Errorf("%s: the port is missing; write http://HOST:PORT", raw)
+	}
+	if _, err := net.LookupPort("tcp", u.Port()); err != nil {
+		return fmt.Errorf("%s: %s is not a port; ports go from 1 to 65535", raw, u.Port())
+	}
+	if what == toAdvertise {
+		return checkReachable(u, raw)
+	}
+	return nil
+}
+
+// checkReachable says why others cannot use a URL to connect to this member.
+func checkReachable(u *url.URL, raw string) error {
+	switch port, _ := net.LookupPort("tcp", u.Port()); {
+	case u.Hostname() == "":
+		return fmt.Errorf("%s: others need to know the host; write http://HOST:PORT", raw)
+	case strings.Contains(u.Hostname(), "%"):
+		// A zone is the name of a network interface, and that of this machine.
+		return fmt.Errorf("%s: the zone of an address means nothing on other machines; use an address without one", raw)
+	case port == 0:
+		return fmt.Errorf("%s: others cannot connect to port 0; write the port this member listens on", raw)
+	}
+	return nil
+}
+
+// parseCluster reads NAME=URL pairs; a name given several times has several
+// URLs. The members come in the order they are first named.
+func parseCluster(pairs []string) ([]cluster.Peer, error) {
+	var peers []cluster.Peer
+	for _, pair := range pairs {
+		name, raw, ok := strings.Cut(pair, "=")
+		if !ok || name == "" || raw == "" {
+			return nil, fmt.Errorf("%q does not name a member; write NAME=http://HOST:PORT", pair)
+		}
+		i := slices.IndexFunc(peers, func(p cluster.Peer) bool { return p.Name == name })
+		if i < 0 {
+			peers = append(peers, cluster.Peer{Name: name})
+			i = len(peers) - 1
+		}
+		peers[i].URLs = append(peers[i].URLs, raw)
+	}
+	return peers, nil
+}
+
+// firstDuplicate returns the first URL that occurs twice, "" if none does.
+func firstDuplicate(urls []string) string {
+	seen := map[string]bool{}
+	for _, u := range urls {
+		if seen[u] {
+			return u
+		}
+		seen[u] = true
+	}
+	return ""
+}
+
+// unique returns each item once, in its first place; nil stays nil.
+func unique(items []string) []string {
+	var once []string
+	for _, item := range items {
+		if !slices.Contains(once, item) {
+			once = append(once, item)
+		}
+	}
+	return once
+}
+
+func checkURLs(name string, urls []string, what urlUse) []error {
+	if len(urls) == 0 {
+		return []error{fmt.Errorf("--%s: no URL given; write http://HOST:PORT", name)}
+	}
+	var errs []error
+	for _, u := range urls {
+		if err := checkURL(u, what); err != nil {
+			errs = append(errs, fmt.Errorf("--%s: %w", name, err))
+		}
+	}
+	return errs
+}
+
+// isUnspecified reports whether a host stands for all addresses of a machine.
+func isUnspecified(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return err == nil && addr.IsUnspecified()
+}
+
+// IsHTTPS reports whether a URL has the scheme https.
+func IsHTTPS(raw string) bool { return strings.HasPrefix(strings.ToLower(raw), "https:") }
+
+func hasHTTPS(urls []string) bool { return slices.ContainsFunc(urls, IsHTTPS) }
+
+// isLoopback reports whether only this machine can reach a URL.
+func isLoopback(raw string) bool {
+	u, err := url.Parse(raw)
+	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+}
+
+// PeerURLs returns the URLs of all peers, and an error for each URL that cannot be connected to.
+func PeerURLs(peers []cluster.Peer) (urls []string, errs []error) {
+	for _, p := range peers {
+		for _, u := range p.URLs {
+			if err := checkURL(u, toAdvertise); err != nil {
+				errs = append(errs, fmt.Errorf("--initial-cluster: %w", err))
+			}
+			urls = append(urls, u)
+		}
+	}
+	return urls, errs
+}

@@ -1,0 +1,126 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-playground/validator/v10"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+)
+
+// Validate reports every fault of the settings that shows without looking at
+// the machine, joined by errors.Join. It parses the initial cluster on the way.
+func (c *Config) Validate() error {
+	errs := c.invalidFields()
+	if c.Heartbeat*5 > c.Election {
+		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
+			c.Election, c.Heartbeat))
+	}
+	if err := c.parseBackupTo(); err != nil {
+		errs = append(errs, err)
+	}
+	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
+		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
+	}
+	var err error
+	if c.MemoryBytes, err = parseSize(c.MemoryLimit); c.MemoryLimit != "" && err != nil {
+		errs = append(errs, fmt.Errorf("--memory-limit: %w", err))
+	}
+	errs = append(errs, checkURLs("listen-peer-urls", c.ListenPeer, toListen)...)
+	errs = append(errs, checkURLs("listen-client-urls", c.ListenClient, toListen)...)
+	if len(c.ListenMetrics) > 0 {
+		errs = append(errs, checkURLs("listen-metrics-urls", c.ListenMetrics, toListen)...)
+	}
+	errs = append(errs, checkURLs("initial-advertise-peer-urls", c.AdvertisePeer, toAdvertise)...)
+	errs = append(errs, checkURLs("advertise-client-urls", c.AdvertiseClient, toAdvertise)...)
+	errs = append(errs, c.tlsErrors()...)
+	errs = append(errs, c.legacyErrors()...)
+	if len(c.InitialCluster) > 0 && (c.Discovery != "" || c.DiscoverySRV != "") || c.Discovery != "" && c.DiscoverySRV != "" {
+		errs = append(errs, errors.New("--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them"))
+	}
+	if c.Peers, err = parseCluster(c.InitialCluster); err != nil {
+		errs = append(errs, fmt.Errorf("--initial-cluster: %w", err))
+	}
+	return errors.Join(errs...)
+}
+
+// warnings returns what may be meant but is more likely a mistake.
+func (c *Config) warnings() []string {
+	warnings := c.tlsWarnings()
+	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
+		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
+	}
+	for name, urls := range map[string][]string{
+		"initial-advertise-peer-urls": c.AdvertisePeer, "advertise-client-urls": c.AdvertiseClient,
+	} {
+		for _, raw := range urls {
+			if u, err := url.Parse(raw); err == nil && isUnspecified(u.Hostname()) {
+				warnings = append(warnings, fmt.Sprintf("--%s: to whoever reads it, %s means their own machine; write the address they reach this one by", name, raw))
+			}
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+// invalidFields applies the validate tags of config.
+func (c *Config) invalidFields() []error {
+	v := validator.New(validator.WithRequiredStructEnabled())
+	v.RegisterTagNameFunc(func(f reflect.StructField) string { return f.Tag.Get("flag") })
+	var invalid validator.ValidationErrors
+	if !errors.As(v.Struct(c), &invalid) {
+		return nil
+	}
+	errs := make([]error, len(invalid))
+	for i, f := range invalid {
+		errs[i] = fmt.Errorf("--%s: %v %s", f.Field(), quoted(f.Value()), ruleText(f))
+	}
+	return errs
+}
+
+// ruleText says in words what a validate tag asks for.
+func ruleText(f validator.FieldError) string {
+	switch f.Tag() {
+	case "required":
+		return "is empty; give it a value"
+	case "min":
+		return "is too small; the least is " + f.Param()
+	case "max":
+		return "is too large; the most is " + f.Param()
+	case "oneof":
+		return "is not one of: " + strings.ReplaceAll(f.Param(), " ", ", ")
+	case "http_url":
+		return "is not a URL; write http://HOST:PORT or https://HOST:PORT"
+	case "excludesall":
+		return "must not contain a comma or an equals sign"
+	}
+	return "does not satisfy the rule " + f.Tag()
+}
+
+func quoted(value any) any {
+	if s, ok := value.(string); ok {
+		return fmt.Sprintf("%q", s)
+	}
+	return value
+}
+
+// parseBackupTo checks --backup-to and keeps the location that it names.
+func (c *Config) parseBackupTo() (err error) {
+	if c.BackupTo == "" {
+		return nil
+	}
+	if c.BackupDir != "" {
+		return errors.New("--backup-to and --backup-dir are both set; a member takes one of them")
+	}
+	if c.BackupS3, err = s3.Parse(c.BackupTo); err != nil {
+		return fmt.Errorf("--backup-to: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package memlimit
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime/debug"
+	"strconv"
+
+	"github.com/rs/zerolog"
+)
+
+// Limit is how much of it the process may use, and who says so.
+type Limit struct {
+	Bytes  int64  // bytes, of the whole process
+	source string // what has set it
+	heap   int64  // highest limit of the Go heap; 0 if GOMEMLIMIT sets it
+}
+
+// Find returns the memory limit of the process. If given (--memory-limit, in bytes) is not 0, that is
+// the limit. Otherwise it is the limit of the cgroups (containers, systemd's MemoryMax=), or half of
+// the machine's memory if they have none; a lower GOMEMLIMIT wins over both.
+func Find(given int64) Limit {
+	var goMemLimit int64
+	if os.Getenv("GOMEMLIMIT") != "" {
+		goMemLimit = debug.SetMemoryLimit(-1)
+	}
+	return choose(given, goMemLimit, os.DirFS("/"))
+}
+
+// choose is findMemory for a limit that was asked for and one that GOMEMLIMIT has
+// set, 0 if there is none. root is the root of the file system.
+func choose(given, goMemLimit int64, root fs.FS) Limit {
+	machine := machineMemory(root)
+	m := Limit{Bytes: machine / 2, source: "half of the machine's memory"}
+	if n, file := cgroupMemory(root); n < machine {
+		m = Limit{Bytes: n, source: file}
+	}
+	if goMemLimit != 0 && goMemLimit < m.Bytes {
+		m = Limit{Bytes: goMemLimit, source: "GOMEMLIMIT"}
+	}
+	if given != 0 {
+		m = Limit{Bytes: given, source: "--memory-limit"}
+	}
+	if goMemLimit == 0 {
+		m.heap = heapOf(m.Bytes)
+	}
+	return m
+}
+
+// defaultMachineMemory is the memory of a machine that does not tell.
+const defaultMachineMemory = 2 << 30
+
+// machineMemory returns the memory of the machine.
+func machineMemory(root fs.FS) int64 {
+	content, _ := fs.ReadFile(root, "proc/meminfo") // not there unless this is Linux
+	var kib int64
+	if _, err := fmt.Sscanf(string(content), "MemTotal: %d kB", &kib); err != nil || kib <= 0 {
+		return defaultMachineMemory
+	}
+	return kib << 10
+}
+
+// heapOf returns how much of the memory the Go heap may have. The rest is for what
+// the kernel counts besides: the program itself, files that are mapped, buffers of connections.
+func heapOf(limit int64) int64 { return limit - min(limit/4, 256<<20) }
+
+// Log logs what was chosen.
+func (m Limit) Log(log zerolog.Logger) {
+	heap := m.heap
+	if heap == 0 {
+		heap = debug.SetMemoryLimit(-1)
+	}
+	log.Info().Str("limit", formatSize(m.Bytes)).Str("heap", formatSize(heap)).Str("from", m.source).Msg("memory the process may use")
+}
+
+// formatSize is parseSize's inverse, in whole MiB.
+func formatSize(n int64) string { return strconv.FormatInt(n>>20, 10) + "MiB" }

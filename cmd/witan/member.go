@@ -1,0 +1,243 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cmd/witan/internal/backups"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
+	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
+	"github.com/witan-kv/witan/httpapi"
+)
+
+// member is a member that serves: its parts in the order they are opened.
+type member struct {
+	*service
+	clients []port
+	node    *cluster.Node
+	server  *httpapi.Server
+
+	serving     sync.WaitGroup
+	serveErrors chan error    // why a listener is served no longer
+	closing     chan struct{} // closed when no more clients are served; nil before they are
+	seam        *seam
+
+	stopBackups     context.CancelFunc // nil when there are none to make
+	stopMetricsURLs func()             // nil before they are served
+	stopAudit       func()             // nil before the audit log is opened
+	stopHeapLimit   func()             // ends what keeps the limit of the heap
+}
+
+// openMember starts a member and returns when it has joined its cluster and serves
+// clients, or when ctx ends. Until then clients are told why they have to wait. c must be valid
+// and have its observer.
+func (s *service) openMember(ctx context.Context) (m *member, err error) {
+	m = &member{service: s}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, m.close())
+		}
+	}()
+
+	memory := memlimit.Find(s.cfg.MemoryBytes)
+	memory.Log(s.log)
+	m.stopHeapLimit = memory.LimitHeap(s.cfg.Groups)
+	files, err := fdlimit.Max()
+	if err == nil {
+		err = fdlimit.CheckDataDir(files, s.cfg.Groups, s.cfg.DataDir)
+	}
+	if err != nil {
+		return m, err
+	}
+	// Addresses first: one in use should be found before the data is touched.
+	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
+		return m, err
+	}
+	if err := s.openTLS(memory); err != nil {
+		return m, err
+	}
+	s.warnOfUnprotectedPeerPort()
+	if m.seam, err = openSeam(); err != nil {
+		return m, err
+	}
+	api := m.seam.api(s.apiConfig(memory))
+	if api.Audit, m.stopAudit, err = openAudit(s.cfg.AuditLog, s.log); err != nil {
+		return m, err
+	}
+	// Until the member has joined, clients hear what it waits for.
+	m.server = httpapi.NewStartingServer(api)
+	m.serveClients(fdlimit.NewBudget(s.clientSlots(files-fdlimit.Reserved, m.clients), s.cfg.Groups, s.log))
+	if m.stopMetricsURLs, err = s.serveMetricsURLs(ctx, m.server.Checks()); err != nil {
+		return m, err
+	}
+	m.server.Waiting("it looks for the members of its cluster")
+	if err := s.discover(ctx); err != nil {
+		return m, err
+	}
+	settings := m.seam.cluster(nodeConfig(s.cfg, memory, s.log))
+	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
+	if m.node, err = cluster.Open(ctx, settings); err != nil {
+		return m, fmt.Errorf("opening the member: %w", err)
+	}
+	m.seam.serve(m.node)
+	s.observer.Register(m.node.Metrics())
+	m.server.Start(m.node)
+	m.startBackups()
+	return m, nil
+}
+
+// serveClients answers clients on all listeners.
+func (m *member) serveClients(files *fdlimit.Budget) {
+	m.serveErrors = make(chan error, len(m.clients))
+	for _, l := range m.clients {
+		m.serving.Go(func() { m.serveErrors <- m.server.Serve(l.withTLS(files.Listen(l), m.credentials)) })
+	}
+	m.closing = make(chan struct{})
+	m.serving.Go(func() { files.Run(m.closing) })
+}
+
+// startBackups starts scheduled backups, if they are configured.
+func (m *member) startBackups() {
+	if m.cfg.BackupDir == "" && m.cfg.BackupTo == "" || m.cfg.BackupInterval == 0 {
+		return
+	}
+	var target backups.Target = backups.Dir{Root: m.cfg.BackupDir, CheckSpace: m.node.CheckSpace}
+	if m.cfg.BackupTo != "" {
+		target = m.cfg.BackupS3
+	}
+	scheduler := backups.NewScheduler(m.node, backups.Config{
+		Target: target, Member: m.cfg.Name, Interval: m.cfg.BackupInterval, Keep: m.cfg.BackupKeep,
+		Observer: m.observer, Logger: m.log,
+	})
+	ctx, stop := context.WithCancel(context.Background())
+	m.stopBackups = stop
+	m.serving.Go(func() { scheduler.Run(ctx) })
+}
+
+// wait returns nil when ctx ends, or the reason why the member cannot go on.
+func (m *member) wait(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		m.log.Info().AnErr("reason", context.Cause(ctx)).Msg("stopping")
+		m.delayShutdown(m.server.Drain)
+		return nil
+	case <-m.node.Removed():
+		m.logRemoved()
+		return nil
+	case err := <-m.node.Failed():
+		return fmt.Errorf("the member failed: %w", err)
+	case err := <-m.serveErrors:
+		return fmt.Errorf("serving clients ended: %w", err)
+	}
+}
+
+// logRemoved says that the member is not one of the cluster any more. That is
+// the end somebody asked for and no failure: a supervisor should not start it again.
+func (s *service) logRemoved() {
+	s.log.Warn().Msgf("etcdserver: the member has been permanently removed from the cluster; its data directory %s is of no use any more", s.cfg.DataDir)
+}
+
+// close stops what open has started. Clients go first, so that nothing is
+// asked of a node that is going down, and what they have asked is answered.
+func (m *member) close() error {
+	var errs []error
+	if m.stopBackups != nil {
+		m.stopBackups()
+	}
+	if m.server != nil {
+		errs = append(errs, systemd.Notify("STOPPING=1"))
+		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
+		defer cancel()
+		if err := m.server.Close(ctx); err != nil {
+			errs = append(errs, fmt.Errorf("closing the API: %w", err))
+		}
+	}
+	if m.stopMetricsURLs != nil {
+		m.stopMetricsURLs()
+	}
+	closeAll(m.clients)
+	if m.closing != nil {
+		close(m.closing)
+	}
+	m.serving.Wait()
+	if m.stopAudit != nil {
+		m.stopAudit()
+	}
+	m.seam.close()
+	if m.node != nil {
+		if err := m.node.Close(); err != nil {
+			errs = append(errs, fmt.Errorf("closing the member: %w", err))
+		}
+	}
+	m.credentials.close()
+	m.stopHeapLimit()
+	return errors.Join(errs...)
+}
+
+// announce says that the member is ready, in the words that other projects'
+// test suites wait for (contract §5.9), and to systemd.
+func (m *member) announce() {
+	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
+		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())
+	m.log.Info().Msgf("etcdserver: set the initial cluster version to %s", clusterVersion)
+	m.log.Info().Msgf("etcdserver: enabled capabilities for version %s", clusterVersion)
+	for _, l := range m.clients {
+		l.announce(m.log)
+	}
+	if err := systemd.Notify("READY=1"); err != nil {
+		m.log.Warn().Err(err).Msg("systemd was not told that the member is ready")
+	}
+}
+
+// apiConfig returns the settings of the HTTP server.
+func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
+	return httpapi.Config{
+		Observer:      s.observer,
+		Logger:        s.log,
+		MaxValueBytes: s.cfg.MaxValueBytes,
+		MaxBatchBytes: s.cfg.MaxBatchBytes,
+		MemoryLimit:   memory.Bytes,
+		Version:       etcdVersion,
+		CORS:          s.cfg.CORS,
+		Hosts:         s.cfg.HostWhitelist,
+		AuthGuest:     s.cfg.AuthGuest,
+		BcryptCost:    s.cfg.BcryptCost,
+		CertUsers:     s.cfg.TLS.Client.CertAuth,
+		Pprof:         s.cfg.EnablePprof,
+
+		Limits: serverLimits(&s.cfg.Limits), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
+		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
+	}
+}
+
+// nodeConfig returns the settings of the node.
+func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) cluster.Config {
+	return cluster.Config{
+		Name:                c.Name,
+		DataDir:             c.DataDir,
+		Token:               c.Token,
+		InitialCluster:      c.Peers,
+		ListenPeerURLs:      c.ListenPeer,
+		AdvertisePeerURLs:   c.AdvertisePeer,
+		AdvertiseClientURLs: c.AdvertiseClient,
+		Groups:              c.Groups,
+		EventHistory:        c.EventHistory,
+		MemoryLimit:         memory.Bytes,
+		SnapshotCount:       c.SnapshotCount,
+		Heartbeat:           milliseconds(c.Heartbeat),
+		ElectionTimeout:     milliseconds(c.Election),
+		Join:                cluster.JoinMode(c.ClusterState),
+		ReplaceLostSelf:     c.ReplaceLostSelf,
+		StrictReconfig:      c.StrictReconfig,
+		ForceNewCluster:     c.ForceNewCluster,
+		Logger:              log,
+		Version:             etcdVersion,
+	}
+}

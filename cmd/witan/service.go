@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/discovery"
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
+	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/httpapi/tracing"
+)
+
+// drainTime is how long requests under way may take when the member stops.
+const drainTime = 5 * time.Second
+
+// service holds the state that a member and a gateway both need.
+type service struct {
+	cfg         *config.Config // valid
+	log         zerolog.Logger
+	observer    *observe.Observer // set by startObserver
+	credentials *credentials      // set by openTLS
+	resolver    *net.Resolver     // for --discovery-srv; nil except in tests
+}
+
+// serve runs a member or a gateway until ctx ends, which is no error.
+func (s *service) serve(ctx context.Context) error {
+	s.log.Info().Str("version", version).Str("commit", commit).Str("data-dir", s.cfg.DataDir).Msg("witan starts")
+	stopObserver, err := s.startObserver()
+	if err != nil {
+		return err
+	}
+	defer stopObserver()
+	if s.cfg.IsGateway() {
+		return s.runGateway(ctx)
+	}
+	m, err := s.openMember(ctx)
+	if errors.Is(err, discovery.ErrFull) && s.cfg.DiscoveryFallback == "proxy" {
+		s.log.Warn().Err(err).Msg("discovery cluster full, falling back to proxy")
+		s.cfg.Proxy = "on"
+		return s.runGateway(ctx)
+	}
+	if err != nil {
+		if ctx.Err() != nil {
+			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the member had started")
+			return nil // to stop is what was asked for
+		}
+		if errors.Is(err, cluster.ErrExpelled) {
+			s.logRemoved()
+			return nil
+		}
+		return err
+	}
+	m.announce()
+	// Status takes locks of raft, the stores and the watchers, so a deadlock there blocks it.
+	stopWatchdog := systemd.StartWatchdog(func() { m.node.Status() }, s.log)
+	err = m.wait(ctx)
+	stopWatchdog()
+	return errors.Join(err, m.close())
+}
+
+// startObserver sets c.observer, whose logger is to be used from then on. stop
+// sends the last traces.
+func (s *service) startObserver() (stop func(), err error) {
+	settings := observe.Config{Logger: s.log, AccessLog: s.cfg.AccessLog, Version: version, Commit: commit}
+	stop = func() {}
+	if s.cfg.TraceEndpoint != "" {
+		settings.Tracer, stop, err = tracing.Start(tracing.Config{
+			Endpoint: s.cfg.TraceEndpoint, SampleRatio: s.cfg.TraceSampleRatio, Instance: s.cfg.Name, Version: version, Logger: s.log,
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	s.observer = observe.New(settings)
+	s.log = s.observer.Logger()
+	return stop, nil
+}
+
+// delayShutdown drains a member or a gateway for --shutdown-delay.
+func (s *service) delayShutdown(drain func(time.Duration)) {
+	if s.cfg.ShutdownDelay > 0 {
+		s.log.Info().Stringer("shutdown-delay", s.cfg.ShutdownDelay).Msg("no longer ready; waiting for clients to move to other servers")
+		drain(s.cfg.ShutdownDelay)
+	}
+}
+
+func serverLimits(l *config.Limits) httpserver.Limits {
+	return httpserver.Limits{
+		HeaderTimeout: l.HeaderTimeout, IdleTimeout: l.IdleTimeout, WriteTimeout: l.WriteTimeout,
+		MaxHeaderBytes: l.HeaderBytes, MaxBodyBytes: l.BodyBytes, MaxBufferBytes: int64(l.BufferBytes),
+	}
+}
+
+func admissionLimits(l *config.Limits) admission.Limits {
+	return admission.Limits{InFlight: l.InFlight, InFlightPerAddress: l.InFlightPerAddress, Watches: l.Watches, Rate: l.Rate}
+}
+
+func milliseconds(n uint) time.Duration { return time.Duration(n) * time.Millisecond }
