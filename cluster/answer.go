@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -97,7 +98,7 @@ var (
 	// ErrStopped says the member is going down.
 	ErrStopped = replica.ErrStopped
 	// ErrIndexTooHigh refuses an X-Etcd-Index that no member can have sent.
-	ErrIndexTooHigh = errors.New("no member has come to the index in the X-Etcd-Index header yet; send the one of this cluster's last answer, or none")
+	ErrIndexTooHigh = keyspace.ErrIndexTooHigh
 	// ErrReadOnly refuses writes because the disk is nearly full.
 	ErrReadOnly = errors.New("etcdserver: the member is read-only: its disk is nearly full; free some space")
 )

@@ -12,6 +12,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -33,7 +34,7 @@ func openAside(c *Config, id *identity) (*aside, error) {
 		latency: newLatencies(),
 		cfg:     *c, started: time.Now(), log: c.Logger.With().Str("component", "cluster").Logger(),
 		id: &copied, meta: newMeta(&copied),
-		life: lifecycle.New(), stop: stop,
+		life: lifecycle.New(), keys: new(keyspace.Keyspace), stop: stop,
 	}}
 	a.transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Addresses: func(uint64) []string { return nil }, Logger: a.log,
@@ -56,7 +57,7 @@ func (a *aside) start() error {
 	if err := a.startMetaWith(t, machine); err != nil {
 		return err
 	}
-	for _, g := range a.groups {
+	for _, g := range a.keys.Groups {
 		if err := a.startGroup(g, t); err != nil {
 			return err
 		}
@@ -85,13 +86,13 @@ func (a *aside) applyCommitted(ctx context.Context) error {
 	if err := a.await(ctx, raftlog.MetaShard, a.metaApplied.Load); err != nil {
 		return err
 	}
-	for _, g := range a.groups {
-		applied := func() uint64 { _, raftIndex := g.st.Position(); return raftIndex }
+	for _, g := range a.keys.Groups {
+		applied := func() uint64 { _, raftIndex := g.Store.Position(); return raftIndex }
 		if err := a.await(ctx, g.Shard, applied); err != nil {
 			return err
 		}
-		if err := g.st.Flush(); err != nil {
-			return fmt.Errorf("group %d: %w", g.id, err)
+		if err := g.Store.Flush(); err != nil {
+			return fmt.Errorf("group %d: %w", g.ID, err)
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func (n *Node) runAuth(ctx context.Context) {
 		_, _, changed := n.meta.change()
 		t := n.meta.auth()
 		if t.Version != enforced {
-			n.endDeniedWatches()
+			n.keys.EndDeniedWatches()
 			enforced = t.Version
 		}
 		var again <-chan time.Time
@@ -80,14 +80,5 @@ func (n *Node) runAuth(ctx context.Context) {
 		case <-again:
 		case <-ctx.Done():
 		}
-	}
-}
-
-func (n *Node) endDeniedWatches() {
-	for _, g := range n.groups {
-		g.hub.EndDenied()
-	}
-	if n.order != nil {
-		n.order.hub.EndDenied()
 	}
 }

@@ -24,12 +24,12 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
 	for try := 1; ; try++ {
-		index, err := n.settledIndex(ctx)
+		index, err := n.keys.SettledIndex(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("cluster: backup: %w", err)
 		}
-		b, err := store.NewBackup(n.stores(), store.BackupInfo{
-			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.groups), Time: time.Now(), Version: n.cfg.Version,
+		b, err := store.NewBackup(n.keys.Stores(), store.BackupInfo{
+			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(), Version: n.cfg.Version,
 			Auth: users.Encode(),
 		})
 		var gone *store.Error
@@ -43,23 +43,6 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	}
 }
 
-// settledIndex returns an index up to which everything is applied here, and
-// which is not below anything that was answered before the call.
-func (n *Node) settledIndex(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, n.cfg.requestTimeout(), ErrTimeout)
-	defer cancel()
-	if err := n.readAll(ctx); err != nil {
-		return 0, err
-	}
-	if n.order == nil {
-		return n.groups[0].st.Frontier(), nil
-	}
-	if err := n.order.catchUp(ctx, n.frontier()); err != nil {
-		return 0, err
-	}
-	return n.order.merge.Closed(), nil
-}
-
 // CheckSpace returns an error if the disk that dir is on has too little room
 // left for a backup to be written there. On the disk of the data directory
 // that is well before the member itself would refuse writes.
@@ -69,7 +52,7 @@ func (n *Node) CheckSpace(dir string) error {
 		return fmt.Errorf("cluster: free space of %s: %w", dir, err)
 	}
 	free, size := st.Bavail*uint64(st.Bsize), st.Blocks*uint64(st.Bsize)
-	if need := 2 * lowSpace(len(n.groups), size); free < need {
+	if need := 2 * lowSpace(len(n.keys.Groups), size); free < need {
 		return fmt.Errorf("cluster: %d bytes are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", free, dir, need)
 	}
 	return nil

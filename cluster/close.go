@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 const (
-	handOverTimeout  = time.Second
 	peerCloseTimeout = 500 * time.Millisecond
 )
 
@@ -34,14 +34,13 @@ func (n *Node) close() error {
 		}
 	}
 	n.leavePanics()
-	n.handOver()
+	if n.life.Reached(lifecycle.Serving) {
+		leadership.HandOver(n.raftGroups(), n.others(), n.transport)
+	}
 	n.life.Enter(lifecycle.Closing)
 	n.stop()
-	for _, g := range n.groups {
-		g.hub.Close()
-	}
-	if n.order != nil {
-		n.order.hub.Close()
+	for _, hub := range n.keys.Hubs() {
+		hub.Close()
 	}
 	var errs []error
 	if n.nh != nil {
@@ -54,8 +53,8 @@ func (n *Node) close() error {
 		errs = append(errs, n.transport.Close())
 	}
 	n.wg.Wait()
-	for _, g := range n.groups {
-		errs = append(errs, g.st.Close())
+	for _, g := range n.keys.Groups {
+		errs = append(errs, g.Store.Close())
 	}
 	if n.lock != nil {
 		raftRooms.Delete(raftRoomOf(n.cfg.DataDir))
@@ -68,11 +67,8 @@ func (n *Node) close() error {
 // the disk hold locks in them, and closing would write.
 func (n *Node) abandon() error {
 	n.stop()
-	for _, g := range n.groups {
-		g.hub.Close()
-	}
-	if n.order != nil {
-		n.order.hub.Close()
+	for _, hub := range n.keys.Hubs() {
+		hub.Close()
 	}
 	var errs []error
 	if n.server != nil {
@@ -86,32 +82,9 @@ func (n *Node) abandon() error {
 	return errors.Join(errs...)
 }
 
-// handOver moves the leaderships this member has to others, as far as that
-// goes quickly, so that nobody has to wait for an election.
-func (n *Node) handOver() {
-	if !n.life.Reached(lifecycle.Serving) {
-		return
-	}
-	deadline := time.Now().Add(handOverTimeout)
-	for _, g := range n.raftGroups() {
-		for _, target := range n.others() {
-			if !g.IsLeader() || time.Now().After(deadline) {
-				break
-			}
-			if _, ok := n.transport.Alive(target); ok {
-				g.TransferLeader(target, min(time.Until(deadline), 300*time.Millisecond))
-			}
-		}
-	}
-}
-
 // raftGroups lists the meta group and the key groups.
 func (n *Node) raftGroups() []*replica.Replica {
-	all := []*replica.Replica{n.metaGroup}
-	for _, g := range n.groups {
-		all = append(all, g.Replica)
-	}
-	return all
+	return append([]*replica.Replica{n.metaGroup}, n.keys.Replicas()...)
 }
 
 // others lists the ids of the other members.

@@ -5,7 +5,7 @@ package cluster
 func (n *Node) ProposeRaw(group int, entry []byte) error {
 	g := n.metaGroup
 	if group >= 0 {
-		g = n.groups[group].Replica
+		g = n.keys.Groups[group].Replica
 	}
 	rs, err := g.Submit(entry)
 	if err != nil {

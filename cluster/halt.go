@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
@@ -30,6 +31,17 @@ func (n *Node) halt(err error) {
 	}
 	n.life.Halt(err)
 	select {}
+}
+
+// haltGroup halts the member for an error of a key group's store. If halt returns, it returns that
+// error with advice for the operator.
+func (n *Node) haltGroup(group int, err error) error {
+	if errors.Is(err, keyspace.ErrOtherLineage) {
+		err = fmt.Errorf("%w; %s", err, lossAdvice)
+	}
+	err = diskError(fmt.Sprintf("group %d", group), err)
+	n.halt(err)
+	return err
 }
 
 // unlessHalted does a part of opening the node. If the disk fails meanwhile it

@@ -12,7 +12,7 @@ func (n *Node) Members() []Member { return n.meta.members() }
 // Leader returns the member that leads the first key group, which is the whole
 // key space unless there are several.
 func (n *Node) Leader() (Member, bool) {
-	leader, _, _ := n.groups[0].Leader()
+	leader, _, _ := n.keys.Groups[0].Leader()
 	return n.meta.member(leader)
 }
 
@@ -43,10 +43,10 @@ func (n *Node) peerMembers() []peer.Member {
 
 // Status reports on this member and its replicas.
 func (n *Node) Status() Status {
-	leader, term, _ := n.groups[0].Leader()
+	leader, term, _ := n.keys.Groups[0].Leader()
 	s := Status{
 		ClusterID: n.id.ClusterID, ID: n.id.MemberID, Name: n.cfg.Name,
-		Leader: leader, LeaderSince: n.groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
+		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
 	}
 	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
 	for _, m := range n.meta.members() {
@@ -57,19 +57,20 @@ func (n *Node) Status() Status {
 	voters := replica.VotersByShard(n.nh)
 	leader, term, _ = n.metaGroup.Leader()
 	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[raftlog.MetaShard]}
-	for _, g := range n.groups {
+	for _, g := range n.keys.Groups {
 		leader, term, _ := g.Leader()
-		raftIndex, index, hash := g.st.Digest()
+		raftIndex, index, hash := g.Store.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
-			Group: g.id, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.Shard], Keys: g.st.Stats(), Skipped: g.unread.Count(), StoreBytes: n.storeBytes(g),
+			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
+			Voters: voters[g.Shard], Keys: g.Store.Stats(), Skipped: g.Skipped.Count(), StoreBytes: n.storeBytes(g),
 		})
-		s.Watchers += g.hub.Watchers()
 		s.ClosedIndex = index
 	}
-	if n.order != nil {
-		s.Watchers += n.order.hub.Watchers()
-		s.ClosedIndex = n.order.merge.Closed()
+	for _, hub := range n.keys.Hubs() {
+		s.Watchers += hub.Watchers()
+	}
+	if n.keys.Sharded() {
+		s.ClosedIndex = n.keys.ClosedIndex()
 	}
 	return s
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
@@ -43,11 +44,11 @@ func (n *Node) Metrics() prometheus.Collector {
 		n.collectLeaders(s)
 		n.collectDisk(s)
 		n.collectWatchers(s)
-		for _, g := range n.groups {
-			s := s.with("group", strconv.Itoa(g.id))
+		for _, g := range n.keys.Groups {
+			s := s.with("group", strconv.Itoa(g.ID))
 			n.collectLog(s, g)
 			n.collectStore(s, g)
-			g.collectProposals(s)
+			collectProposals(s, g)
 		}
 		for _, h := range []prometheus.Histogram{n.latency.proposal, n.latency.apply, n.latency.fsync, n.latency.snapshot} {
 			out <- h
@@ -100,23 +101,17 @@ func (n *Node) collectDisk(s samples) {
 	}
 	s.gauge("witan_disk_free_bytes", "Free space on the disk of the data directory.", float64(free))
 	s.gauge("witan_disk_size_bytes", "Size of the disk of the data directory.", float64(size))
-	s.gauge("witan_disk_required_bytes", "Free space below which writes are refused.", float64(lowSpace(len(n.groups), size)))
+	s.gauge("witan_disk_required_bytes", "Free space below which writes are refused.", float64(lowSpace(len(n.keys.Groups), size)))
 }
 
 func (n *Node) collectWatchers(s samples) {
 	var total watch.Stats
-	add := func(h *watch.Hub) {
+	for _, h := range n.keys.Hubs() {
 		stats := h.Stats()
 		total.Polls += stats.Polls
 		total.Streams += stats.Streams
 		total.Notified += stats.Notified
 		total.Dropped += stats.Dropped
-	}
-	for _, g := range n.groups {
-		add(g.hub)
-	}
-	if n.order != nil {
-		add(n.order.hub)
 	}
 	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams} {
 		s.with("kind", kind).gauge("witan_watchers", "Open watches.", float64(count))
@@ -125,9 +120,9 @@ func (n *Node) collectWatchers(s samples) {
 	s.counter("witan_watchers_dropped_total", "Watches ended because the history could not supply their next event.", total.Dropped)
 }
 
-func (n *Node) collectLog(s samples, g *group) {
+func (n *Node) collectLog(s samples, g *keyspace.Group) {
 	at, _ := replicas{n}.Position(g.Shard)
-	index, applied := g.st.Position()
+	index, applied := g.Store.Position()
 	commit := max(at.Commit, applied) // the two are read at different moments
 	s.gauge("witan_group_last_index", "The last position in the raft log.", float64(at.Last))
 	s.gauge("witan_group_commit_index", "The last position in the raft log known to be committed.", float64(commit))
@@ -136,8 +131,8 @@ func (n *Node) collectLog(s samples, g *group) {
 	s.gauge("witan_group_index", "The index of the group, as in X-Etcd-Index.", float64(index))
 }
 
-func (n *Node) collectStore(s samples, g *group) {
-	stats := g.st.Stats()
+func (n *Node) collectStore(s samples, g *keyspace.Group) {
+	stats := g.Store.Stats()
 	for action, counts := range map[string][2]uint64{
 		"get":              {stats.GetsSuccess, stats.GetsFail},
 		"set":              {stats.SetsSuccess, stats.SetsFail},
@@ -151,20 +146,22 @@ func (n *Node) collectStore(s samples, g *group) {
 			s.with("action", action).with("result", result).counter("witan_store_operations_total", "Operations on this replica.", counts[i])
 		}
 	}
-	_, timed := g.st.Clock()
-	events, oldest := g.st.HistorySize()
+	_, timed := g.Store.Clock()
+	events, oldest := g.Store.HistorySize()
 	s.gauge("witan_store_size_bytes", "Disk space of the group's Badger database.", float64(n.storeBytes(g)))
 	s.gauge("witan_ttl_keys", "Keys and directories with a TTL.", float64(timed))
 	s.counter("witan_ttl_expired_total", "Keys and directories that have expired.", stats.ExpireCount)
-	s.counter("witan_events_total", "Events applied on this replica.", g.hub.Stats().Published)
+	s.counter("witan_events_total", "Events applied on this replica.", g.Hub.Stats().Published)
 	s.gauge("witan_history_events", "Events kept for watches.", float64(events))
 	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
 }
 
-func (n *Node) storeBytes(g *group) int64 { return g.usage.of(groupDir(n.cfg.DataDir, g.id)) }
+func (n *Node) storeBytes(g *keyspace.Group) int64 {
+	return n.storeUsage[g.ID].of(groupDir(n.cfg.DataDir, g.ID))
+}
 
-func (g *group) collectProposals(s samples) {
-	stats := g.proposer.Stats()
+func collectProposals(s samples, g *keyspace.Group) {
+	stats := g.Proposer.Stats()
 	s.counter("witan_proposals_total", "Commands proposed by this member.", stats.Proposed)
 	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", stats.Failed)
 	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(stats.Pending))

@@ -14,13 +14,12 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster/internal/groupclock"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/watch"
 )
 
 // Node is one member of a cluster. Its methods may be called concurrently.
@@ -34,9 +33,7 @@ type Node struct {
 
 	meta      *meta
 	metaGroup *replica.Replica
-	groups    []*group
-	order     *order // of events over several groups; nil with one
-	turn      atomic.Uint64
+	keys      *keyspace.Keyspace
 
 	authLeaseEnd atomic.Int64 // in nanoseconds since started
 	authChanging sync.Mutex   // keeps this member's changes of users and roles from outdating each other
@@ -50,8 +47,9 @@ type Node struct {
 	raftLog   *witnessedLog
 	boot      uint64 // a random number of this process
 
-	latency   latencies
-	raftUsage diskUsage
+	latency    latencies
+	raftUsage  diskUsage
+	storeUsage []diskUsage // by group
 
 	published atomic.Bool        // the cluster has taken the member in with its data
 	panics    *func(string)      // see takePanics
@@ -85,7 +83,7 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 		cfg.Now = time.Now
 	}
 	n := &Node{
-		cfg: cfg, started: time.Now(), life: lifecycle.New(),
+		cfg: cfg, started: time.Now(), life: lifecycle.New(), keys: new(keyspace.Keyspace),
 		log:   cfg.Logger.With().Str("component", "cluster").Logger(),
 		boot:  rand.Uint64(),
 		dials: make(chan dial, 16), strangers: make(chan refusal, 1),
@@ -221,7 +219,7 @@ func (n *Node) openStores(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var frontiers []uint64
+	n.storeUsage = make([]diskUsage, n.id.Groups)
 	for i := range n.id.Groups {
 		o := storeOptions(&n.cfg, n.id, i)
 		o.Room = n.space.makeRoom
@@ -229,27 +227,19 @@ func (n *Node) openStores(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cluster: group %d: %w", i, err)
 		}
-		g := &group{
-			Replica: replica.New(raftlog.KeyShard(i), shared),
-			id:      i, seed: n.id.Seed,
-			halt:    n.halt,
-			log:     n.log.With().Int("group", i).Logger(),
-			st:      st,
-			unread:  replica.Skipped{Log: n.log.With().Int("group", i).Logger()},
-			hub:     watch.NewHub(st, st.Frontier(), n.cfg.tailBytes(n.id.Groups)),
-			latency: n.latency,
-			logged:  newLogSize(logBytes(n.id.Groups, size)),
-		}
-		g.proposer = proposal.New(g.Replica, st, n.id.Boots, n.latency.proposal)
-		n.groups = append(n.groups, g)
-		frontiers = append(frontiers, st.Frontier())
+		n.keys.AddGroup(keyspace.GroupConfig{
+			Replica:   replica.New(raftlog.KeyShard(i), shared),
+			Store:     st,
+			BootCount: n.id.Boots,
+			Lineage:   n.id.Seed,
+			TailBytes: n.cfg.tailBytes(n.id.Groups),
+			LogBytes:  keyspace.LogBytes(n.id.Groups, size),
+			Halt:      func(err error) error { return n.haltGroup(i, err) },
+			Latency:   keyspace.Latency{Proposal: n.latency.proposal, Apply: n.latency.apply, Snapshot: n.latency.snapshot},
+			Log:       n.log,
+		})
 	}
-	if len(n.groups) > 1 {
-		n.order = newOrder(n, frontiers)
-	}
-	for _, g := range n.groups {
-		g.order = n.order
-	}
+	n.keys.MergeGroups(n.cfg.tailBytes(1))
 	return nil
 }
 
@@ -261,36 +251,27 @@ func groupDir(dataDir string, group int) string {
 func (n *Node) startBackground() {
 	ctx, stop := context.WithCancel(context.Background())
 	n.stop = stop
-	for _, g := range n.groups {
-		n.wg.Go(func() { groupclock.Run(ctx, g.Replica, g.st, n.cfg.Now) })
-		n.wg.Go(func() { n.runLogSize(ctx, g) })
-		n.wg.Go(func() {
-			select {
-			case <-g.st.Failed():
-				n.halt(diskError(fmt.Sprintf("group %d", g.id), g.st.Err()))
-			case <-ctx.Done():
-			}
-		})
-	}
+	n.wg.Go(func() { n.keys.Run(ctx, n.cfg.Now) })
 	for _, g := range n.raftGroups() {
 		n.wg.Go(func() { n.runReconcile(ctx, g) })
-		n.wg.Go(func() { n.standAlone(ctx, g) })
+		n.wg.Go(func() { leadership.CampaignIfAlone(ctx, g, n.transport) })
 	}
 	n.wg.Go(func() { n.runPeers(ctx) })
 	n.wg.Go(func() { n.runStrangers(ctx) })
 	n.wg.Go(func() { n.runLeaderLog(ctx) })
 	n.wg.Go(func() { n.runPeerLog(ctx) })
 	n.wg.Go(func() { n.runMemberLog(ctx) })
-	n.wg.Go(func() { n.runBalance(ctx) })
+	balancer := leadership.Balancer{
+		Groups: n.keys.Replicas(), Placement: n.meta.replicas, NameOf: n.nameOf,
+		Transport: n.transport, ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
+	}
+	n.wg.Go(func() { balancer.Run(ctx) })
 	n.wg.Go(func() { n.runAuth(ctx) })
 	n.wg.Go(func() {
 		if err := n.space.run(ctx); err != nil {
 			n.halt(err)
 		}
 	})
-	if n.order != nil {
-		n.wg.Go(func() { n.order.run(ctx) })
-	}
 }
 
 // waits tells what the start waits for.
@@ -306,13 +287,3 @@ func (n *Node) Failed() <-chan error { return n.life.Failed() }
 
 // ClusterID returns the id of the cluster.
 func (n *Node) ClusterID() uint64 { return n.id.ClusterID }
-
-// frontier returns the highest index this member has come to in any group.
-// Whatever a client knows through this member is at or below it.
-func (n *Node) frontier() uint64 {
-	var highest uint64
-	for _, g := range n.groups {
-		highest = max(highest, g.st.Frontier())
-	}
-	return highest
-}

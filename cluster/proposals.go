@@ -14,7 +14,7 @@ func (r replicas) CheckProposal(shard, member uint64, c *peer.Claim, command []b
 	if shard == raftlog.MetaShard {
 		return checkMetaCommand(command)
 	}
-	return proposal.CheckEntry(command, member, c.Boots, r.n.frontier())
+	return proposal.CheckEntry(command, member, c.Boots, r.n.keys.Frontier())
 }
 
 func checkMetaCommand(data []byte) error {

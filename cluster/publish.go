@@ -61,8 +61,10 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if err := replica.ReadIndexAll(ctx, n.raftGroups()); err != nil {
 		return fmt.Errorf("cluster: catch up: %w", err)
 	}
-	if err := n.sealLogs(ctx); err != nil {
-		return err
+	for _, g := range n.keys.Groups {
+		if err := g.DropLogStart(ctx); err != nil {
+			return fmt.Errorf("cluster: group %d: drop the beginning of the log: %w", g.ID, err)
+		}
 	}
 	if err := n.seedAuth(ctx); err != nil {
 		return err

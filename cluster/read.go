@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
@@ -17,20 +18,20 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if refused := cmd.Check(); refused != nil {
 		return n.refuse(refused)
 	}
-	if err := n.reach(ctx, seen); err != nil {
+	if err := n.keys.WaitSeen(ctx, seen); err != nil {
 		return Answer{}, err
 	}
 	if n.readOnly.Load() {
 		return Answer{}, ErrReadOnly
 	}
-	g, refused := n.routeCommand(&cmd)
+	g, refused := n.keys.RouteCommand(&cmd)
 	if refused != nil {
 		return n.refuse(refused)
 	}
-	if n.order != nil {
-		cmd.Floor = max(n.frontier(), seen)
+	if n.keys.Sharded() {
+		cmd.Floor = max(n.keys.Frontier(), seen)
 	}
-	p, err := g.proposer.Do(ctx, &cmd)
+	p, err := g.Proposer.Do(ctx, &cmd)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -47,27 +48,8 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 
 // refuse answers what no log and no store need to see.
 func (n *Node) refuse(e *store.Error) (Answer, error) {
-	e.Index = n.frontier()
+	e.Index = n.keys.Frontier()
 	return Answer{Index: e.Index}, e
-}
-
-// reach returns when this member has come to an index that a client says it has
-// seen. Whatever an answer of this cluster has told was committed by then, so after
-// a ReadIndex in all groups it is here; if it is not, nobody can have seen it, and
-// as a floor it would only burn the numbers below it (design §3).
-//
-// One group needs no floor: its log is the order of all writes.
-func (n *Node) reach(ctx context.Context, seen uint64) error {
-	if n.order == nil || seen <= n.frontier() {
-		return nil
-	}
-	if err := n.readAll(ctx); err != nil {
-		return err
-	}
-	if seen > n.frontier() {
-		return ErrIndexTooHigh
-	}
-	return nil
 }
 
 // Get reads a node. What is in a directory is in the answer's Tree.
@@ -75,27 +57,27 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	if refused := r.Key.Check(); refused != nil {
 		return n.refuse(refused)
 	}
-	if err := n.reach(ctx, r.Seen); err != nil {
+	if err := n.keys.WaitSeen(ctx, r.Seen); err != nil {
 		return Answer{}, err
 	}
 	if r.At != 0 {
 		return n.getAt(ctx, r)
 	}
-	if r.Key.IsRoot() && n.order != nil && r.History == nil {
+	if r.Key.IsRoot() && n.keys.Sharded() && r.History == nil {
 		return n.getRoot(ctx, r)
 	}
-	g := n.route(r.Key)
+	g := n.keys.Route(r.Key)
 	// What a client saw may be of another group. A linearizable read is not
 	// older than anything anybody saw.
-	if r.Quorum || r.Seen > g.st.Frontier() {
+	if r.Quorum || r.Seen > g.Store.Frontier() {
 		if err := g.ReadIndex(ctx); err != nil {
 			return Answer{}, err
 		}
 	}
 	if r.History != nil {
-		return g.revisions(r.Key, *r.History)
+		return revisions(g, r.Key, *r.History)
 	}
-	found, serr := g.st.Read(r.Key, r.Recursive)
+	found, serr := g.Store.Read(r.Key, r.Recursive)
 	_, term, _ := g.Leader()
 	a := Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: term}
 	if serr != nil {
@@ -105,8 +87,8 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 }
 
 // revisions reads a page of the past changes of a key.
-func (g *group) revisions(k store.Key, q store.RevisionQuery) (Answer, error) {
-	page, err := g.st.Revisions(k, q)
+func revisions(g *keyspace.Group, k store.Key, q store.RevisionQuery) (Answer, error) {
+	page, err := g.Store.Revisions(k, q)
 	if err != nil {
 		return Answer{}, fmt.Errorf("cluster: read history: %w", err)
 	}
@@ -121,48 +103,30 @@ const localPatience = 500 * time.Millisecond
 // getRoot reads the root, which spans all groups, as it was at one closed index.
 func (n *Node) getRoot(ctx context.Context, r Read) (Answer, error) {
 	if r.Quorum {
-		if err := n.readAll(ctx); err != nil {
+		if err := n.keys.ReadIndex(ctx); err != nil {
 			return Answer{}, err
 		}
 	}
-	target := max(n.frontier(), r.Seen)
+	target := max(n.keys.Frontier(), r.Seen)
 	if r.Quorum {
 		ctx, cancel := context.WithTimeoutCause(ctx, n.cfg.requestTimeout(), ErrTimeout)
 		defer cancel()
-		if err := n.order.catchUp(ctx, target); err != nil {
+		if err := n.keys.WaitClosed(ctx, target); err != nil {
 			return Answer{}, err
 		}
 	} else {
 		ctx, cancel := context.WithTimeoutCause(ctx, localPatience, ErrTimeout)
 		defer cancel()
-		_ = n.order.catchUp(ctx, target) // without a quorum, older is what there is
+		_ = n.keys.WaitClosed(ctx, target) // without a quorum, older is what there is
 	}
-	at := n.order.merge.Closed()
-	found, serr := store.ReadRoot(n.stores(), r.Recursive, at)
+	at := n.keys.ClosedIndex()
+	found, serr := store.ReadRoot(n.keys.Stores(), r.Recursive, at)
 	if serr != nil {
 		return Answer{Index: at}, serr
 	}
-	_, raftIndex := n.groups[0].st.Position()
-	_, term, _ := n.groups[0].Leader()
+	_, raftIndex := n.keys.Groups[0].Store.Position()
+	_, term, _ := n.keys.Groups[0].Leader()
 	return Answer{Event: found.Event, Tree: found.Tree, Index: at, RaftIndex: raftIndex, Term: term}, nil
-}
-
-// stores returns the stores of all groups.
-func (n *Node) stores() []*store.Store {
-	all := make([]*store.Store, 0, len(n.groups))
-	for _, g := range n.groups {
-		all = append(all, g.st)
-	}
-	return all
-}
-
-// readAll does a ReadIndex in every key group at once.
-func (n *Node) readAll(ctx context.Context) error {
-	var groups []*replica.Replica
-	for _, g := range n.groups {
-		groups = append(groups, g.Replica)
-	}
-	return replica.ReadIndexAll(ctx, groups)
 }
 
 // Healthy returns nil if a quorum of every group answered just now.

@@ -13,6 +13,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -139,7 +140,7 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 	if !n.life.Reached(lifecycle.StartingReplicas) {
 		return errors.New("cluster: this member has not opened its stores yet; try another one or again")
 	}
-	if q.Group < 0 || q.Group >= len(n.groups) {
+	if q.Group < 0 || q.Group >= len(n.keys.Groups) {
 		return &peer.RefusedError{Reason: "cluster: there is no such group"}
 	}
 	// Only one that has started before has had a store: it is known by its data directory, unless this member has not read the table yet.
@@ -152,44 +153,44 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 	if err := n.admit(q.Member, q.Claim); err != nil {
 		return &peer.RefusedError{Reason: err.Error()}
 	}
-	g := n.groups[q.Group]
+	g := n.keys.Groups[q.Group]
 	// What a quorum has is enough for any log. Without a quorum this one's may be, and who asks finds out.
 	if n.life.Reached(lifecycle.Serving) {
 		if err := g.ReadIndex(ctx); err != nil {
-			n.log.Warn().Err(err).Int("group", g.id).Msg("a store is given away that may be behind")
+			n.log.Warn().Err(err).Int("group", g.ID).Msg("a store is given away that may be behind")
 		}
 	}
-	snap, err := g.st.Snapshot()
+	snap, err := g.Store.Snapshot()
 	if err != nil {
 		return err
 	}
 	defer snap.Close()
-	n.log.Info().Str("member", peer.Target(q.Member)).Int("group", g.id).Msg("a member that lost a store gets this one's")
+	n.log.Info().Str("member", peer.Target(q.Member)).Int("group", g.ID).Msg("a member that lost a store gets this one's")
 	return snap.WriteTo(w, ctx.Done())
 }
 
 // checkStore makes sure that the log goes on from the store of a group. It is
 // called before the replica starts, because Dragonboat panics otherwise.
-func (n *Node) checkStore(g *group, log raftio.ILogDB) error {
+func (n *Node) checkStore(g *keyspace.Group, log raftio.ILogDB) error {
 	if !n.nh.HasNodeInfo(g.Shard, n.id.MemberID) {
 		return nil
 	}
 	snapshot, err := log.GetSnapshot(g.Shard, n.id.MemberID)
 	if err != nil {
-		return fmt.Errorf("cluster: group %d: read the raft log: %w; %s", g.id, err, lossAdvice)
+		return fmt.Errorf("cluster: group %d: read the raft log: %w; %s", g.ID, err, lossAdvice)
 	}
-	dir := groupDir(n.cfg.DataDir, g.id)
-	applied := g.st.Applied()
+	dir := groupDir(n.cfg.DataDir, g.ID)
+	applied := g.Store.Applied()
 	behind := applied < snapshot.OnDiskIndex && !hasImage(&snapshot)
-	if behind || applied == 0 && snapshot.OnDiskIndex == 0 && g.st.Seed() != n.id.Seed {
+	if behind || applied == 0 && snapshot.OnDiskIndex == 0 && g.Store.Seed() != n.id.Seed {
 		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, snapshot.OnDiskIndex)
 		if err := store.Condemn(dir, reason); err != nil {
 			return err
 		}
 		return fmt.Errorf("cluster: group %d: %s: what is in between only other members have; start this member when another one runs, which gives it its store, or %s",
-			g.id, reason, lossAdvice)
+			g.ID, reason, lossAdvice)
 	}
-	return g.st.Acquit()
+	return g.Store.Acquit()
 }
 
 // hasImage reports whether a snapshot that came from another member still holds
@@ -212,7 +213,7 @@ func hasImage(s *raftpb.Snapshot) bool {
 const imageBegins = 64 << 10
 
 // rebuiltAt reports whether the store of a group was rebuilt where it stands, behind the end of the log.
-func (n *Node) rebuiltAt(g *group) bool {
-	at, rebuilt := n.id.Rebuilt[g.id]
-	return rebuilt && at == g.st.Applied()
+func (n *Node) rebuiltAt(g *keyspace.Group) bool {
+	at, rebuilt := n.id.Rebuilt[g.ID]
+	return rebuilt && at == g.Store.Applied()
 }

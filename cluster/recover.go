@@ -33,7 +33,7 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 	}
 	var tails [][]loggedEntry
 	for g := 0; g < id.Groups && keepUncommitted; g++ {
-		tail, readErr := a.entriesFrom(g, a.groups[g].st.Applied()+1)
+		tail, readErr := a.entriesFrom(g, a.keys.Groups[g].Store.Applied()+1)
 		tails, err = append(tails, tail), errors.Join(err, readErr)
 	}
 	if err := errors.Join(err, a.close()); err != nil {

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
 )
@@ -205,7 +206,7 @@ func (f *filler) fill(ctx context.Context, c *Config, in *store.BackupReader, fi
 		if err != nil {
 			return "", err
 		}
-		if err := f.seeders[groupOf(n.Key, f.groups)].Add(&n); err != nil {
+		if err := f.seeders[keyspace.GroupOf(n.Key, f.groups)].Add(&n); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}

@@ -13,12 +13,12 @@ import (
 // What builds for the torture suite can be asked to do, and releases cannot (design §9).
 
 // Groups returns how many key groups there are.
-func (n *Node) Groups() int { return len(n.groups) }
+func (n *Node) Groups() int { return len(n.keys.Groups) }
 
 // Lead asks the leader of a key group, whoever that is, to hand over to this
 // member, and waits until it has or ctx ends.
 func (n *Node) Lead(ctx context.Context, group int) error {
-	g := n.groups[group]
+	g := n.keys.Groups[group]
 	_, _, changed := g.Leader()
 	if g.IsLeader() {
 		return nil
@@ -41,10 +41,10 @@ func (n *Node) Lead(ctx context.Context, group int) error {
 // raft log before it, and compacts the group's database. It returns the raft
 // index of the snapshot, 0 if there is one at that place already.
 func (n *Node) Snapshot(ctx context.Context, group int) (uint64, error) {
-	g := n.groups[group]
+	g := n.keys.Groups[group]
 	index, err := n.nh.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
 	if err != nil && !errors.Is(err, dragonboat.ErrRejected) {
 		return 0, fmt.Errorf("cluster: group %d: snapshot: %w", group, err)
 	}
-	return index, g.st.Compact()
+	return index, g.Store.Compact()
 }

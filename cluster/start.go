@@ -7,6 +7,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -47,7 +48,7 @@ func (n *Node) startRaft() error {
 	if err := n.startMeta(t); err != nil {
 		return err
 	}
-	for _, g := range n.groups {
+	for _, g := range n.keys.Groups {
 		if err := n.startGroup(g, t); err != nil {
 			return err
 		}
@@ -75,30 +76,29 @@ func (n *Node) startMetaWith(t timing, machine sm.CreateStateMachineFunc) error 
 	return nil
 }
 
-func (n *Node) startGroup(g *group, t timing) error {
+func (n *Node) startGroup(g *keyspace.Group, t timing) error {
 	members, join, err := n.initialMembers(g.Shard)
 	if err != nil {
 		return err
 	}
-	if (members != nil || join) && g.st.Applied() > 0 {
-		return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", g.id, n.cfg.DataDir, lossAdvice)
+	if (members != nil || join) && g.Store.Applied() > 0 {
+		return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", g.ID, n.cfg.DataDir, lossAdvice)
 	}
 	if err := n.checkStore(g, n.raftLog); err != nil {
 		return err
 	}
-	machine := func(uint64, uint64) sm.IOnDiskStateMachine { return &keyMachine{g: g} }
-	if err := n.nh.StartOnDiskReplica(members, join, machine, shardConfig(&n.cfg, n.id, t, g.Shard)); err != nil {
-		return fmt.Errorf("cluster: start group %d: %w", g.id, err)
+	if err := n.nh.StartOnDiskReplica(members, join, g.NewStateMachine, shardConfig(&n.cfg, n.id, t, g.Shard)); err != nil {
+		return fmt.Errorf("cluster: start group %d: %w", g.ID, err)
 	}
 	// Dragonboat says nothing when the log ends before the store does, and
 	// then swallows new entries up to there (engine §0.4).
 	logReader, err := n.nh.GetLogReader(g.Shard)
 	if err != nil {
-		return fmt.Errorf("cluster: group %d: %w", g.id, err)
+		return fmt.Errorf("cluster: group %d: %w", g.ID, err)
 	}
-	if _, last := logReader.GetRange(); last < g.st.Applied() && !n.rebuiltAt(g) {
+	if _, last := logReader.GetRange(); last < g.Store.Applied() && !n.rebuiltAt(g) {
 		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
-			g.id, n.cfg.DataDir, last, g.st.Applied(), lossAdvice)
+			g.ID, n.cfg.DataDir, last, g.Store.Applied(), lossAdvice)
 	}
 	g.Attach(n.nh)
 	return nil
@@ -124,9 +124,9 @@ func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Targe
 
 // appliedOnDisk returns up to which log entry the state of a shard's replica is on the disk.
 func (n *Node) appliedOnDisk(shard uint64) uint64 {
-	for _, g := range n.groups {
+	for _, g := range n.keys.Groups {
 		if g.Shard == shard {
-			return g.st.Applied()
+			return g.Store.Applied()
 		}
 	}
 	return 0 // the meta group has its state in memory

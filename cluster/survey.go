@@ -101,8 +101,8 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 		return err
 	}
 	s.ClusterID, s.Self, s.Members = id.ClusterID, s.open.meta.table.Members[id.MemberID].Member, s.open.meta.members()
-	for _, g := range s.open.groups {
-		s.Indexes = append(s.Indexes, g.st.Frontier())
+	for _, g := range s.open.keys.Groups {
+		s.Indexes = append(s.Indexes, g.Store.Frontier())
 	}
 	log, err := s.open.nh.GetLogReader(raftlog.MetaShard)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 
 // applied returns the log position that a key group's store has.
 func (s *Survivor) applied(group int) uint64 {
-	_, raftIndex := s.open.groups[group].st.Position()
+	_, raftIndex := s.open.keys.Groups[group].Store.Position()
 	return raftIndex
 }
 
@@ -139,7 +139,7 @@ func (s *Survivor) findMissing(group int, best *Survivor) error {
 		Scope: store.Scope{Recursive: true, Hidden: true}, Events: logPage, Bytes: 1 << 20,
 	}
 	for q.From <= q.To {
-		events, next, err := best.open.groups[group].st.ReadHistory(q)
+		events, next, err := best.open.keys.Groups[group].Store.ReadHistory(q)
 		if cleared := new(store.Error); errors.As(err, &cleared) && cleared.Code == store.CodeEventIndexCleared {
 			s.Missing.Count += (q.To-q.From)/uint64(len(s.Indexes)) + 1
 			s.Missing.Estimate = true

@@ -11,6 +11,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -107,7 +108,7 @@ func (r *DirReport) verifyLog(c *Config, id *identity) (err error) {
 	}
 	var faults []error
 	for i := range r.Groups {
-		if err := a.lookAtLog(t, a.groups[i], &r.Groups[i]); err != nil {
+		if err := a.lookAtLog(t, a.keys.Groups[i], &r.Groups[i]); err != nil {
 			faults = append(faults, fmt.Errorf("cluster: group %d: %w", i, err))
 		}
 	}
@@ -116,7 +117,7 @@ func (r *DirReport) verifyLog(c *Config, id *identity) (err error) {
 }
 
 // lookAtLog reads the log of one group. Nothing of it is applied.
-func (a *aside) lookAtLog(t timing, g *group, r *GroupReport) error {
+func (a *aside) lookAtLog(t timing, g *keyspace.Group, r *GroupReport) error {
 	members, join, err := a.initialMembers(g.Shard)
 	if err != nil {
 		return err

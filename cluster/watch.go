@@ -13,29 +13,11 @@ func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answ
 		a, err := n.refuse(refused)
 		return nil, a, err
 	}
-	g := n.route(req.Key)
-	hub, now := g.hub, g.st.Frontier()
-	if req.Key.IsRoot() && n.order != nil {
-		hub, now = n.order.hub, n.frontier()
-	}
-	fromNow := req.From == 0
-	if fromNow {
-		// Now is what a read here shows, which the hub may be about to hear
-		// of: what was written before is not news.
-		req.From = now + 1
-	}
-	w, err := hub.Watch(req)
+	w, index, err := n.keys.Watch(req)
 	if err != nil {
-		return nil, Answer{Index: hub.Last()}, err
+		return nil, Answer{Index: index}, err
 	}
-	if n.order != nil {
-		n.order.wake()
-	}
-	a := Answer{Index: now}
-	if !fromNow {
-		a.Index = max(now, w.Index())
-	}
-	_, a.RaftIndex = g.st.Position()
-	_, a.Term, _ = g.Leader()
-	return w, a, nil
+	g := n.keys.Route(req.Key)
+	_, raftIndex := g.Store.Position()
+	return w, Answer{Index: index, RaftIndex: raftIndex, Term: g.Term()}, nil
 }

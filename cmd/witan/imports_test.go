@@ -83,7 +83,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
@@ -116,6 +116,16 @@ func rooms() map[string]room {
 			ours:   []string{"store", "cluster/internal/proposal", "cluster/internal/replica"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "it only proposes advances",
+		},
+		"cluster/internal/keyspace": {
+			ours:   []string{"store", "watch", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it knows keys and groups, and nothing of members",
+		},
+		"cluster/internal/leadership": {
+			ours:   []string{"cluster/peer", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it moves leaders and knows no keys",
 		},
 		"cluster/discovery": {
 			ours:   []string{"cluster"},

@@ -1,0 +1,82 @@
+package leadership
+
+import (
+	"context"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// Times of the Balancer, in election timeouts.
+const (
+	balanceEvery = 2
+	// minUptime is how long a member must have been alive before it is made a leader. A member
+	// that has just started is behind, and a transfer to it would only delay writes.
+	minUptime = 10
+)
+
+// Balancer spreads the leaders of the key groups evenly. Each member runs one, and gives one group
+// away when it leads at least two more than another member. All fields are required.
+type Balancer struct {
+	Groups          []*replica.Replica         // the key groups, by number
+	Placement       func(group int) []uint64   // the members that have a replica of a group
+	NameOf          func(member uint64) string // for the log
+	Transport       *peer.Transport
+	ElectionTimeout time.Duration
+	Log             zerolog.Logger
+}
+
+// Run balances until ctx ends.
+func (b *Balancer) Run(ctx context.Context) {
+	ticker := time.NewTicker(balanceEvery * b.ElectionTimeout)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			b.balance(ctx)
+		}
+	}
+}
+
+// balance transfers at most one group: the last that this member leads.
+func (b *Balancer) balance(ctx context.Context) {
+	led := make(map[uint64]int) // number of groups, by leader
+	group := -1
+	for i, r := range b.Groups {
+		leader, _, _ := r.Leader()
+		led[leader]++
+		if leader == r.Self {
+			group = i
+		}
+	}
+	if group < 0 {
+		return
+	}
+	r := b.Groups[group]
+	for _, target := range b.Placement(group) {
+		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) {
+			moved := r.TransferLeader(target, b.ElectionTimeout)
+			b.Log.Info().Int("group", group).Str("to", b.NameOf(target)).Bool("moved", moved).
+				Msg("leadership given away to spread the load")
+			return
+		}
+	}
+}
+
+// canLead reports whether a member has been alive for minUptime and accepts a connection now.
+// The probe is needed because a stopped member counts as alive for five more seconds, and a leader
+// drops proposals while it tries to transfer.
+func (b *Balancer) canLead(ctx context.Context, member uint64) bool {
+	since, alive := b.Transport.Alive(member)
+	if !alive || time.Since(since) < minUptime*b.ElectionTimeout {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
+	defer cancel()
+	return b.Transport.Probe(ctx, member) == nil
+}

@@ -1,0 +1,53 @@
+// Package leadership places the leaders of raft groups where raft alone would be slow or uneven:
+// at the start of a single member, across a running cluster, and when a member stops.
+package leadership
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+const (
+	campaignInterval = 10 * time.Millisecond
+	handOverTimeout  = time.Second            // for all groups together
+	transferTimeout  = 300 * time.Millisecond // for one group and one target
+)
+
+// CampaignIfAlone starts an election at once if this member is the only voter of r. Dragonboat
+// would wait a whole election timeout first. It returns when the group has a leader, when it turns
+// out to have other voters, or when ctx ends.
+func CampaignIfAlone(ctx context.Context, r *replica.Replica, transport *peer.Transport) {
+	ticker := time.NewTicker(campaignInterval)
+	defer ticker.Stop()
+	for range ticker.C {
+		if leader, _, _ := r.Leader(); leader != 0 || ctx.Err() != nil {
+			return
+		}
+		switch voters := r.Voters(); {
+		case len(voters) == 0: // nothing applied yet
+		case len(voters) == 1 && voters[0] == r.Self:
+			transport.Stand(r.Shard)
+		default:
+			return
+		}
+	}
+}
+
+// HandOver transfers each group that this member leads to the first of targets that is alive and
+// accepts, so that clients need not wait for an election. It gives up after a second.
+func HandOver(replicas []*replica.Replica, targets []uint64, transport *peer.Transport) {
+	deadline := time.Now().Add(handOverTimeout)
+	for _, r := range replicas {
+		for _, target := range targets {
+			if !r.IsLeader() || time.Now().After(deadline) {
+				break
+			}
+			if _, alive := transport.Alive(target); alive {
+				r.TransferLeader(target, min(time.Until(deadline), transferTimeout))
+			}
+		}
+	}
+}
