@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 )
 
-// TestCloseDuringRequests is for the race detector: without raftlog.Host's lock it
-// sees calls use what Close clears. The crash itself is rare.
+// TestCloseDuringRequests is for the race detector. Without the lock in raftlog.Host, requests read
+// fields that Close clears. The resulting crash is too rare to test for.
 func TestCloseDuringRequests(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})

@@ -39,11 +39,11 @@ type Config struct {
 	DataDir string // made with mode 0700 if missing
 	Token   string // --initial-cluster-token, part of the ids
 
-	// InitialCluster and Join are looked at once, when the data directory is empty.
+	// InitialCluster and Join are used only while the data directory is empty.
 	InitialCluster []Peer
 	Join           JoinMode // "" is JoinNew
-	// ReplaceLostSelf lets a member with JoinAuto that finds itself known to
-	// the cluster but without its data take its own place under a new id.
+	// ReplaceLostSelf applies to JoinAuto. If the cluster knows this member but its data is gone,
+	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
 
 	mistaken bool // it founded a cluster once and was told that there is one
@@ -52,8 +52,8 @@ type Config struct {
 	// members would not be a quorum.
 	StrictReconfig bool
 
-	// ForceNewCluster makes the member go on alone with the data it has, when
-	// the others are lost for good (contract §5.7).
+	// ForceNewCluster makes this member the only one of its cluster, with the data it has. It is
+	// for when the others are permanently lost (contract §5.7).
 	ForceNewCluster bool
 
 	ListenPeerURLs      []string
@@ -64,25 +64,26 @@ type Config struct {
 	Groups       int // key groups; fixed when the cluster is made (design §3)
 	EventHistory int // events kept per group for watchers that ask for the past
 
-	// MemoryLimit is how many bytes of memory the whole process may use, for
-	// this node and for those who use it. 0 means as much as is of use.
+	// MemoryLimit is the memory in bytes that the whole process may use, including the API. 0 means
+	// no limit.
 	MemoryLimit int64
 
 	SnapshotCount   uint64        // log entries between snapshots
 	Heartbeat       time.Duration // between a leader's heartbeats
 	ElectionTimeout time.Duration // without a leader until a member stands for election, on average
 
-	// Waiting hears in words what the start waits for, whenever that changes. It must not block and may be nil.
+	// Waiting is called during Open with a description of what the start is waiting for. It must
+	// not block, and may be nil.
 	Waiting func(what string)
 
-	// Now is what group clocks are measured with (design §5); nil means time.Now.
+	// Now is the time source of the group clocks (design §5). nil means time.Now.
 	Now func() time.Time
 
 	Logger  zerolog.Logger
 	Version string // served on the peer port
 }
 
-// DefaultConfig returns etcd's defaults and ours for what etcd does not have.
+// DefaultConfig returns the default settings. They are etcd's where etcd has the setting.
 func DefaultConfig() Config {
 	return Config{
 		Name:            "default",
@@ -100,7 +101,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// validate reports every fault at once.
+// validate reports all invalid settings in one error.
 func (c *Config) validate() error {
 	var faults []error
 	fault := func(wrong bool, format string, args ...any) {
@@ -123,8 +124,8 @@ func (c *Config) validate() error {
 	return errors.Join(faults...)
 }
 
-// requestTimeout is how long a request may take: 5 s and two elections, as
-// etcd's (contract §1.13).
+// requestTimeout is how long a request may take: 5 s plus two election timeouts, as in etcd
+// (contract §1.13).
 func (c *Config) requestTimeout() time.Duration {
 	return 5*time.Second + 2*c.ElectionTimeout
 }

@@ -1,7 +1,6 @@
 package cluster
 
-// ProposeRaw puts bytes into the log of a key group, or with -1 of the meta group,
-// as somebody who speaks raft to a member can.
+// ProposeRaw proposes arbitrary bytes to a key group, or to the meta group if group is -1.
 func (n *Node) ProposeRaw(group int, entry []byte) error {
 	g := n.metaGroup
 	if group >= 0 {
@@ -25,5 +24,5 @@ func (n *Node) FreezeMeta() (thaw func()) {
 	return n.meta.mu.Unlock
 }
 
-// LocalPatience is how long a plain read of the root waits for the other groups.
-const LocalPatience = localPatience
+// RootReadWait is how long a plain read of the root waits for the other groups.
+const RootReadWait = rootReadWait

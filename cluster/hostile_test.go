@@ -20,7 +20,7 @@ import (
 
 var hostileBatches = flag.Int("hostile-batches", 2000, "how many batches TestHostileMember sends")
 
-// hostile is somebody who has a member's data directory, and sends what it likes to the others.
+// hostile is an attacker with a member's data directory, who sends arbitrary raft messages.
 type hostile struct {
 	*peer.Transport
 	cluster, self uint64
@@ -53,7 +53,7 @@ func newHostile(t *testing.T, c *clustertest.Cluster, i int, rng *rand.Rand) *ho
 	return h
 }
 
-// number returns one that is on some edge.
+// number returns a value at or next to a boundary.
 func (h *hostile) number() uint64 {
 	edges := []uint64{0, 1, 2, 3, 5, 8, 12, 20, 1 << 20, 1 << 32, 1 << 62, 1 << 63, 1<<64 - 1}
 	return edges[h.rng.IntN(len(edges))] + uint64(h.rng.IntN(3)) - 1
@@ -74,7 +74,7 @@ func (h *hostile) entry(index, term uint64) pb.Entry {
 	return e
 }
 
-// message returns one of any type, to any group, with anything in it.
+// message returns a raft message with a random type, group and content.
 func (h *hostile) message(to uint64) pb.Message {
 	m := pb.Message{
 		Type: pb.MessageType(h.rng.IntN(33) - 2), From: h.self, To: to, ShardID: uint64(h.rng.IntN(5)),
@@ -86,7 +86,7 @@ func (h *hostile) message(to uint64) pb.Message {
 	}
 	if h.rng.IntN(4) == 0 {
 		if m.LogIndex > 3 && m.LogIndex < 100 {
-			m.LogIndex += 1000 // entries that fit would be taken: whoever leads may do that
+			m.LogIndex += 1000 // raft rightly accepts matching entries from a leader
 		}
 		for i := range uint64(h.rng.IntN(4)) {
 			m.Entries = append(m.Entries, h.entry(m.LogIndex+1+i, m.Term))
@@ -109,8 +109,8 @@ func (h *hostile) chunk(to uint64) pb.Chunk {
 	return c
 }
 
-// harass sends a member batches and parts of snapshots.
-func (h *hostile) harass(t *testing.T, to uint64, batches int) {
+// flood sends a member batches and parts of snapshots.
+func (h *hostile) flood(t *testing.T, to uint64, batches int) {
 	t.Helper()
 	conn, err := h.GetConnection(t.Context(), peer.Target(to))
 	if err != nil {
@@ -138,10 +138,10 @@ func (h *hostile) sendChunk(t *testing.T, to uint64) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SendChunk(h.chunk(to)) // it may have been thrown out before the end
+	_ = conn.SendChunk(h.chunk(to)) // the receiver may have closed the connection
 }
 
-// TestHostileMember: whatever one of three members sends, the two others run, and go on together when it is silent.
+// Two of three members survive any messages from the third, and accept writes again when it stops.
 func TestHostileMember(t *testing.T) {
 	const seed = 20261219 // the same messages each time
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})
@@ -151,7 +151,7 @@ func TestHostileMember(t *testing.T) {
 	c.Stop(2)
 	h := newHostile(t, c, 2, rand.New(rand.NewPCG(seed, 1)))
 	for _, n := range c.Nodes[:2] {
-		h.harass(t, n.Status().ID, *hostileBatches/2)
+		h.flood(t, n.Status().ID, *hostileBatches/2)
 	}
 	_ = h.Close()
 	for i, n := range c.Nodes[:2] {

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// TestDeepKeys asks for a key that is too deep in every way there is.
+// TestDeepKeys checks that writes, reads and watches refuse a key that is too deep.
 func TestDeepKeys(t *testing.T) {
 	n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
 	deepest := strings.Repeat("/d", store.MaxDepth)
@@ -51,8 +51,8 @@ func mustPosition(n *cluster.Node) (index, raftIndex uint64) {
 	return g.Index, g.RaftIndex
 }
 
-// TestUnreadableEntries puts entries into the logs that no member can have made.
-// All members pass them over, before and after a restart, and go on.
+// TestUnreadableEntries puts invalid entries into the logs. All members skip them, before and after
+// a restart.
 func TestUnreadableEntries(t *testing.T) {
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	good := store.Command{Op: store.OpSet, Key: store.ParseKey("/a"), Value: "v"}
@@ -61,9 +61,9 @@ func TestUnreadableEntries(t *testing.T) {
 		{0xff},
 		{1, 99},
 		append([]byte{byte(len(encoded))}, encoded[:len(encoded)-1]...),
-		append(append([]byte{byte(len(encoded))}, encoded...), 1, 0), // what can be read of it is not done either
+		append(append([]byte{byte(len(encoded))}, encoded...), 1, 0), // its valid first command must not be applied
 	}
-	// Only a leader's own process gets them into the log.
+	// Propose on the leader, because it would refuse these entries from another member.
 	skipped := func(n *cluster.Node) uint64 { return n.Status().Groups[0].Skipped }
 	propose := func(group int, entry []byte, count func(*cluster.Node) uint64) {
 		t.Helper()

@@ -142,25 +142,6 @@ func TestSnapshotInstall(t *testing.T) {
 	})
 }
 
-func TestLeaderStops(t *testing.T) {
-	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	leader, ok := c.Nodes[0].Leader()
-	if !ok {
-		t.Fatal("no leader")
-	}
-	for i, n := range c.Nodes {
-		if n.Status().ID == leader.ID {
-			c.Stop(i)
-		}
-	}
-	for _, n := range c.Nodes {
-		if n != nil {
-			mustPut(t, n, "/k", "v")
-		}
-	}
-}
-
 func TestRootOverGroups(t *testing.T) {
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
@@ -170,9 +151,10 @@ func TestRootOverGroups(t *testing.T) {
 			a := mustPut(t, c.Nodes[i%3], fmt.Sprintf("/k%d", i), "v")
 			begun := time.Now()
 			got := mustGet(t, c.Nodes[i%3], cluster.Read{Key: store.ParseKey("/")})
-			// A plain read shows the member's own write, unless it has waited for it in vain.
+			// A plain read shows the member's own write, unless its wait for the closed index timed
+			// out.
 			shown := slices.ContainsFunc(got.Event.Node.Nodes, func(n *store.Node) bool { return n.Key == a.Event.Node.Key })
-			if shown != (got.Index >= a.Index) || !shown && time.Since(begun) < cluster.LocalPatience {
+			if shown != (got.Index >= a.Index) || !shown && time.Since(begun) < cluster.RootReadWait {
 				t.Fatalf("after write %d at %d the root shows %d nodes at %d", i, a.Index, len(got.Event.Node.Nodes), got.Index)
 			}
 			last = max(last, a.Index)
@@ -249,8 +231,8 @@ func TestRootWatchOverGroups(t *testing.T) {
 	})
 }
 
-// What a client has seen through one member has a lower index than what it
-// then writes through another, if it says so. What nobody can have seen raises nothing.
+// A write gets a higher index than the client has seen through another member. An index that no
+// member has reached is refused.
 func TestSeenRaisesTheFloor(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
@@ -262,7 +244,7 @@ func TestSeenRaisesTheFloor(t *testing.T) {
 			t.Fatalf("index %d (%v) after %d was seen", a.Index, err, seen)
 		}
 		if a.Index > seen+uint64(2*4) {
-			t.Fatalf("index %d after %d: numbers are burnt", a.Index, seen)
+			t.Fatalf("index %d after %d: indexes are wasted", a.Index, seen)
 		}
 		seen = a.Index
 	}
@@ -276,8 +258,8 @@ func TestSeenRaisesTheFloor(t *testing.T) {
 	}
 }
 
-// With one group the log is the order, whatever clients say.
-func TestSeenIsNoMatterToOneGroup(t *testing.T) {
+// With one group the log alone orders writes.
+func TestOneGroupIgnoresSeen(t *testing.T) {
 	t.Parallel()
 	n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
 	first := mustPut(t, n, "/a", "v").Index
@@ -327,20 +309,6 @@ func TestTTLExpires(t *testing.T) {
 	})
 }
 
-// A member that is going down is still asked who it is: by those who watch it, and by its own parts.
-func TestStatusOfAStoppedMember(t *testing.T) {
-	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 1})
-	n := c.Nodes[0]
-	if s := n.Status(); len(s.Meta.Voters) != 1 || len(s.Groups[0].Voters) != 1 {
-		t.Errorf("the voters are %v and %v, want this member", s.Meta.Voters, s.Groups[0].Voters)
-	}
-	c.Stop(0)
-	if s := n.Status(); len(s.Meta.Voters) != 0 || len(s.Groups[0].Voters) != 0 {
-		t.Errorf("the voters are %v and %v, and nothing runs", s.Meta.Voters, s.Groups[0].Voters)
-	}
-}
-
 // A member that lost its data is not let in again under its old id.
 func TestWipedMemberIsRefused(t *testing.T) {
 	t.Parallel()
@@ -354,4 +322,34 @@ func TestWipedMemberIsRefused(t *testing.T) {
 		t.Fatal("it started")
 	}
 	t.Log(err)
+}
+
+// TestLongHeartbeats starts members whose ticks are longer than some internal timeouts, and members
+// with the shortest possible tick.
+func TestLongHeartbeats(t *testing.T) {
+	for _, tt := range []struct {
+		members   int
+		heartbeat time.Duration
+	}{
+		{1, time.Millisecond}, {1, 1500 * time.Millisecond}, {1, 10 * time.Second}, {3, time.Millisecond}, {3, 1100 * time.Millisecond},
+	} {
+		t.Run(tt.heartbeat.String(), func(t *testing.T) {
+			t.Parallel()
+			c := clustertest.Prepare(t, clustertest.Options{Members: tt.members})
+			all := make([]int, tt.members)
+			for i := range all {
+				all[i] = i
+				c.Config(i).Heartbeat, c.Config(i).ElectionTimeout = tt.heartbeat, 5*tt.heartbeat
+			}
+			c.Restart(all...)
+			for i, n := range c.Nodes {
+				mustPut(t, n, "/a", "b")
+				mustGet(t, c.Nodes[(i+1)%len(all)], cluster.Read{Quorum: true})
+			}
+			// This makes further requests, with their own timeouts, in every group.
+			if _, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"}); err != nil {
+				t.Errorf("add a member: %v", err)
+			}
+		})
+	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 )
 
-// lines is a log to look into.
+// lines is a log that a test can search.
 type lines struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -43,40 +43,40 @@ func (l *lines) with(parts ...string) []string {
 	return found
 }
 
-// keepLog gives a member that is not started a log to look into.
+// keepLog records the log of a member. Call it before the member starts.
 func keepLog(c *clustertest.Cluster, i int) *lines {
 	l := new(lines)
 	c.Config(i).Logger = zerolog.New(l)
 	return l
 }
 
-// TestQuorumInLog looks at what a survivor tells when the others go and come back.
+// TestQuorumInLog checks the log of one member while the others stop and return.
 func TestQuorumInLog(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
 	log := keepLog(c, 0)
 	c.Restart(0, 1, 2)
-	told := func(parts ...string) {
+	awaitLine := func(parts ...string) {
 		t.Helper()
 		clustertest.Eventually(t, strings.Join(parts, " … "), func() bool { return len(log.with(parts...)) > 0 })
 	}
-	told(" leads now")
-	starting := len(log.with("a member cannot be reached")) // as it may be for long on a busy machine
+	awaitLine(" leads now")
+	starting := len(log.with("a member cannot be reached")) // a slow start may have logged some
 	if _, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"}); err != nil {
 		t.Fatal(err)
 	}
 	c.Stop(1)
 	c.Stop(2)
-	told(`"level":"warn"`, "the quorum is lost", `"m1=`, `"m2=`, "--force-new-cluster")
+	awaitLine(`"level":"warn"`, "the quorum is lost", `"m1=`, `"m2=`, "--force-new-cluster")
 	if found := log.with("the quorum is lost", "127.0.0.1:1 ("); len(found) > 0 {
 		t.Errorf("a member that has never been started counts for no quorum:\n%s", found)
 	}
-	told("a member cannot be reached", `"name":"m1"`)
-	told("a member cannot be reached", `"name":"m2"`)
+	awaitLine("a member cannot be reached", `"name":"m1"`)
+	awaitLine("a member cannot be reached", `"name":"m2"`)
 	c.Restart(1, 2)
-	told("there is a quorum and a leader again")
-	told("a member can be reached again", `"name":"m1"`)
-	told("a member can be reached again", `"name":"m2"`)
+	awaitLine("there is a quorum and a leader again")
+	awaitLine("a member can be reached again", `"name":"m1"`)
+	awaitLine("a member can be reached again", `"name":"m2"`)
 	for once, most := range map[string]int{"the quorum is lost": 2, "there is a quorum and a leader again": 2, "a member cannot be reached": 3 + starting} {
 		if found := log.with(once); len(found) > most {
 			t.Errorf("%d lines, one for each change is enough:\n%s", len(found), strings.Join(found, ""))
@@ -84,7 +84,7 @@ func TestQuorumInLog(t *testing.T) {
 	}
 }
 
-// TestMembersInLog looks at what every member tells of a change that one was asked for.
+// TestMembersInLog checks that a member logs changes that were made through another member.
 func TestMembersInLog(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 2})
@@ -94,15 +94,15 @@ func TestMembersInLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := func(what string) {
+	awaitLine := func(what string) {
 		t.Helper()
 		clustertest.Eventually(t, what, func() bool { return len(log.with(what, "127.0.0.1:1")) == 1 })
 	}
-	told("a member was added") // of what has ended by then nothing would be told
+	awaitLine("a member was added") // wait for it: a member that comes and goes quickly is not logged
 	if err := c.Nodes[0].RemoveMember(t.Context(), m.ID); err != nil {
 		t.Fatal(err)
 	}
-	told("a member was removed")
+	awaitLine("a member was removed")
 }
 
 // TestFounderWithOtherSettings starts one of three founders with a list or a
@@ -158,7 +158,7 @@ func TestFounderWithOtherSettings(t *testing.T) {
 	}
 }
 
-// waitFor returns a Config.Waiting that closes done when it hears of what.
+// waitFor returns a Config.Waiting that closes done at the first text that contains what.
 func waitFor(what string, done chan struct{}) func(string) {
 	var once sync.Once
 	return func(text string) {

@@ -1,58 +1,29 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 )
 
-// Do makes a change and answers once it is applied on this member, with the
-// event and the positions. seen is the highest index the client knows of, 0 if
-// it does not say.
-func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, error) {
-	if refused := cmd.Check(); refused != nil {
-		return n.refuse(refused)
-	}
-	if err := n.keys.WaitSeen(ctx, seen); err != nil {
-		return Answer{}, err
-	}
-	if n.readOnly.Load() {
-		return Answer{}, ErrReadOnly
-	}
-	g, refused := n.keys.RouteCommand(&cmd)
-	if refused != nil {
-		return n.refuse(refused)
-	}
-	if n.keys.Sharded() {
-		cmd.Floor = max(n.keys.Frontier(), seen)
-	}
-	p, err := g.Proposer.Do(ctx, &cmd)
-	if err != nil {
-		return Answer{}, err
-	}
-	_, term, _ := g.Leader()
-	a := Answer{Event: p.Event, Batch: p.Batch, Index: p.Index, RaftIndex: p.RaftIndex, Term: term}
-	if p.Err != nil {
-		return a, p.Err
-	}
-	if a.Event == nil && a.Batch == nil {
-		return a, ErrTimeout // done at an earlier try, and what it did is no longer known
-	}
-	return a, nil
+// Read is a request for Get.
+type Read struct {
+	Key       store.Key
+	Recursive bool
+	Quorum    bool   // linearizable, by ReadIndex; otherwise from local state
+	Seen      uint64 // the client's X-Etcd-Index: the answer is not older (design §3)
+	At        uint64 // read the tree as it was right after this index; 0 means now
+
+	// History, if set, asks for the past changes of the key and not for its node.
+	History *store.RevisionQuery
 }
 
-// refuse answers what no log and no store need to see.
-func (n *Node) refuse(e *store.Error) (Answer, error) {
-	e.Index = n.keys.Frontier()
-	return Answer{Index: e.Index}, e
-}
-
-// Get reads a node. What is in a directory is in the answer's Tree.
+// Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller
+// must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
 func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	if refused := r.Key.Check(); refused != nil {
 		return n.refuse(refused)
@@ -67,38 +38,36 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 		return n.getRoot(ctx, r)
 	}
 	g := n.keys.Route(r.Key)
-	// What a client saw may be of another group. A linearizable read is not
-	// older than anything anybody saw.
+	// r.Seen may be an index of another group, which g need never reach. A linearizable read is at
+	// least as new as anything the client has seen.
 	if r.Quorum || r.Seen > g.Store.Frontier() {
 		if err := g.ReadIndex(ctx); err != nil {
 			return Answer{}, err
 		}
 	}
 	if r.History != nil {
-		return revisions(g, r.Key, *r.History)
+		return getHistory(g, r.Key, *r.History)
 	}
-	found, serr := g.Store.Read(r.Key, r.Recursive)
-	_, term, _ := g.Leader()
-	a := Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: term}
-	if serr != nil {
-		return a, serr
+	found, refused := g.Store.Read(r.Key, r.Recursive)
+	a := Answer{Event: found.Event, Tree: found.Tree, Index: found.Index, RaftIndex: found.RaftIndex, Term: g.Term()}
+	if refused != nil {
+		return a, refused
 	}
 	return a, nil
 }
 
-// revisions reads a page of the past changes of a key.
-func revisions(g *keyspace.Group, k store.Key, q store.RevisionQuery) (Answer, error) {
+// getHistory reads a page of the past changes of a key.
+func getHistory(g *keyspace.Group, k store.Key, q store.RevisionQuery) (Answer, error) {
 	page, err := g.Store.Revisions(k, q)
 	if err != nil {
 		return Answer{}, fmt.Errorf("cluster: read history: %w", err)
 	}
-	_, term, _ := g.Leader()
-	return Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: term}, nil
+	return Answer{History: &page, Index: page.Index, RaftIndex: page.RaftIndex, Term: g.Term()}, nil
 }
 
-// localPatience is how long a plain read of the root waits for the closed
-// index. Plain reads work without a leader: then they show what is closed.
-const localPatience = 500 * time.Millisecond
+// rootReadWait is how long a plain read of the root waits for the closed index. After that it
+// returns older data, because plain reads must work without a quorum.
+const rootReadWait = 500 * time.Millisecond
 
 // getRoot reads the root, which spans all groups, as it was at one closed index.
 func (n *Node) getRoot(ctx context.Context, r Read) (Answer, error) {
@@ -115,27 +84,71 @@ func (n *Node) getRoot(ctx context.Context, r Read) (Answer, error) {
 			return Answer{}, err
 		}
 	} else {
-		ctx, cancel := context.WithTimeoutCause(ctx, localPatience, ErrTimeout)
+		ctx, cancel := context.WithTimeoutCause(ctx, rootReadWait, ErrTimeout)
 		defer cancel()
-		_ = n.keys.WaitClosed(ctx, target) // without a quorum, older is what there is
+		_ = n.keys.WaitClosed(ctx, target) // on failure, read at the older closed index
 	}
 	at := n.keys.ClosedIndex()
-	found, serr := store.ReadRoot(n.keys.Stores(), r.Recursive, at)
-	if serr != nil {
-		return Answer{Index: at}, serr
+	found, refused := store.ReadRoot(n.keys.Stores(), r.Recursive, at)
+	if refused != nil {
+		return Answer{Index: at}, refused
 	}
-	_, raftIndex := n.keys.Groups[0].Store.Position()
-	_, term, _ := n.keys.Groups[0].Leader()
-	return Answer{Event: found.Event, Tree: found.Tree, Index: at, RaftIndex: raftIndex, Term: term}, nil
+	g := n.keys.Groups[0]
+	_, raftIndex := g.Store.Position()
+	return Answer{Event: found.Event, Tree: found.Tree, Index: at, RaftIndex: raftIndex, Term: g.Term()}, nil
 }
 
-// Healthy returns nil if a quorum of every group answered just now.
-func (n *Node) Healthy(ctx context.Context) error {
-	return replica.ReadIndexAll(ctx, n.raftGroups())
+// getAt reads a node as it was right after the index r.At.
+func (n *Node) getAt(ctx context.Context, r Read) (Answer, error) {
+	if r.Quorum && r.At > n.keys.Frontier() {
+		if err := n.keys.ReadIndex(ctx); err != nil {
+			return Answer{}, err
+		}
+	}
+	if r.At > n.keys.Frontier() {
+		return n.refuse(&store.Error{Code: store.CodeIndexNaN, Cause: fmt.Sprintf(
+			`"atIndex" is above what this member has seen; add minIndex=%d to wait for it`, r.At)})
+	}
+	if err := n.WaitIndex(ctx, r.Key, r.At, 0); err != nil {
+		return Answer{}, err
+	}
+	g := n.keys.Route(r.Key)
+	var found store.Reading
+	var refused *store.Error
+	if r.Key.IsRoot() {
+		found, refused = store.ReadRoot(n.keys.Stores(), r.Recursive, r.At)
+	} else {
+		found, refused = g.Store.ReadAt(r.Key, r.Recursive, r.At)
+	}
+	if refused != nil {
+		return Answer{Index: refused.Index}, refused
+	}
+	_, raftIndex := g.Store.Position()
+	return Answer{Event: found.Event, Tree: found.Tree, Index: r.At, RaftIndex: raftIndex, Term: g.Term()}, nil
 }
 
-// Caught reports whether the member has caught up with its cluster since it started.
-func (n *Node) Caught() bool { return n.life.Reached(lifecycle.Serving) }
+// maxIndexPoll is the longest interval at which WaitIndex checks the frontier. It polls so that
+// waiting clients cost the apply goroutine nothing.
+const maxIndexPoll = 50 * time.Millisecond
 
-// ReadOnly reports whether writes are refused with ErrReadOnly.
-func (n *Node) ReadOnly() bool { return n.readOnly.Load() }
+// WaitIndex waits until this member has all changes at or below key up to index. After timeout,
+// where 0 means the request timeout, it returns ErrIndexNotReached.
+func (n *Node) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, cmp.Or(timeout, n.cfg.requestTimeout()), ErrIndexNotReached)
+	defer cancel()
+	for pause := time.Millisecond / 2; n.keys.Frontier() < index; pause = min(pause+pause/2, maxIndexPoll) {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-n.life.Stopped():
+			return ErrStopped
+		}
+	}
+	if !key.IsRoot() && n.keys.Route(key).Store.Frontier() >= index {
+		return nil
+	}
+	// Another group has reached index. Until the key's group has passed it too, that group can
+	// still make a change with a lower index.
+	return n.keys.WaitClosed(ctx, index)
+}

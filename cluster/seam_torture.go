@@ -10,20 +10,20 @@ import (
 	"github.com/lni/dragonboat/v4"
 )
 
-// What builds for the torture suite can be asked to do, and releases cannot (design §9).
+// These methods exist only in builds for the torture suite, not in releases (design §9).
 
 // Groups returns how many key groups there are.
 func (n *Node) Groups() int { return len(n.keys.Groups) }
 
-// Lead asks the leader of a key group, whoever that is, to hand over to this
-// member, and waits until it has or ctx ends.
+// Lead asks the leader of a key group to transfer its leadership to this member. It waits until
+// that has happened or ctx ends.
 func (n *Node) Lead(ctx context.Context, group int) error {
 	g := n.keys.Groups[group]
 	_, _, changed := g.Leader()
 	if g.IsLeader() {
 		return nil
 	}
-	if err := n.nh.RequestLeaderTransfer(g.Shard, n.id.MemberID); err != nil {
+	if err := g.Host.RequestLeaderTransfer(g.Shard, n.id.MemberID); err != nil {
 		return fmt.Errorf("cluster: group %d: take the lead: %w", group, err)
 	}
 	for !g.IsLeader() {
@@ -39,10 +39,10 @@ func (n *Node) Lead(ctx context.Context, group int) error {
 
 // Snapshot takes a snapshot of this member's replica of a key group, drops the
 // raft log before it, and compacts the group's database. It returns the raft
-// index of the snapshot, 0 if there is one at that place already.
+// index of the snapshot, or 0 if a snapshot at that index exists already.
 func (n *Node) Snapshot(ctx context.Context, group int) (uint64, error) {
 	g := n.keys.Groups[group]
-	index, err := n.nh.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
+	index, err := g.Host.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
 	if err != nil && !errors.Is(err, dragonboat.ErrRejected) {
 		return 0, fmt.Errorf("cluster: group %d: snapshot: %w", group, err)
 	}

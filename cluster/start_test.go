@@ -37,7 +37,7 @@ func TestRestartUnderAnotherHostName(t *testing.T) {
 	}
 }
 
-// Data directories that are not what the member left are refused, with the reason.
+// A damaged data directory is refused, with the reason.
 func TestDamagedDataDirectories(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -100,7 +100,7 @@ func TestDataDirectoryInUse(t *testing.T) {
 	}
 }
 
-// A copy is refused at whatever address, and the member goes on.
+// A copy of a running member's directory is refused at any address, and the original keeps running.
 func TestCopiedDataDirectory(t *testing.T) {
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	c.Stop(0)
@@ -130,18 +130,6 @@ func TestOwnNameMissing(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "couldn't find local name") {
 		t.Errorf("error %v", err)
 	}
-}
-
-// Leaders spread over the members without anybody asking.
-func TestLeadersSpread(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 6})
-	clustertest.Eventually(t, "every member leads two groups", func() bool {
-		leads := make(map[uint64]int)
-		for _, g := range c.Nodes[0].Status().Groups {
-			leads[g.Leader]++
-		}
-		return len(leads) == 3 && leads[0] == 0 && leads[c.Nodes[0].Status().ID] == 2
-	})
 }
 
 func mustRemove(t *testing.T, path string) {

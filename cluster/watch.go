@@ -6,8 +6,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Watch registers a watcher on this member. The answer's Index is a safe point
-// to resume from: everything above it that matches is delivered.
+// Watch registers a watcher on this member. The caller must close it. Every matching event above
+// Answer.Index is delivered, so a client can resume from there.
 func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answer, error) {
 	if refused := req.Key.Check(); refused != nil {
 		a, err := n.refuse(refused)

@@ -18,8 +18,7 @@ import (
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
-// startTimeout is how long members may take to form a cluster. It is long for
-// race-detector builds on busy machines; nothing waits for it otherwise.
+// startTimeout limits every wait. It is long because of race-detector builds on busy machines.
 const startTimeout = 60 * time.Second
 
 // Options says what cluster to start.
@@ -31,8 +30,7 @@ type Options struct {
 	SnapshotCount uint64
 }
 
-// Cluster is a cluster of members in this process. Its methods belong to the
-// test's goroutine.
+// Cluster is a cluster of members in this process. Only the test's goroutine may call its methods.
 type Cluster struct {
 	tb      testing.TB
 	configs []cluster.Config
@@ -60,7 +58,8 @@ func Restore(tb testing.TB, o Options, backup []byte) *Cluster {
 	return c
 }
 
-// Prepare makes the configurations of a cluster that is started by Restart. It is stopped at the end of the test.
+// Prepare configures a cluster without starting it; Restart starts its members. The cluster is
+// stopped at the end of the test.
 func Prepare(tb testing.TB, o Options) *Cluster {
 	tb.Helper()
 	c := &Cluster{tb: tb}
@@ -91,7 +90,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 	return c
 }
 
-// Stop stops a member in order.
+// Stop closes member i.
 func (c *Cluster) Stop(i int) {
 	c.tb.Helper()
 	n := c.Nodes[i]
@@ -130,7 +129,7 @@ func (c *Cluster) Join(by int) int {
 	return c.startJoining(ctx, cfg)
 }
 
-// next returns the configuration of one more member that joins those there are.
+// next returns the configuration for a new member that joins the running ones.
 func (c *Cluster) next() cluster.Config {
 	cfg := c.configs[0]
 	i := len(c.configs)
@@ -207,7 +206,7 @@ func (c *Cluster) Move(i int) []string {
 	return urls
 }
 
-// CopyData copies the data directory of a stopped member and returns where to.
+// CopyData copies the data directory of a stopped member and returns the path of the copy.
 func (c *Cluster) CopyData(i int) string {
 	c.tb.Helper()
 	dir := filepath.Join(c.tb.TempDir(), "copy")

@@ -2,7 +2,7 @@ package keyspace
 
 import "testing"
 
-// TestLogSize: the log may go up to where half of the limit was reached the time before.
+// A compaction keeps the newest half of the limit.
 func TestLogSize(t *testing.T) {
 	s := newLogSize(100)
 	for index := range uint64(12) {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
@@ -14,8 +15,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Writes that share log entries get their own answers, each is done once, in
-// one order, and those whose clients left are done once or not at all.
+// Writes that share a log entry get their own results and are applied once, in one order. A
+// cancelled write is applied at most once.
 func TestWritesThatShareEntries(t *testing.T) {
 	forGroups(t, func(t *testing.T, groups int) {
 		n := clustertest.Start(t, clustertest.Options{Groups: groups}).Nodes[0]
@@ -98,17 +99,21 @@ func firstAfter(t *testing.T, n *cluster.Node, index uint64) *store.Event {
 	return e
 }
 
-// The goroutine that carries a batch may lose its client. It returns at once,
-// and the others of the batch get their answers all the same.
-func TestAClientLeavesTheBatchItCarries(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
+// If the write that drives a bundle is cancelled, it returns at once, and the other writes of the
+// bundle still get their results.
+func TestDriverOfBundleIsCancelled(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+	// This makes the request timeout 65 s, enough to restart two members on a busy machine.
+	c.Config(0).ElectionTimeout = 30 * time.Second
+	c.Restart(0, 1, 2)
 	n := c.Nodes[0]
 	mustPut(t, n, "/k", "")
 	c.Stop(1)
 	c.Stop(2)
 
-	// Without a quorum nothing is answered: the first of these are on their
-	// way, the others wait for their turn, in batches.
+	// Without a quorum no write completes. The first bundles are in flight and the others are
+	// queued.
 	const writers = 40
 	type outcome struct {
 		key string

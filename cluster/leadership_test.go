@@ -37,3 +37,36 @@ func TestNoLeadershipForStoppedMember(t *testing.T) {
 		}
 	}
 }
+
+// The balancer spreads the leaders evenly over the members.
+func TestLeadersSpread(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 6})
+	clustertest.Eventually(t, "every member leads two groups", func() bool {
+		leads := make(map[uint64]int)
+		for _, g := range c.Nodes[0].Status().Groups {
+			leads[g.Leader]++
+		}
+		return len(leads) == 3 && leads[0] == 0 && leads[c.Nodes[0].Status().ID] == 2
+	})
+}
+
+func TestLeaderStops(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3})
+	var leader cluster.Member
+	clustertest.Eventually(t, "there is a leader", func() (ok bool) {
+		leader, ok = c.Nodes[0].Leader()
+		return ok
+	})
+	for i, n := range c.Nodes {
+		if n.Status().ID == leader.ID {
+			c.Stop(i)
+		}
+	}
+	for _, n := range c.Nodes {
+		if n != nil {
+			mustPut(t, n, "/k", "v")
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/lni/dragonboat/v4/raftio"
+)
+
+func TestLeaderChanges(t *testing.T) {
+	r, other := New(1, Config{Self: 7}), New(2, Config{Self: 7})
+	for _, step := range []struct {
+		leader, term uint64
+		signalled    bool
+		changes      uint64
+	}{
+		{7, 1, true, 1},
+		{7, 1, false, 1}, // repeated
+		{0, 2, true, 1},  // election
+		{8, 2, true, 2},
+	} {
+		_, _, changed := r.Leader()
+		LeaderListener{other, r}.LeaderUpdated(raftio.LeaderInfo{ShardID: 1, LeaderID: step.leader, Term: step.term})
+		signalled := false
+		select {
+		case <-changed:
+			signalled = true
+		default:
+		}
+		got := r.LeaderInfo()
+		if signalled != step.signalled || got.Changes != step.changes || got.Term != step.term || r.IsLeader() != (step.leader == 7) {
+			t.Errorf("after %+v: %+v, signalled %v", step, got, signalled)
+		}
+	}
+	if got := other.LeaderInfo(); got != (LeaderInfo{}) {
+		t.Errorf("another group has changed: %+v", got)
+	}
+}

@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+// Status is this member's view of itself and its cluster.
+type Status struct {
+	ClusterID   uint64
+	ID          uint64
+	Name        string
+	Leader      uint64 // leader of the first key group, 0 if unknown
+	LeaderSince time.Time
+	Term        uint64
+	StartTime   time.Time
+	ClosedIndex uint64
+	Watchers    int
+	Meta        MetaStatus
+	Groups      []GroupStatus
+
+	// Replication traffic, summed over all groups.
+	AppendsReceived, AppendsSent peer.Flow
+	Followers                    []Follower
+}
+
+// MetaStatus is one replica's view of the meta group, which holds the table of members.
+type MetaStatus struct {
+	Leader uint64 // member id, 0 if unknown
+	Term   uint64
+	Voters []uint64 // as in GroupStatus
+}
+
+// GroupStatus is one replica's view of its key group.
+type GroupStatus struct {
+	Group     int
+	Leader    uint64 // member id, 0 if unknown
+	Term      uint64
+	RaftIndex uint64   // applied here
+	Index     uint64   // frontier here
+	Hash      uint64   // running hash of everything applied up to RaftIndex
+	Skipped   uint64   // log entries that could not be read, since the member was started
+	Voters    []uint64 // the members that make the group's quorums, ascending, as far as applied here
+	Keys      store.Stats
+
+	StoreBytes int64 // disk space of the store, up to a second old
+}
+
+// Follower holds the statistics of replication to one other member.
+type Follower struct {
+	ID uint64
+	peer.Appends
+}
+
+// Status reports on this member and its replicas, from local state. It also works after Close.
+func (n *Node) Status() Status {
+	leader, term, _ := n.keys.Groups[0].Leader()
+	s := Status{
+		ClusterID: n.id.ClusterID, ID: n.id.MemberID, Name: n.cfg.Name,
+		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
+	}
+	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
+	for _, m := range n.meta.members() {
+		if m.ID != n.id.MemberID {
+			s.Followers = append(s.Followers, Follower{m.ID, n.transport.AppendsTo(m.ID)})
+		}
+	}
+	voters := replica.VotersByShard(n.nh)
+	leader, term, _ = n.metaGroup.Leader()
+	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[raftlog.MetaShard]}
+	for _, g := range n.keys.Groups {
+		leader, term, _ := g.Leader()
+		raftIndex, index, hash := g.Store.Digest()
+		s.Groups = append(s.Groups, GroupStatus{
+			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
+			Voters: voters[g.Shard], Keys: g.Store.Stats(), Skipped: g.Skipped.Count(), StoreBytes: n.storeBytes(g),
+		})
+		s.ClosedIndex = index
+	}
+	for _, hub := range n.keys.Hubs() {
+		s.Watchers += hub.Watchers()
+	}
+	if n.keys.Sharded() {
+		s.ClosedIndex = n.keys.ClosedIndex()
+	}
+	return s
+}
+
+// Healthy returns nil if a quorum of every group answered just now.
+func (n *Node) Healthy(ctx context.Context) error {
+	return replica.ReadIndexAll(ctx, n.raftGroups())
+}
+
+// Caught reports whether the member has caught up with its cluster since it started.
+func (n *Node) Caught() bool { return n.life.Reached(lifecycle.Serving) }

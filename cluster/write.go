@@ -1,0 +1,46 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// Do replicates cmd and returns when this member has applied it. seen is the client's X-Etcd-Index,
+// or 0; the change gets a higher index (design §3).
+//
+// A *store.Error means that the command was refused, and comes with a valid Answer.Index. After a
+// timeout, ErrStopped or the end of ctx, the command may still be applied.
+func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, error) {
+	if refused := cmd.Check(); refused != nil {
+		return n.refuse(refused)
+	}
+	if err := n.keys.WaitSeen(ctx, seen); err != nil {
+		return Answer{}, err
+	}
+	if n.readOnly.Load() {
+		return Answer{}, ErrReadOnly
+	}
+	g, refused := n.keys.RouteCommand(&cmd)
+	if refused != nil {
+		return n.refuse(refused)
+	}
+	if n.keys.Sharded() {
+		cmd.Floor = max(n.keys.Frontier(), seen)
+	}
+	result, err := g.Proposer.Do(ctx, &cmd)
+	if err != nil {
+		return Answer{}, err
+	}
+	a := Answer{Event: result.Event, Batch: result.Batch, Index: result.Index, RaftIndex: result.RaftIndex, Term: g.Term()}
+	if result.Err != nil {
+		return a, result.Err
+	}
+	if a.Event == nil && a.Batch == nil {
+		return a, ErrTimeout // an earlier attempt was applied, and its result is no longer known
+	}
+	return a, nil
+}
+
+// ReadOnly reports whether writes are refused with ErrReadOnly.
+func (n *Node) ReadOnly() bool { return n.readOnly.Load() }
