@@ -126,7 +126,7 @@ func TestStopsWhenTold(t *testing.T) {
 			ended <- err
 			return
 		}
-		pids <- c.members[0].cmd.Process.Pid
+		pids <- c.Members[0].Pid()
 		close(began)
 		_, err = (&target{cluster: c}).load(ctx, workloads()[0], 2, o.pace(true), 0)
 		ended <- errors.Join(err, c.remove())
@@ -138,31 +138,10 @@ func TestStopsWhenTold(t *testing.T) {
 		if !errors.Is(err, context.Canceled) {
 			t.Fatalf("got %v, want that it was cancelled", err)
 		}
-	case <-time.After(2 * stopTimeout):
+	case <-time.After(time.Minute):
 		t.Fatal("still measuring")
 	}
 	if err := syscall.Kill(<-pids, 0); !errors.Is(err, syscall.ESRCH) {
 		t.Errorf("the server has not ended: %v", err)
-	}
-}
-
-func TestFreeAddrsDiffer(t *testing.T) {
-	addrs, err := freeAddrs(20)
-	if err != nil {
-		t.Fatal(err)
-	}
-	seen := make(map[string]bool)
-	for _, a := range addrs {
-		if seen[a] {
-			t.Errorf("%s twice", a)
-		}
-		seen[a] = true
-	}
-}
-
-func TestCleanEnvironment(t *testing.T) {
-	got := cleanEnvironment([]string{"PATH=/bin", "ETCD_NAME=x", "WITAN_GROUPS=4", "HOME=/"})
-	if strings.Join(got, " ") != "PATH=/bin HOME=/" {
-		t.Errorf("got %v", got)
 	}
 }

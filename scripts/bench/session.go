@@ -361,7 +361,9 @@ func (s *session) startFull(ctx context.Context, p product, keys int) error {
 		}
 		return inTurn(s, fmt.Sprintf("%s of %s, %d keys", startLoaded, p.name, keys), s.pace(false).rounds, targets,
 			func(t *target, round int) error {
-				t.kill()
+				if err := t.Kill(); err != nil {
+					return err
+				}
 				sample, err := t.timedStart(ctx)
 				if err != nil {
 					return err

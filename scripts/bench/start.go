@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
 // startSample is one start of a cluster, with empty directories or after kill -9.
@@ -29,60 +31,51 @@ const retryPause = time.Millisecond
 
 func quorumRead() shape { return shape{method: "GET", path: keyPath + "?quorum=true"} }
 
-// firstAnswer sends s for key 0, again and again, until m answers it, and
-// returns when that was. To a read 404 is an answer as well.
-func (c *cluster) firstAnswer(ctx context.Context, m *member, s shape) (time.Time, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errors.New("no answer in time"))
+// firstAnswer repeats the request s for key 0 until m answers it, and returns the time of the
+// answer. For a GET, 404 counts as an answer.
+func (c *cluster) firstAnswer(ctx context.Context, m *procs.Member, s shape) (time.Time, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	var last error
-	for {
-		status, err := m.attempt(ctx, s)
-		if err == nil && (status/100 == 2 || status == 404 && s.method == "GET") {
-			return time.Now(), nil
+	err := m.Await(ctx, retryPause, func(ctx context.Context) error {
+		status, err := sendOnce(ctx, procs.Address(m.Client), s)
+		if err != nil || status/100 == 2 || status == 404 && s.method == "GET" {
+			return err
 		}
-		if err == nil {
-			err = fmt.Errorf("status %d", status)
-		}
-		if ctx.Err() == nil {
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			return time.Time{}, m.explain(fmt.Errorf("%s: %w; last: %w", c.product.name, context.Cause(ctx), last))
-		case <-m.done:
-			return time.Time{}, m.explain(fmt.Errorf("%s ended by itself: %w", c.product.name, m.err))
-		case <-time.After(retryPause):
-		}
+		return fmt.Errorf("status %d", status)
+	})
+	if err != nil {
+		return time.Time{}, m.WithLog(fmt.Errorf("%s: %w", c.product.name, err))
 	}
+	return time.Now(), nil
 }
 
-// attempt sends one request over a connection of its own.
-func (m *member) attempt(ctx context.Context, s shape) (status int, err error) {
-	c, err := dial(ctx, m.client)
+// sendOnce sends one request over a connection of its own.
+func sendOnce(ctx context.Context, addr string, s shape) (status int, err error) {
+	c, err := dial(ctx, addr)
 	if err != nil {
 		return 0, err
 	}
 	defer clients{c}.close()
 	stop := context.AfterFunc(ctx, clients{c}.close)
 	defer stop()
-	return c.do(s.requestTo(m.client, 64))
+	return c.do(s.requestTo(addr, 64))
 }
 
 // timedStart starts c and measures how long it takes until its first member
 // serves.
 func (c *cluster) timedStart(ctx context.Context) (s startSample, err error) {
 	started := time.Now()
-	if err := c.start(ctx); err != nil {
+	if err := c.StartContext(ctx); err != nil {
 		return s, err
 	}
 	var written, read time.Time
 	errs := make(chan error, 1)
 	go func() {
 		var err error
-		read, err = c.firstAnswer(ctx, c.members[0], quorumRead())
+		read, err = c.firstAnswer(ctx, c.Members[0], quorumRead())
 		errs <- err
 	}()
-	written, err = c.firstAnswer(ctx, c.members[0], putKey())
+	written, err = c.firstAnswer(ctx, c.Members[0], putKey())
 	if err := errors.Join(err, <-errs); err != nil {
 		return s, err
 	}

@@ -174,8 +174,8 @@ func workOf(o options) ([]script, error) {
 // run plays a whole script on a fresh pair of servers.
 func (pl *player) run(ctx context.Context, s script, products [2]product, groups int) (err error) {
 	for i := range products {
-		products[i].members = max(s.members, 1)
-		products[i].flags = slices.Concat(products[i].flags, s.flags)
+		products[i].config.Members = max(s.members, 1)
+		products[i].config.Extra = slices.Concat(products[i].config.Extra, s.flags)
 	}
 	pl.pair, err = newPair(ctx, products, groups)
 	if err != nil {

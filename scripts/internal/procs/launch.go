@@ -1,14 +1,10 @@
 package procs
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"net"
-	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"sync"
-	"syscall"
 )
 
 // launcher starts processes from one thread that lives as long as they do. The kernel kills them when
@@ -28,7 +24,7 @@ func newLauncher() launcher {
 	go func() {
 		runtime.LockOSThread() // and never unlocked: the thread ends with this goroutine
 		for j := range l.jobs {
-			j.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+			j.cmd.SysProcAttr = childAttributes()
 			j.done <- j.cmd.Start()
 		}
 	}()
@@ -43,29 +39,13 @@ func (l launcher) start(cmd *exec.Cmd) error {
 
 func (l launcher) close() { l.once.Do(func() { close(l.jobs) }) }
 
-// Ports are taken below the range from which the kernel takes those of outgoing connections, so that a
-// restarted member finds its own still free. Programs that run side by side mostly draw from different parts of it.
-const lowestPort, highestPort, partOfPorts = 20000, 32000, 1500
-
-var firstPort = lowestPort + os.Getpid()%((highestPort-lowestPort)/partOfPorts)*partOfPorts //nolint:gochecknoglobals // of the process
-
-// freePorts finds n ports that are free and not taken, and takes them.
-func freePorts(n int, taken map[int]bool) ([]int, error) {
-	var ports []int
-	for range 100 * n {
-		p := firstPort + rand.IntN(partOfPorts) //nolint:gosec // must differ from run to run, not be secret
-		if taken[p] {
-			continue
-		}
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p))
-		if err != nil {
-			continue
-		}
-		_ = l.Close()
-		taken[p] = true
-		if ports = append(ports, p); len(ports) == n {
-			return ports, nil
+// cleanEnvironment drops what would change how a server behaves.
+func cleanEnvironment(env []string) []string {
+	var clean []string
+	for _, v := range env {
+		if !strings.HasPrefix(v, "ETCD_") && !strings.HasPrefix(v, "WITAN_") {
+			clean = append(clean, v)
 		}
 	}
-	return nil, fmt.Errorf("procs: found %d of %d free ports", len(ports), n)
+	return clean
 }

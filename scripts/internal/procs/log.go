@@ -2,9 +2,11 @@ package procs
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 )
 
 // Tail reads what a member's log gains. It is for one goroutine.
@@ -55,4 +57,52 @@ func (t *Tail) Lines() ([]string, error) {
 		}
 		lines, t.rest = append(lines, string(line)), after
 	}
+}
+
+// WithLog returns err with the end of the member's log appended.
+func (m *Member) WithLog(err error) error {
+	text, readErr := os.ReadFile(m.Log)
+	if readErr != nil {
+		return errors.Join(err, readErr)
+	}
+	return fmt.Errorf("%w; the log of %s ends with:\n%s", err, m.Name, text[max(0, len(text)-2000):])
+}
+
+// Complaints are lines of the members' logs that a healthy server never writes, and ends nobody asked for.
+func (c *Cluster) Complaints() ([]string, error) {
+	var out []string
+	for _, m := range c.Everyone() {
+		m.Running() // notes an end
+		if m.unasked != "" {
+			out = append(out, m.Name+" ended by itself: "+m.unasked)
+		}
+		lines, err := complaints(m.Log)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range lines {
+			out = append(out, m.Name+": "+l)
+		}
+	}
+	return out, nil
+}
+
+func complaints(path string) ([]string, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("procs: read log: %w", err)
+	}
+	var out []string
+	for line := range strings.Lines(string(text)) {
+		for _, bad := range []string{"panic:", "fatal error", "DATA RACE", "[signal SIG", "SIGSEGV", "SIGBUS", "SIGABRT"} {
+			if strings.Contains(line, bad) {
+				out = append(out, strings.TrimSpace(line))
+				break
+			}
+		}
+	}
+	return out, nil
 }

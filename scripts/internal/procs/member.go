@@ -4,15 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
 // Member is one server process and where it lives.
@@ -46,11 +42,16 @@ type process struct {
 	err  error
 }
 
-const (
-	killed = syscall.SIGKILL
-	// patience bounds the wait for a process to end after SIGTERM.
-	patience = 30 * time.Second
-)
+func (p *process) killWhen(cancelled <-chan struct{}) {
+	select {
+	case <-cancelled:
+		_ = p.cmd.Process.Kill() // fails only if the process has exited
+	case <-p.done:
+	}
+}
+
+// signalTimeout limits the wait for a signal to take effect.
+const signalTimeout = 30 * time.Second
 
 // Start starts the member's process, on what its data directory holds.
 func (m *Member) Start() error {
@@ -62,10 +63,11 @@ func (m *Member) Start() error {
 		return fmt.Errorf("procs: open log: %w", err)
 	}
 	defer log.Close()
-	cmd := exec.Command(m.config.Binary, m.config.args(m)...) //nolint:gosec // the binary is what the caller asked to test
+	cmd := exec.Command(m.config.binary(m), m.config.args(m)...) //nolint:gosec // the binary is what the caller asked to test
 	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Env = cleanEnvironment(os.Environ())
 	if m.Seam != "" {
-		cmd.Env = append(os.Environ(), seamVariable+"="+strings.TrimPrefix(string(m.Seam), "http://"))
+		cmd.Env = append(cmd.Env, seamVariable+"="+Address(string(m.Seam)))
 	}
 	p := &process{cmd: cmd, done: make(chan struct{})}
 	if err := m.launch.start(cmd); err != nil {
@@ -110,7 +112,7 @@ func (m *Member) Pid() int {
 
 // Kill ends the process with SIGKILL and waits until it is gone. Afterwards nothing of it runs: the fault took effect.
 func (m *Member) Kill() error {
-	if err := m.signal(killed); err != nil {
+	if err := m.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
 	return m.wait()
@@ -129,7 +131,7 @@ func (m *Member) Pause() error {
 	if err := m.kill(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(signalTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.Pid()))
 		if err != nil {
 			return fmt.Errorf("procs: pause %s: %w", m.Name, err)
@@ -174,8 +176,8 @@ func (m *Member) wait() error {
 	case <-p.done:
 		m.process = nil
 		return nil
-	case <-time.After(patience):
-		return fmt.Errorf("procs: %s did not end within %v", m.Name, patience)
+	case <-time.After(signalTimeout):
+		return fmt.Errorf("procs: %s did not end within %v", m.Name, signalTimeout)
 	}
 }
 
@@ -199,38 +201,6 @@ func (m *Member) Ended(ctx context.Context) (int, error) {
 	}
 }
 
-// Wipe removes what the member has stored, as a lost disk does.
-func (m *Member) Wipe() error {
-	if m.Running() {
-		return fmt.Errorf("procs: %s is running and cannot lose its disk", m.Name)
-	}
-	if err := os.RemoveAll(m.DataDir); err != nil {
-		return fmt.Errorf("procs: wipe %s: %w", m.Name, err)
-	}
-	return nil
-}
-
-// Save copies the data directory of a member that does not run to another place.
-func (m *Member) Save(to string) error { return copyTree(m, m.DataDir, to) }
-
-// Restore puts a copy of the data directory in the place of what is there.
-func (m *Member) Restore(from string) error {
-	if err := m.Wipe(); err != nil {
-		return err
-	}
-	return copyTree(m, from, m.DataDir)
-}
-
-func copyTree(m *Member, from, to string) error {
-	if m.Running() {
-		return fmt.Errorf("procs: %s is running: a copy of its data would be torn", m.Name)
-	}
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		return fmt.Errorf("procs: copy the data of %s: %w", m.Name, err)
-	}
-	return nil
-}
-
 // destroy ends the process if there is one, whatever state it is in.
 func (m *Member) destroy() {
 	if !m.Running() {
@@ -240,41 +210,4 @@ func (m *Member) destroy() {
 	_ = m.process.cmd.Process.Kill()
 	<-m.process.done
 	m.process = nil
-}
-
-// Ready waits until the member answers a quorum read, or has ended, or ctx has.
-func (m *Member) Ready(ctx context.Context) error {
-	var last error
-	for ctx.Err() == nil {
-		if !m.Running() {
-			return fmt.Errorf("procs: %s ended while it started: %s", m.Name, m.unasked)
-		}
-		if last = m.probe(ctx); last == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-	return fmt.Errorf("procs: %s is not ready: %w", m.Name, errors.Join(last, ctx.Err()))
-}
-
-func (m *Member) probe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.Client+"/v2/keys/torture-probe?quorum=true", nil)
-	if err != nil {
-		return err
-	}
-	resp, err := secure.HTTPClient().Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, resp.Body)
-	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound {
-		return fmt.Errorf("answers %s", resp.Status)
-	}
-	return nil
 }

@@ -1,3 +1,5 @@
+//go:build linux
+
 package procs
 
 import (
@@ -212,5 +214,27 @@ func await(t *testing.T, condition func() bool) {
 		if time.Now().After(end) {
 			t.Fatal("the condition did not come true")
 		}
+	}
+}
+
+func TestCleanEnvironment(t *testing.T) {
+	got := cleanEnvironment([]string{"PATH=/bin", "ETCD_NAME=x", "WITAN_GROUPS=4", "HOME=/"})
+	if strings.Join(got, " ") != "PATH=/bin HOME=/" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestPortsDiffer(t *testing.T) {
+	c, err := New(Config{Members: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	urls := map[string]bool{}
+	for _, m := range c.Members {
+		urls[m.Client], urls[m.Peer] = true, true
+	}
+	if len(urls) != 20 {
+		t.Errorf("10 members have %d different URLs", len(urls))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/secure"
@@ -46,7 +47,7 @@ func (m *Member) Groups(ctx context.Context) ([]GroupStatus, error) {
 	var answer struct {
 		Groups []GroupStatus `json:"groups"`
 	}
-	err := m.fetch(ctx, "/v2/stats/groups", &answer)
+	err := m.GetJSON(ctx, "/v2/stats/groups", &answer)
 	return answer.Groups, err
 }
 
@@ -66,7 +67,7 @@ func (m *Member) Replicas(ctx context.Context) ([]Replicas, error) {
 		Meta   *held  `json:"meta"`
 		Groups []held `json:"groups"`
 	}
-	if err := m.fetch(ctx, "/v2/stats/groups", &answer); err != nil {
+	if err := m.GetJSON(ctx, "/v2/stats/groups", &answer); err != nil {
 		return nil, err
 	}
 	if answer.Meta == nil {
@@ -96,7 +97,7 @@ func (c *Cluster) leaderSeenBy(ctx context.Context, m *Member, kind Kind) *Membe
 				Leader string `json:"leader"`
 			} `json:"leaderInfo"`
 		}
-		if m.fetch(ctx, "/v2/stats/self", &self) != nil {
+		if m.GetJSON(ctx, "/v2/stats/self", &self) != nil {
 			return nil
 		}
 		id = self.LeaderInfo.Leader
@@ -119,7 +120,9 @@ func (c *Cluster) byID(ctx context.Context, asked *Member, id string) *Member {
 	return nil
 }
 
-func (m *Member) fetch(ctx context.Context, path string, into any) error {
+// GetJSON sends a GET request to the member and decodes the answer. It fails after one second, and
+// for any status but 200.
+func (m *Member) GetJSON(ctx context.Context, path string, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.Client+path, nil)
@@ -138,4 +141,71 @@ func (m *Member) fetch(ctx context.Context, path string, into any) error {
 		return fmt.Errorf("procs: %s%s: %w", m.Name, path, err)
 	}
 	return nil
+}
+
+// IDs are the names of our members by their ids, as the first of them says that answers.
+func (c *Cluster) IDs(ctx context.Context) (map[string]string, error) {
+	last := errNotRunning
+	for _, asked := range c.Members {
+		if !asked.Running() {
+			continue
+		}
+		list, err := asked.list(ctx)
+		if err != nil {
+			last = err
+			continue
+		}
+		ids := map[string]string{}
+		for _, entry := range list {
+			for _, m := range c.Members {
+				if slices.Contains(entry.PeerURLs, m.Peer) {
+					ids[entry.ID] = m.Name
+				}
+			}
+		}
+		return ids, nil
+	}
+	return nil, fmt.Errorf("procs: no member tells the ids: %w", last)
+}
+
+// listed is an entry of /v2/members.
+type listed struct {
+	ID       string   `json:"id"`
+	PeerURLs []string `json:"peerURLs"`
+}
+
+func (m *Member) list(ctx context.Context) ([]listed, error) {
+	var list struct {
+		Members []listed `json:"members"`
+	}
+	err := m.GetJSON(ctx, "/v2/members", &list)
+	return list.Members, err
+}
+
+// Terms are the raft terms of a member's groups, of etcd's one.
+func (m *Member) Terms(ctx context.Context) ([]uint64, error) {
+	if m.config.Kind == Witan {
+		groups, err := m.Groups(ctx)
+		var out []uint64
+		for _, g := range groups {
+			out = append(out, g.Term)
+		}
+		return out, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.Client+"/v2/keys/", nil)
+	if err != nil {
+		return nil, fmt.Errorf("procs: ask %s: %w", m.Name, err)
+	}
+	resp, err := secure.HTTPClient().Do(req)
+	if err != nil {
+		return nil, fmt.Errorf("procs: ask %s: %w", m.Name, err)
+	}
+	defer resp.Body.Close()
+	term, err := strconv.ParseUint(resp.Header.Get("X-Raft-Term"), 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("procs: term of %s: %w", m.Name, err)
+	}
+	return []uint64{term}, nil
 }

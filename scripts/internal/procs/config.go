@@ -1,0 +1,65 @@
+package procs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/witan-kv/witan/scripts/internal/links"
+)
+
+// Kind is the server under test.
+type Kind string
+
+// The servers the suite knows how to start.
+const (
+	Witan Kind = "witan"
+	Etcd  Kind = "etcd"
+)
+
+// Config says what to start.
+type Config struct {
+	Kind          Kind
+	Binary        string
+	OtherBinary   string // if set, the members with an odd ID run this binary
+	Members       int
+	Groups        int        // key groups; etcd has one
+	Dir           string     // logs, and the data unless DataDirs is given
+	DataDirs      []string   // one a member, or empty
+	SnapshotCount int        // 0 is the server's default
+	Extra         []string   // further flags for every member
+	Links         *links.Net // between the members' peer ports, nil for none
+	HTTPS         bool       // for clients and peers; Extra has the certificates
+
+	// Args, if not nil, returns the whole command line of a server that is neither witan nor etcd.
+	Args func(*Member) []string
+}
+
+func (c *Config) binary(m *Member) string {
+	if c.OtherBinary != "" && m.ID%2 == 1 {
+		return c.OtherBinary
+	}
+	return c.Binary
+}
+
+func (c *Config) args(m *Member) []string {
+	if c.Args != nil {
+		return c.Args(m)
+	}
+	args := []string{
+		"--name", m.Name, "--data-dir", m.DataDir,
+		"--listen-client-urls", m.Client, "--advertise-client-urls", m.Client,
+		"--listen-peer-urls", cmp.Or(m.Listen, m.Peer), "--initial-advertise-peer-urls", m.Peer,
+		"--initial-cluster", m.Initial, "--initial-cluster-token", "test-cluster", "--initial-cluster-state", m.State,
+	}
+	if c.SnapshotCount > 0 {
+		args = append(args, "--snapshot-count", fmt.Sprint(c.SnapshotCount))
+	}
+	switch c.Kind {
+	case Etcd:
+		args = append(args, "--enable-v2=true", "--logger", "zap", "--log-outputs", "stderr")
+	case Witan:
+		args = append(args, "--groups", fmt.Sprint(c.Groups))
+	}
+	return slices.Concat(args, c.Extra, m.Flags)
+}
