@@ -12,20 +12,20 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// access is who may use a route while auth is enabled.
+// access is the class of callers that may use a route while auth is enabled.
 type access uint8
 
 const (
 	rootOnly  access = iota // callers with the role root
-	byKey                   // guardedBackend decides, key by key
-	anyCaller               // guests, and users whose credentials are right
-	public                  // everybody; credentials are not looked at
+	byKey                   // authBackend decides for each key
+	anyCaller               // guests, and users with valid credentials
+	public                  // everybody; credentials are not checked
 )
 
 // rule is the access to a route for GET and HEAD, and for all other methods.
 type rule struct{ read, write access }
 
-// rules has the routes by their patterns. A route that is not here is for root only.
+// rules maps route patterns to their rules. A route that is not listed is for root only.
 var rules = map[string]rule{
 	keysPrefix:      {byKey, byKey},
 	"/v2/batch":     {byKey, byKey},
@@ -59,7 +59,7 @@ var rules = map[string]rule{
 	"/readyz":          {public, public},
 }
 
-// accessOf returns who may make a request that has passed routeByPath.
+// accessOf returns the access that r requires. r must have passed routeByPath.
 func accessOf(r *http.Request) access {
 	route := chi.RouteContext(r.Context())
 	found, ok := rules[route.RoutePath]
@@ -88,7 +88,7 @@ var (
 	errForeignOrigin = errors.New("a page of another origin may not make changes while auth is enabled; name the origin in --cors to allow it")
 )
 
-// authorize authenticates requests and enforces the rules.
+// authorize is middleware that authenticates requests and enforces the rules.
 func (s *Server) authorize(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if table, _ := s.backend.LocalAuth(); !table.Enabled {
@@ -131,7 +131,7 @@ func (s *Server) admitCaller(r *http.Request, need access) (*caller, error) {
 		auditOf(r.Context()).setUser(who.User)
 	}
 	if need == rootOnly {
-		grant, err := c.grant(r.Context()) // not by table: authenticate may have waited
+		grant, err := c.grant(r.Context()) // table may be stale: authenticate can block
 		if err != nil {
 			return nil, err
 		}
@@ -142,8 +142,8 @@ func (s *Server) admitCaller(r *http.Request, need access) (*caller, error) {
 	return c, nil
 }
 
-// refuseCaller answers with an error of admitCaller, in the shape that the
-// route's other errors have (contract §3).
+// refuseCaller responds with an error of admitCaller, in the format of the route's
+// other errors (contract §3).
 func (s *Server) refuseCaller(w http.ResponseWriter, r *http.Request, need access, err error) {
 	status, e := http.StatusUnauthorized, denied()
 	switch {

@@ -114,9 +114,9 @@ var rankedCallers = map[string]struct {
 	"root by certificate":         {rankRoot, []string{"CN: root"}},
 }
 
-// accessRow says who may use a route. A row without a target uses the pattern.
+// accessRow is the expected access to a route. A row without a target uses the pattern.
 type accessRow struct {
-	read, write  rank // the lowest that may GET and HEAD; that may use other methods
+	read, write  rank // the lowest rank for GET and HEAD, and for other methods
 	target, body string
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// discard is a response nobody reads.
+// discard is a ResponseWriter that drops the response.
 type discard struct{ h http.Header }
 
 func (d discard) Header() http.Header             { return d.h }
@@ -32,7 +32,7 @@ var hotRequests = []struct {
 	{"missing", "GET", "/v2/keys/dir/b", ""},
 }
 
-// hot prepares one of them on a member with a key; each call of run serves it once.
+// hot prepares hotRequests[i] on a member with one key. Each call of run serves it once.
 func hot(tb testing.TB, i int) (m *member, run func()) {
 	tb.Helper()
 	req := hotRequests[i]
@@ -52,8 +52,7 @@ func hot(tb testing.TB, i int) (m *member, run func()) {
 	}
 }
 
-// TestHotPathAllocs guards against a handler that has become wasteful. What
-// the store allocates for the same operation is not the handler's.
+// TestHotPathAllocs limits the allocations of the handlers, not counting those of the store.
 func TestHotPathAllocs(t *testing.T) {
 	const allowed = 15
 	key := store.ParseKey("/dir/a")

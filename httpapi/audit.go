@@ -11,11 +11,11 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// maxAuditText bounds the texts of an entry that a client chooses freely.
+// maxAuditText is the longest client-supplied field of an audit entry, in bytes.
 const maxAuditText = 512
 
-// auditWriter is a request that is being recorded. It wraps the response to see the
-// status. Its set methods do nothing on nil, which is a request without audit.
+// auditWriter collects the audit entry of a request, and wraps the response to capture its status.
+// It is nil for a request that is not audited; the set methods then do nothing.
 type auditWriter struct {
 	http.ResponseWriter
 	entry audit.Entry
@@ -45,7 +45,7 @@ func (s *Server) auditRequests(next http.Handler) http.Handler {
 			Method: clip(r.Method, maxAuditText), Path: clip(routePath(r.URL.Path), maxAuditText),
 			Status: http.StatusOK, Outcome: "aborted", // if the handler panics
 		}}
-		if a.entry.Path == keysPrefix { // also if it is refused before the backend hears of it
+		if a.entry.Path == keysPrefix { // the request may be refused before it reaches the backend
 			a.setKey(parseKey(r.URL.Path))
 		}
 		defer func() {
@@ -59,8 +59,8 @@ func (s *Server) auditRequests(next http.Handler) http.Handler {
 	})
 }
 
-// servedAgain reports whether the answer is thrown away because package longpoll
-// hands the request on to net/http.
+// servedAgain reports whether w belongs to a discarded trial of package longpoll. net/http then
+// serves the request a second time.
 func servedAgain(w http.ResponseWriter) bool {
 	for {
 		switch t := w.(type) {

@@ -21,7 +21,7 @@ const maxAuthBytes = 64 << 10
 // routeAuth adds /v2/auth (contract §4.8).
 func (s *Server) routeAuth(r chi.Router) {
 	r.Handle("/v2/auth/enable", s.authResource(s.showEnabled, s.enableAuth, s.disableAuth))
-	r.Handle("/v2/auth/whoami", s.authList(s.showCaller)) // ours
+	r.Handle("/v2/auth/whoami", s.authList(s.showCaller)) // not in etcd
 	routeCollection(r, "/v2/auth/users", s.authList(listUsers), s.authResource(s.showUser, s.putUser, s.deleteUser))
 	routeCollection(r, "/v2/auth/roles", s.authList(listRoles), s.authResource(s.showRole, s.putRole, s.deleteRole))
 }
@@ -45,8 +45,7 @@ func routeCollection(router chi.Router, prefix string, list, item http.Handler) 
 // has decoded.
 func itemName(r *http.Request) string { return strings.TrimSuffix(chi.URLParam(r, "*"), "/") }
 
-// authHandler answers a request below /v2/auth, or returns an error without
-// having answered.
+// authHandler serves a request below /v2/auth. If it returns an error, it has written no response.
 type authHandler func(http.ResponseWriter, *http.Request) error
 
 // authList returns a handler that answers GET with a view of the table.
@@ -74,7 +73,7 @@ func (s *Server) authMethods(allow string, handlers map[string]authHandler) http
 			return
 		}
 		w.Header()[headerClusterID] = s.clusterID
-		w.Header()[headerContentType] = jsonType // also of empty answers, as in etcd
+		w.Header()[headerContentType] = jsonType // also for empty responses, as in etcd
 		if err := handle(w, r); err != nil {
 			s.writeAuthError(w, r, err)
 		}
@@ -119,7 +118,7 @@ func readAuthBody(r *http.Request, v any) error {
 	return nil
 }
 
-// changeAuth makes a change and logs it.
+// changeAuth applies a change to users or roles and logs it.
 func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
 	before, after, err = s.backend.ChangeAuth(r.Context(), cmd)
 	if after != nil {
@@ -129,7 +128,7 @@ func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *
 	return before, after, err
 }
 
-// showEnabled is public, so it answers without a quorum, too.
+// showEnabled serves GET /v2/auth/enable. It reads the local table, so it works without a quorum.
 func (s *Server) showEnabled(w http.ResponseWriter, _ *http.Request) error {
 	table, _ := s.backend.LocalAuth()
 	writeJSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled}, "\n")
@@ -149,7 +148,7 @@ func (s *Server) disableAuth(_ http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// guestPermissions returns what Config.AuthGuest stands for.
+// guestPermissions returns the permissions for a value of Config.AuthGuest.
 func guestPermissions(setting string) auth.Permissions {
 	switch setting {
 	case "", "all":
@@ -166,7 +165,7 @@ func (s *Server) warnOfOpenGuest(table *auth.Table) {
 	}
 }
 
-// showCaller is the answer to GET /v2/auth/whoami.
+// showCaller returns the response body of GET /v2/auth/whoami.
 func (s *Server) showCaller(r *http.Request, table *auth.Table) any {
 	c := callerOf(r.Context(), s.guest)
 	method := "none"

@@ -10,13 +10,13 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Backend is what the API needs of a member; *cluster.Node is one. All methods
-// may be called from many goroutines at once.
+// Backend is the member behind the API. *cluster.Node implements it. All methods are
+// safe for concurrent use.
 //
-// Errors are *store.Error for a client's mistake or one of cluster's sentinels.
+// An error is a *store.Error if the client caused it, and otherwise one of cluster's errors.
 type Backend interface {
-	// Do makes a change and answers once it is applied on this member. seen is
-	// the index the client says it has seen, 0 if it says nothing.
+	// Do executes a write and returns once it is applied on this member. seen is the highest index
+	// that the client has seen, or 0.
 	Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error)
 	// Get reads one node or a tree.
 	Get(ctx context.Context, r cluster.Read) (cluster.Answer, error)
@@ -27,8 +27,8 @@ type Backend interface {
 	// caller closes the watcher.
 	Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error)
 
-	// OpenBackup takes hold of the whole tree as it is now, to be written. The
-	// caller closes it.
+	// OpenBackup pins the current state of the whole tree for a backup. The caller
+	// closes the result.
 	OpenBackup(ctx context.Context) (*store.Backup, error)
 
 	Membership
@@ -36,7 +36,7 @@ type Backend interface {
 
 	// Status reports on this member.
 	Status() cluster.Status
-	// Healthy returns nil if a quorum answered a read just now.
+	// Healthy returns nil if a quorum read succeeds.
 	Healthy(ctx context.Context) error
 	// Caught reports whether the member has caught up with its cluster since it started.
 	Caught() bool
@@ -46,31 +46,32 @@ type Backend interface {
 
 // Users is the cluster's table of users and roles.
 type Users interface {
-	// Auth returns a table that includes every change answered so far.
+	// Auth returns a table that includes every acknowledged change.
 	Auth(ctx context.Context) (*auth.Table, error)
-	// LocalAuth returns this member's table at once, and whether Auth would return it.
+	// LocalAuth returns this member's table without blocking, and whether it is known
+	// to be current.
 	LocalAuth() (t *auth.Table, current bool)
 	// ChangeAuth makes a change on all members. A refusal is an *auth.Error.
 	ChangeAuth(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error)
 }
 
-// Membership is who the members are and how that is changed. The errors of
-// changes are cluster's, too.
+// Membership lists and changes the members of the cluster. Changes fail with cluster's errors.
 type Membership interface {
-	// Members lists the members by ascending id, as they are to be: a member
-	// is listed as soon as its addition is decided, and until its removal is.
+	// Members returns the desired membership, by ascending id. A member is listed from the moment
+	// its addition is committed until its removal is committed.
 	Members() []cluster.Member
 	// Leader returns the member that leads the cluster, if one is known.
 	Leader() (cluster.Member, bool)
 
 	// AddMember adds a member that has not started yet.
 	AddMember(ctx context.Context, peerURLs []string) (cluster.Member, error)
-	// RemoveMember removes a member for good.
+	// RemoveMember removes a member permanently.
 	RemoveMember(ctx context.Context, id uint64) error
 	// UpdateMember changes the peer URLs of a member.
 	UpdateMember(ctx context.Context, id uint64, peerURLs []string) error
 }
 
+// closeTree releases the tree of an answer, if it has one.
 func closeTree(a cluster.Answer) {
 	if a.Tree != nil {
 		a.Tree.Close()

@@ -12,12 +12,12 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// authBackend checks the caller's permissions on every call that reads or
-// writes keys. Handlers have no other Backend, so the key that is checked is the
-// one that the store gets, however the request spelled it.
+// authBackend checks the caller's permissions on every call that reads or writes keys. Handlers
+// have no other Backend, so the key that is checked is the key that the store gets, however the
+// request spelled it.
 //
-// A request is allowed or refused as a whole. Nothing is filtered, so counts and
-// cursors cannot tell of keys outside the grant.
+// A request is allowed or refused as a whole. Results are not filtered, so counts and cursors
+// cannot reveal keys outside the grant.
 type authBackend struct {
 	Backend
 	guest *caller
@@ -29,8 +29,8 @@ func mayRead(reads auth.Coverage, recursive bool) bool {
 	return reads.Below || reads.Node && !recursive
 }
 
-// Get returns a file or a history to who may read its key, and a directory to who may read
-// everything in it.
+// Get implements Backend. A value or a history requires read permission on its key, and a directory
+// on everything below it.
 func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
 	auditOf(ctx).setKey(r.Key)
 	grant, err := callerOf(ctx, b.guest).grant(ctx)
@@ -52,7 +52,7 @@ func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, 
 	return a, nil
 }
 
-// WaitIndex lets nobody wait who will be refused afterwards.
+// WaitIndex implements Backend. It fails at once if the read that follows would be denied.
 func (b *authBackend) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
 	grant, err := callerOf(ctx, b.guest).grant(ctx)
 	if err != nil {
@@ -84,7 +84,7 @@ func (b *authBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watc
 	return w, a, err
 }
 
-// Do makes a change. A caller who may write but not read gets no values back.
+// Do implements Backend. A caller who may write but not read gets no stored values back.
 func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
 	auditOf(ctx).setBatch(cmd.Batch)
 	c := callerOf(ctx, b.guest)
@@ -172,8 +172,8 @@ func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier 
 	return nil
 }
 
-// redact returns the event of a write without the stored values that the writer
-// may not read. The value it has just sent is no secret to it.
+// redact removes from the event of a write the stored values that the writer may not read. The
+// value that the writer sent is kept.
 func redact(grant auth.Grant, e *store.Event) *store.Event {
 	if e == nil || e.Prev == nil || grant.Reads(e.Node.Key).Node {
 		return e

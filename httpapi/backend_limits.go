@@ -51,7 +51,7 @@ func (b *keyLimitBackend) check(cmd *store.Command) *store.Error {
 	case store.OpBatch, store.OpCheck, store.OpDelete, store.OpCompareAndDelete:
 		return nil
 	case store.OpCreateInOrder:
-		key = strings.TrimSuffix(key, "/") + "/00000000000000000000" // as long as the name it gets
+		key = strings.TrimSuffix(key, "/") + "/00000000000000000000" // the length of the generated name
 	}
 	if len(key) > b.bytes {
 		return &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf("the key is %d bytes, more than --max-key-bytes %d allows", len(key), b.bytes)}

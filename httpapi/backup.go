@@ -11,17 +11,15 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// maxBackups is how many backups are written at once: each keeps a core busy
-// and holds some megabytes, and all of them would hold the disk's space.
+// maxBackups limits concurrent backups. Each uses a core and several megabytes of memory, and keeps
+// disk space from being reclaimed.
 const maxBackups = 2
 
-// backupType is what a backup is to those who know nothing of us: `zstd -d`
-// unpacks it.
+// backupType is the media type of a backup: `zstd -d` can unpack it.
 const backupType = "application/zstd"
 
-// handleBackup streams a backup of the whole cluster. Once it has begun, all
-// that can be done about an error is to break the connection, which a client
-// can tell from the end.
+// handleBackup streams a backup of the whole cluster. An error after the first byte aborts the
+// connection, so that the client does not take the backup for complete.
 func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 	select {
 	case s.backups <- struct{}{}:
@@ -54,20 +52,21 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 			s.writeError(w, r, err)
 			return
 		}
-		if !errors.Is(err, store.ErrStopped) { // the client's own going away is no news
-			s.log.Warn().Err(err).Uint64("index", info.Index).Msg("a backup was broken off")
+		if !errors.Is(err, store.ErrStopped) { // a disconnect is not worth a log line
+			s.log.Warn().Err(err).Uint64("index", info.Index).Msg("a backup was aborted")
 		}
 		panic(http.ErrAbortHandler)
 	}
 	s.log.Info().Uint64("index", info.Index).Int64("bytes", out.written).Dur("took", time.Since(begun)).Msg("a backup was served")
 }
 
-// backupName is what a backup is called when nobody says otherwise.
+// backupName returns the file name that is suggested to the client.
 func backupName(info store.BackupInfo) string {
 	return fmt.Sprintf("witan-%x-%d.wbk", info.ClusterID, info.Index)
 }
 
-// backupWriter writes in pieces, each of which has the connection's write timeout.
+// backupWriter counts the bytes of a backup and writes them in chunks. The connection's write
+// timeout applies to each chunk.
 type backupWriter struct {
 	w       io.Writer
 	written int64

@@ -68,8 +68,7 @@ func openBackup(t *testing.T, address string) io.ReadCloser {
 	return resp.Body
 }
 
-// TestBackupBreaksOff closes the store under a backup. What the client has
-// got must not look like all of it.
+// TestBackupBreaksOff closes the store during a backup. The response must not look complete.
 func TestBackupBreaksOff(t *testing.T) {
 	m := newMember(t)
 	fillUp(t, m)
@@ -86,8 +85,7 @@ func TestBackupBreaksOff(t *testing.T) {
 	}
 }
 
-// TestBackupsAtOnce asks for one more than are made at a time, and lets the
-// first ones go.
+// TestBackupsAtOnce exceeds the limit of concurrent backups, and then frees a slot.
 func TestBackupsAtOnce(t *testing.T) {
 	m := newMember(t)
 	fillUp(t, m)

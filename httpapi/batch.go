@@ -10,7 +10,7 @@ import (
 
 const defaultMaxBatchBytes = 1 << 20
 
-// handleBatch does several operations at once, all or none.
+// handleBatch serves POST /v2/batch, which applies several operations atomically.
 func (s *Server) handleBatch(w http.ResponseWriter, r *http.Request) {
 	w.Header()[headerClusterID] = s.clusterID
 	if err := s.serveBatch(w, r); err != nil {
@@ -29,8 +29,8 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// The size of the answer is known only when it is too late to refuse. So no
-	// batch is begun while answers that are not read use up the memory for clients.
+	// The size of the response is known only after the batch is applied, when it is too late to
+	// refuse. So refuse now if the memory budget is already exhausted.
 	share := s.memory.Share()
 	defer share.Close()
 	if !share.Take(writeChunk) {
@@ -49,7 +49,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// batchCommand is parseBatch within this server's limits.
+// batchCommand parses a batch and checks it against the configured size limits.
 func (s *Server) batchCommand(body []byte, base64 bool) (store.Command, error) {
 	if limit := s.config.MaxBatchBytes; len(body) > limit {
 		return store.Command{}, &batchTooLargeError{refusal(store.CodeInvalidForm,

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// batchOp is one operation of a batch as clients write it.
+// batchOp is the JSON form of one operation of a batch.
 type batchOp struct {
 	Op        string  `json:"op"`
 	Key       string  `json:"key"`
@@ -44,9 +44,9 @@ var batchOps = map[string]struct {
 	"check":            {store.OpCheck, []string{"prevValue", "prevIndex", "prevExist"}},
 }
 
-// parseBatch returns the command that the body of POST /v2/batch asks for. With
-// base64 all values in it are encoded. Operations are decoded one by one, so that
-// a body with too many of them takes no more memory than one with the most.
+// parseBatch turns the body of POST /v2/batch into a command. If base64 is set, all values in the
+// body are base64-encoded. Operations are decoded one by one, so decoding stops at
+// store.MaxBatchOps.
 func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *store.Error) {
 	const shape = `the body must be JSON of the form {"ops":[{"op":"set","key":"/a","value":"1"}]}`
 	c := store.Command{Op: store.OpBatch, Time: now.UnixMilli()}
@@ -89,7 +89,8 @@ func readTokens(in *json.Decoder, tokens ...json.Token) bool {
 	return true
 }
 
-// explainBatchJSON says why an operation cannot be decoded, with v2's code for the field.
+// explainBatchJSON turns the JSON error of an operation into a v2 error, with the code
+// that v2 uses for the field.
 func explainBatchJSON(err error) *store.Error {
 	var wrong *json.UnmarshalTypeError
 	switch {
@@ -105,7 +106,7 @@ func explainBatchJSON(err error) *store.Error {
 	return refusal(store.CodeInvalidField, "%q must be a %s", wrong.Field, wrong.Type)
 }
 
-// command checks the operation and returns it as the store takes it.
+// command validates the operation and converts it to a store command.
 func (o *batchOp) command(base64 bool, now time.Time) (store.Command, *store.Error) {
 	c := store.Command{
 		Op: batchOps[o.Op].op, Key: store.ParseKey(o.Key), Value: o.Value,

@@ -12,12 +12,12 @@ type buffer struct{ b []byte }
 // maxPooled is the largest buffer kept for later requests.
 const maxPooled = 128 << 10
 
-// buffers is a free list and nothing more: what was in a buffer is never seen again.
+// buffers pools empty buffers.
 var buffers = sync.Pool{New: func() any { return new(buffer) }}
 
 func takeBuffer() *buffer { return buffers.Get().(*buffer) }
 
-// release gives the buffer back. Nothing of it may be used afterwards.
+// release returns the buffer to the pool. Its bytes must not be used afterwards.
 func (b *buffer) release() {
 	if cap(b.b) <= maxPooled {
 		b.b = b.b[:0]
@@ -25,8 +25,8 @@ func (b *buffer) release() {
 	}
 }
 
-// charge takes from share what a buffer has grown by since it had *charged
-// bytes. Small buffers are free.
+// charge reserves in share the bytes by which the buffer has grown beyond *charged, and updates
+// *charged. Buffers below writeChunk are not counted.
 func (b *buffer) charge(share *budget.Share, charged *int) error {
 	if len(b.b) < writeChunk || cap(b.b) == *charged {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// caller is who made a request. It holds no permissions: they are looked up at
-// each use, because a request may wait while they change.
+// caller is the authenticated sender of a request. It holds no permissions: they are looked up at
+// each use, because they can change while a request waits.
 type caller struct {
 	auth.Caller
 	users Users
@@ -21,8 +21,8 @@ type caller struct {
 // callerKey is the context key of a *caller. Requests of guests have none.
 type callerKey struct{}
 
-// userOf returns the verified user of a request that has passed Server.guard. It
-// is "" for guests, on public routes, and while auth is disabled.
+// userOf returns the verified user of a request that has passed Server.authorize. It is "" for
+// guests, on public routes, and while auth is disabled.
 func userOf(ctx context.Context) string {
 	if c, ok := ctx.Value(callerKey{}).(*caller); ok {
 		return c.User
@@ -38,7 +38,7 @@ func callerOf(ctx context.Context, guest *caller) *caller {
 	return guest
 }
 
-// grant returns what the caller may do now.
+// grant returns the caller's current permissions.
 func (c *caller) grant(ctx context.Context) (auth.Grant, error) {
 	table, err := c.users.Auth(ctx)
 	if err != nil {
@@ -62,7 +62,7 @@ func (c *caller) Check(scope store.Scope) watch.Access {
 	return watch.Allowed
 }
 
-// authenticate finds out who made r. An Authorization header wins over a
+// authenticate identifies the sender of r. An Authorization header takes precedence over a
 // certificate, and a wrong one never falls back to guest (contract §4.8).
 func (s *Server) authenticate(r *http.Request, table *auth.Table) (auth.Caller, error) {
 	header := r.Header["Authorization"]
@@ -83,7 +83,7 @@ func (s *Server) authenticate(r *http.Request, table *auth.Table) (auth.Caller, 
 		}
 		return auth.Caller{}, err
 	}
-	// The name shares its memory with the password, which is not to be kept.
+	// name shares its memory with the password, which must not be retained.
 	return auth.Caller{User: strings.Clone(name), Hash: hash}, nil
 }
 
@@ -106,7 +106,7 @@ func isForwarded(r *http.Request) bool {
 	return r.Header["Via"] != nil || r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil
 }
 
-// forwardedFor returns the client's address as the nearest proxy tells it, or "".
+// forwardedFor returns the client's address as reported by the nearest proxy, or "".
 func forwardedFor(r *http.Request) string {
 	values := r.Header["X-Forwarded-For"]
 	if len(values) == 0 {

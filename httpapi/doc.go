@@ -1,14 +1,18 @@
 // Package httpapi serves etcd's v2 API over HTTP.
 //
-// A request is parsed once into a typed command, read or watch, handed to the
-// Backend, and its answer rendered: three steps, nothing between them. The
-// wire format is the v2 contract's to the byte where clients can tell; where
-// we part from etcd, the code says so and why.
+// A handler parses its request once into a typed command, read or watch, calls the [Backend], and
+// encodes the result. The wire format is etcd's; comments give the reason wherever it differs.
 //
-// Its parts: server.go starts and stops, routes.go is the table of paths,
-// path.go turns a path into a key, form.go and request.go parse parameters,
-// keys.go and watch.go serve the key space, listing.go sends what may be long
-// piece by piece, encode.go writes its JSON, response.go its headers, errors.go
-// maps error codes to statuses. members.go shows the members, memberchange.go
-// changes them, peerurls.go reads what a change asks for. The other endpoints have a file each.
+// A request to /v2/keys passes these files:
+//
+//	server.go, routes.go           listeners, middleware and the table of routes
+//	access.go, caller.go           authentication and access to routes
+//	keys.go, form.go, params*.go   parsing and dispatch
+//	write.go, read*.go, watch*.go  the three kinds of request
+//	backend*.go                    the Backend, wrapped for permissions, tracing and key limits
+//	encode.go, listing*.go         JSON of events, and of large reads
+//	response.go, errors.go         headers and status codes
+//
+// The other routes have files of their own names. Plain watches wait in package longpoll, and
+// package httpserver has the code that is shared with gateways.
 package httpapi

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/openapi"
 )
 
-// index is the answer to GET /: where to go from here.
+// index is the response body of GET /: the main paths of the API.
 type index struct {
 	Name    string `json:"name"`
 	API     string `json:"api"`
@@ -41,13 +41,13 @@ func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
 	w.WriteHeader(http.StatusFound)
 }
 
-// handleDocument serves the OpenAPI document as it was written.
+// handleDocument serves the OpenAPI document in YAML, its source form.
 func (s *Server) handleDocument(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set(headerContentType, "application/yaml")
 	_, _ = io.WriteString(w, openapi.YAML())
 }
 
-// handleDocumentJSON serves it in JSON, for tools that read no YAML.
+// handleDocumentJSON serves the OpenAPI document in JSON.
 func (s *Server) handleDocumentJSON(w http.ResponseWriter, _ *http.Request) {
 	w.Header()[headerContentType] = jsonType
 	_, _ = io.WriteString(w, openapi.JSON())

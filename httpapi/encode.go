@@ -9,16 +9,16 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// The encoder of the key space: what encoding/json wrote when etcd was built
-// with it, letter by letter, without reflection. (Go 1.22 shortened \u0008 and
-// \u000c to \b and \f; we did not.) Fields are in the contract's order (§1.5).
+// This file encodes events and errors as JSON, without reflection. The output equals, byte for
+// byte, that of the encoding/json that etcd was built with: \u0008 and \u000c are not shortened to
+// \b and \f, as they are since Go 1.22. The order of fields is that of contract §1.5.
 
-// encodeEvent returns an event and its line end in memory of their own.
+// encodeEvent returns an event and a newline in a newly allocated slice.
 func encodeEvent(e *store.Event) []byte {
 	return appendEvent(make([]byte, 0, eventSizeHint(e)), e)
 }
 
-// eventSizeHint is about as many bytes as an event takes.
+// eventSizeHint estimates the encoded size of an event in bytes.
 func eventSizeHint(e *store.Event) int {
 	size := 64 + sizeHint(e.Node)
 	if e.Prev != nil {
@@ -27,12 +27,12 @@ func eventSizeHint(e *store.Event) int {
 	return size
 }
 
-// sizeHint is about as many bytes as a node takes.
+// sizeHint estimates the encoded size of a node in bytes.
 func sizeHint(n *store.Node) int {
 	return 160 + len(n.Key.String()) + len(n.Value) + len(n.Value)/16
 }
 
-// appendEvent appends an event and its line end.
+// appendEvent appends an event and a newline.
 func appendEvent(b []byte, e *store.Event) []byte { return appendEventAs(b, e, false) }
 
 // valueFormat is how the value of a node is shown.
@@ -44,7 +44,7 @@ const (
 	noValue
 )
 
-// base64End closes a value in base64 and says that it is one.
+// base64End closes a base64 value and adds the field that names the encoding.
 const base64End = `","encoding":"base64"`
 
 // appendEventAs is appendEvent with values as text or in base64.
@@ -67,13 +67,13 @@ func appendEventAs(b []byte, e *store.Event, inBase64 bool) []byte {
 	return append(b, "}\n"...)
 }
 
-// appendOpenEvent appends an event without the brace that ends it.
+// appendOpenEvent appends an event without its closing brace, so that more fields can follow.
 func appendOpenEvent(b []byte, e *store.Event, base64 bool) []byte {
 	b = appendEventAs(b, e, base64)
 	return b[:len(b)-len("}\n")]
 }
 
-// appendNode appends a node, without what is in it (listing.go).
+// appendNode appends a node without its children; listing encodes those.
 func appendNode(b []byte, n *store.Node, format valueFormat) []byte {
 	b = append(b, '{')
 	start := len(b)
@@ -92,7 +92,7 @@ func appendNode(b []byte, n *store.Node, format valueFormat) []byte {
 	return append(b, '}')
 }
 
-// appendKey appends what the object of a node begins with. The root has no key.
+// appendKey appends the first fields of a node, "key" and "dir". The root has no key.
 func appendKey(b []byte, n *store.Node) []byte {
 	start := len(b)
 	if !n.Key.IsRoot() {
@@ -106,7 +106,7 @@ func appendKey(b []byte, n *store.Node) []byte {
 	return b
 }
 
-// appendTTL appends what tells when a node expires, if it does.
+// appendTTL appends "expiration" and "ttl" if the node has a TTL.
 func appendTTL(b []byte, start int, n *store.Node) []byte {
 	if !n.HasTTL {
 		return b
@@ -122,7 +122,8 @@ func appendTTL(b []byte, start int, n *store.Node) []byte {
 	return b
 }
 
-// appendIndexes appends what the object of a node ends with. The root has none.
+// appendIndexes appends the last fields of a node, "modifiedIndex" and "createdIndex".
+// The root has neither.
 func appendIndexes(b []byte, start int, modified, created uint64) []byte {
 	if modified != 0 {
 		b = appendName(b, start, "modifiedIndex")
@@ -135,7 +136,7 @@ func appendIndexes(b []byte, start int, modified, created uint64) []byte {
 	return b
 }
 
-// appendError appends an error of the key space and its line end (contract §3.1).
+// appendError appends a v2 error and a newline (contract §3.1).
 func appendError(b []byte, e *store.Error) []byte {
 	b = append(b, `{"errorCode":`...)
 	b = strconv.AppendInt(b, int64(e.Code), 10)
@@ -166,8 +167,8 @@ func appendName(b []byte, start int, name string) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// jsonSafe says which ASCII characters stand for themselves in a JSON string.
-// The three of HTML do not: answers may end up in a page.
+// jsonSafe marks the ASCII characters that need no escaping in a JSON string. <, > and & are
+// escaped, because a response may be embedded in HTML.
 var jsonSafe = func() (t [utf8.RuneSelf]bool) {
 	for c := ' '; c < utf8.RuneSelf; c++ {
 		t[c] = c != '"' && c != '\\' && c != '<' && c != '>' && c != '&'
@@ -183,7 +184,7 @@ func appendString(b []byte, s string) []byte {
 	return append(b, '"')
 }
 
-// appendEscaped appends what is between the quotes of a JSON string.
+// appendEscaped appends s with JSON escapes and without quotes.
 func appendEscaped(b []byte, s string) []byte {
 	done := 0 // s[:done] is appended
 	for i := 0; i < len(s); {
@@ -203,7 +204,7 @@ func appendEscaped(b []byte, s string) []byte {
 			b = append(b, s[done:i]...)
 			b = append(b, `\ufffd`...)
 			done = i + 1
-		case r == '\u2028' || r == '\u2029': // line ends to JavaScript
+		case r == '\u2028' || r == '\u2029': // line terminators in JavaScript
 			b = append(b, s[done:i]...)
 			b = append(b, `\u202`...)
 			b = append(b, hexDigits[r&0xf])

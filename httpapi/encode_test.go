@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// shortEscapes are those that encoding/json has learned since etcd was built.
+// shortEscapes undoes the escapes that encoding/json introduced after etcd was built.
 var shortEscapes = strings.NewReplacer(`\\`, `\\`, `\b`, `\u0008`, `\f`, `\u000c`)
 
 func marshal(t interface{ Fatalf(string, ...any) }, v any) string {
@@ -151,7 +151,7 @@ var sampleEvent = &store.Event{
 	Prev:   &store.Node{Key: store.ParseKey("/service/a/1"), Value: strings.Repeat("value ", 10), ModifiedIndex: 1234566, CreatedIndex: 1234566},
 }
 
-// An event's bytes are made once, in one piece of memory of about their size.
+// Encoding an event takes one allocation.
 func TestEncodeEventAllocs(t *testing.T) {
 	if n := testing.AllocsPerRun(100, func() { encodeEvent(sampleEvent) }); n > 1 {
 		t.Errorf("encoding an event allocates %v times", n)

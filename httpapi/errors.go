@@ -27,11 +27,12 @@ type batchTooLargeError struct{ answer *store.Error }
 
 func (e *batchTooLargeError) Error() string { return e.answer.Error() }
 
+// refusal returns a v2 error with a formatted cause.
 func refusal(code store.Code, format string, args ...any) *store.Error {
 	return &store.Error{Code: code, Cause: fmt.Sprintf(format, args...)}
 }
 
-// statusOf is the one table from error codes to HTTP (contract §3.1).
+// statusOf maps a v2 error code to its HTTP status (contract §3.1).
 func statusOf(c store.Code) int {
 	switch c {
 	case store.CodeKeyNotFound:
@@ -49,7 +50,7 @@ func statusOf(c store.Code) int {
 	}
 }
 
-// writeError answers a request to the key space that failed.
+// writeError responds with err in the error format of /v2/keys.
 func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	status, e := s.errorResponse(r, err)
 	buf := takeBuffer()
@@ -66,10 +67,10 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	writeBody(w, buf.b)
 }
 
-// errorResponse turns an error into a status and what the client is told.
+// errorResponse returns the HTTP status and the v2 error for err, and logs unexpected errors.
 //
-// Everything that is not the client's mistake has code 300, as in etcd: v2 clients
-// go to another member on any 5xx. The status is 503 if nothing was done.
+// Every error that the client did not cause has code 300, as in etcd: v2 clients try another member
+// on any 5xx. Status 503 promises that the request had no effect.
 func (s *Server) errorResponse(r *http.Request, err error) (int, *store.Error) {
 	var refused *store.Error
 	var large *tooLargeError
@@ -96,8 +97,8 @@ func (s *Server) errorResponse(r *http.Request, err error) (int, *store.Error) {
 	return http.StatusInternalServerError, &store.Error{Code: store.CodeRaftInternal, Cause: causeOf(err)}
 }
 
-// causeOf returns the text clients know for an error of the cluster, without
-// what was wrapped around it for the log.
+// causeOf returns the message for a cluster error. Clients match etcd's messages, so the context
+// that was added for the log is removed from those.
 func causeOf(err error) string {
 	for _, known := range []error{cluster.ErrTimeoutLeader, cluster.ErrTimeout, cluster.ErrStopped} {
 		if errors.Is(err, known) {

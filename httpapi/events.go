@@ -46,14 +46,15 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer sub.close()
-	// Without a quorum the page ends earlier, and its index says so.
+	// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
 	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsIndexWait)
 	if err := s.writeEvents(w, sub, wait, &o); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
-// writeEvents answers with the events that have happened; with wait, after the first.
+// writeEvents responds with one page of the available events. If wait is set, it waits
+// for at least one.
 func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool, o *readOptions) error {
 	e, err := sub.poll()
 	if wait && e == nil && err == nil {
@@ -80,7 +81,7 @@ func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool
 		return err
 	}
 	sub.answer.Index = sub.position()
-	sub.watcher.Close() // nothing is queued for a client that reads slowly
+	sub.watcher.Close() // so that no events queue up during a slow write
 	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.answer.Index)...)
 	buf.b = append(buf.b, "]}\n"...)
 	writeAnswer(w, http.StatusOK, sub.answer, buf.b)

@@ -9,10 +9,10 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Handler is what the server's connections call, for tests without one.
+// Handler returns the root handler, for tests without a connection.
 func (s *Server) Handler() http.Handler { return s.http.Handler }
 
-// Routes is the table of paths.
+// Routes returns the router.
 func (s *Server) Routes() chi.Routes { return s.routes().(chi.Routes) }
 
 // ParameterNames returns the parameters that parseForm knows.
@@ -21,11 +21,10 @@ func ParameterNames() []string { return paramNames[:] }
 // MatchGlob is the matcher of /v2/search.
 func MatchGlob(pattern, text string) bool { return matchGlob(pattern, text) }
 
-// MemoryUsed returns how much is held for clients now.
+// MemoryUsed returns the reserved bytes of the memory budget.
 func (s *Server) MemoryUsed() int64 { return s.memory.Used() }
 
-// MarshalEvent is the encoder of the key space by way of encoding/json, with what
-// a directory lists.
+// MarshalEvent is the reference encoder: it encodes an event, with its children, by encoding/json.
 func MarshalEvent(t interface{ Fatalf(string, ...any) }, e *store.Event) string {
 	return marshal(t, jsonEvent{e.Action.String(), asJSON(e.Node, e.Action.Removes()), asJSON(e.Prev, false)}) + "\n"
 }
@@ -34,7 +33,7 @@ func MarshalEvent(t interface{ Fatalf(string, ...any) }, e *store.Event) string 
 // called before Serve.
 func (s *Server) SetWriteTimeout(d time.Duration) { s.writeTimeout = d }
 
-// HoldMemory holds as much as there is for clients until it is released.
+// HoldMemory exhausts the memory budget until release is called.
 func (s *Server) HoldMemory() (release func()) {
 	share := s.memory.Share()
 	share.Force(1 << 40)

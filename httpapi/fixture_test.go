@@ -24,9 +24,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// member is a cluster of one without raft: commands go straight to a real
-// store and its events to a real hub. What raft would add is latency, and
-// failures, which a test asks for by name. Its clock stands still until told.
+// member is a Backend without raft: commands go straight to a real store, and events to a real hub.
+// Tests inject errors with fail, and move the TTL clock with advance.
 type member struct {
 	st  *store.Store
 	hub *watch.Hub
@@ -37,7 +36,7 @@ type member struct {
 	users     atomic.Pointer[auth.Table] // changed under mu
 
 	failMu  sync.Mutex
-	failure error // what everything answers, if not nil
+	failure error // if not nil, every call returns it
 	panics  bool
 }
 
@@ -79,7 +78,7 @@ func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) 
 	return run(tb, httpapi.NewServer(b, c))
 }
 
-// serveWith is serve after set has changed what Config does not offer.
+// serveWith is like serve, but lets set modify the server first.
 func serveWith(tb testing.TB, b httpapi.Backend, set func(*httpapi.Server)) (address string) {
 	tb.Helper()
 	s := httpapi.NewServer(b, httpapi.Config{})
@@ -108,7 +107,7 @@ func run(tb testing.TB, s *httpapi.Server) (address string) {
 	return l.Addr().String()
 }
 
-// fail makes everything answer err from now on; nil ends it.
+// fail makes all further calls return err; nil restores normal operation.
 func (m *member) fail(err error) {
 	m.failMu.Lock()
 	defer m.failMu.Unlock()
@@ -151,7 +150,7 @@ func (m *member) apply(c store.Command) (store.Result, uint64) {
 	return r, m.raftIndex
 }
 
-// refuse says why a request is not done, given what its key's check says.
+// refuse returns the validation error e, if any, and otherwise the injected failure.
 func (m *member) refuse(e *store.Error) error {
 	if e != nil {
 		e.Index = m.st.Frontier()
@@ -188,7 +187,7 @@ func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) 
 
 func (m *member) WaitIndex(_ context.Context, _ store.Key, index uint64, _ time.Duration) error {
 	if index > m.st.Frontier() {
-		return cluster.ErrIndexNotReached // without raft nothing is on its way
+		return cluster.ErrIndexNotReached // without raft no write is pending
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// A param is a parameter that the key space knows. Others are ignored.
+// A param is a known query or form parameter. Unknown parameters are ignored.
 type param uint8
 
 const (
@@ -104,10 +104,11 @@ func paramNamed(name string) (param, bool) {
 	return 0, false
 }
 
-// form is what a request says in its query and its form body: of each
-// parameter the first value, the body's before the query's (contract §1.3).
-// What can be wrong with it is kept in err, the first fault only, so that
-// whoever asks for one parameter after the other looks at err once.
+// form holds the parameters from the query and the form body of a request. The first value of a
+// parameter counts, and the body precedes the query (contract §1.3).
+//
+// The accessors record their first error in err, so a caller can read all parameters
+// and check err once.
 type form struct {
 	err    *store.Error
 	given  [numParams]bool
@@ -116,9 +117,9 @@ type form struct {
 
 const formType = "application/x-www-form-urlencoded"
 
-// parseForm reads what http.Request.ParseForm would, without making maps of it
-// and with semicolons as they come, and refuses what it must not pass over: a
-// body that may say what to write, or on what condition to delete.
+// parseForm reads the parameters of r like http.Request.ParseForm, but allocates no
+// maps and treats semicolons as ordinary characters. It also refuses a body that is
+// unsafe to ignore; see checkUnread.
 func parseForm(r *http.Request) form {
 	var f form
 	body := httpserver.ReceivedBody(r)
@@ -151,7 +152,8 @@ func isFormType(h http.Header) (bool, error) {
 	return mediaType == formType && err == nil, err
 }
 
-// scan takes in the parameters of text that are not given yet.
+// scan adds the parameters of a query or form body. Parameters that are already set
+// keep their values.
 func (f *form) scan(text string) {
 	for text != "" && f.err == nil {
 		name, value, rest, err := httpserver.NextParameter(text)
@@ -164,9 +166,8 @@ func (f *form) scan(text string) {
 	}
 }
 
-// checkUnread refuses a request whose body says something that is not read and
-// would change what is done. etcd passes over it: a PUT then writes an empty
-// value over the old one, and a DELETE removes whatever there is.
+// checkUnread refuses a request whose body is not parsed but may contain a value or a condition.
+// etcd ignores such a body: a PUT then writes an empty value, and a DELETE becomes unconditional.
 func (f *form) checkUnread(r *http.Request, body []byte, isForm bool) {
 	switch r.Method {
 	case http.MethodPut, http.MethodPost:
@@ -205,7 +206,7 @@ func (f *form) uint(p param) uint64 {
 	return n
 }
 
-// bool returns a switch, false if it is not given. An empty value is an error.
+// bool returns a boolean parameter, false if it is not given. An empty value is an error.
 func (f *form) bool(p param) bool {
 	if !f.given[p] {
 		return false
@@ -217,8 +218,8 @@ func (f *form) bool(p param) bool {
 	return on
 }
 
-// option returns a switch that may be absent. Its fault is spelled without
-// quotes, as etcd does.
+// option returns a boolean parameter and whether it is given. As in etcd, its error message does
+// not quote the name.
 func (f *form) option(p param) (on, given bool) {
 	if !f.given[p] {
 		return false, false

@@ -32,11 +32,11 @@ func readForm(r *http.Request) (f form) {
 	return f
 }
 
-// escapeSemicolons returns a form for those who do not take them as they come.
+// escapeSemicolons escapes the semicolons of a form, which net/http would refuse.
 func escapeSemicolons(text string) string { return strings.ReplaceAll(text, ";", "%3B") }
 
-// checkForm compares what we read of a form with what net/http does, but for
-// semicolons and for what we refuse because it is not read.
+// checkForm compares parseForm with net/http, except for semicolons and for bodies that
+// checkUnread refuses.
 func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType, body string) {
 	want := formRequest(method, escapeSemicolons(query), contentType, escapeSemicolons(body))
 	wantErr := want.ParseForm()
@@ -65,7 +65,7 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	}
 }
 
-// What a text means does not depend on where it stands.
+// A text gives the same parameters as a query and as a form body.
 func TestQueryMeansWhatBodyMeans(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := formText().Draw(t, "text")
@@ -81,7 +81,7 @@ func checkSameMeaning(t interface{ Fatalf(string, ...any) }, text string) {
 	}
 }
 
-// formText generates forms with all that is hard about them.
+// formText generates forms from fragments that are hard to parse.
 func formText() *rapid.Generator[string] {
 	word := rapid.SampledFrom([]string{
 		"value", "v%61lue", "prevValue", "prevIndex", "ttl", "wait", "nonsense", "", "=", "&", ";", "+", "%20", "%3b", "%zz", "%", "%4", "true", "7", "é", "\x00",
@@ -113,7 +113,7 @@ func FuzzForm(f *testing.F) {
 	})
 }
 
-// Every parameter's fault has the code and the text of the contract's table (§1.4).
+// Each invalid parameter gets the code and the text of contract §1.4.
 func TestParamErrors(t *testing.T) {
 	tests := []struct {
 		method, query string

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A chunked request is taken, whatever came before it on its connection, unless
-// it has a Content-Length as well.
+// A chunked request is accepted after any other request on its connection, unless it
+// also has a Content-Length.
 func TestChunkedRequests(t *testing.T) {
 	t.Parallel()
 	form := func(headers, body string) string {
@@ -22,7 +22,7 @@ func TestChunkedRequests(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		for _, c := range []struct {
 			requests []string // each sent when the one before is answered
-			refused  bool     // the last answer
+			refused  bool     // whether the last request is refused
 		}{
 			{[]string{chunked, counted, chunked, get, chunked, counted}, false},
 			{[]string{both}, true},

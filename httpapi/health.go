@@ -23,7 +23,8 @@ func (s *Server) healthy(ctx context.Context) error {
 	return s.backend.Healthy(ctx)
 }
 
-// handleHealth says whether a quorum answers and writes are taken, in the form of etcd 3.4.
+// handleHealth serves /health in the format of etcd 3.4. A member is healthy if it reaches a quorum
+// and accepts writes.
 func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(headerContentType, "text/plain; charset=utf-8")
 	if s.backend.ReadOnly() {
@@ -37,7 +38,7 @@ func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, `{"health":"true"}`)
 }
 
-// handleReady says whether clients should be sent here, and if not, why.
+// handleReady serves /readyz: whether clients should be sent to this member, and if not, why.
 func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	_, hasLeader := s.backend.Leader()
 	quorum := httpserver.Check{Name: "quorum"}
@@ -62,7 +63,7 @@ func encodeVersions(server string) []byte {
 	return b
 }
 
-// handleVersion tells the etcd version whose API is served (contract §4.4).
+// handleVersion serves /version: the etcd version whose API is implemented (contract §4.4).
 func (s *Server) handleVersion(w http.ResponseWriter, _ *http.Request) {
 	w.Header()[headerContentType] = jsonType
 	_, _ = w.Write(s.versions)

@@ -62,7 +62,8 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// linkOlder names the next page. With minIndex it is complete on a member that lags, too.
+// linkOlder sets the headers that link to the next page. The link has minIndex, so the page is also
+// complete on a member that lags.
 func linkOlder(h http.Header, key store.Key, next uint64, o *readOptions) {
 	after := strconv.FormatUint(next, 10)
 	query := url.Values{"after": {after}, "minIndex": {after}, "limit": {strconv.Itoa(o.limit)}}

@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
-// handleKeys serves the key space. A fault in the parameters is answered
-// whatever the method would do with them (contract §1.1, §1.4).
+// handleKeys serves /v2/keys: it parses the request and dispatches it to a write, a watch or a
+// read. An invalid parameter is an error even if the method does not use it (contract §1.1, §1.4).
 func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 	w.Header()[headerClusterID] = s.clusterID
 	p, err := s.parseParams(r)
@@ -23,7 +23,7 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 		s.write(w, r, key, &p)
 	case p.wait && !p.quorum && p.read == readOptions{}:
 		s.watch(w, r, key, &p)
-	case p.wait && longpoll.IsTrial(w): // it will not be parked, so it comes again
+	case p.wait && longpoll.IsTrial(w): // cannot be parked; net/http will serve it
 	case p.wait && !p.quorum:
 		s.watchWithOptions(w, r, key, &p)
 	default:
@@ -31,7 +31,7 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// classify makes quorum reads and watches count apart from other GETs in the metrics.
+// classify labels quorum reads and watches, so that the metrics separate them from other GETs.
 func (p *params) classify(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method != http.MethodGet:

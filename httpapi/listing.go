@@ -14,18 +14,15 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// The answer to a read that may be long is encoded as it is read and sent in
-// chunks. So it takes the memory of a chunk and of a page of the tree, however large it
-// is and however slowly it is taken. What fits into one chunk is sent with its
-// length, as all small answers are.
+// Sizes of a listing, in bytes.
 
 const (
-	// streamBytes is what an answer in chunks holds: the chunk, what is read
-	// ahead of the tree, and what net/http needs for a connection that is busy.
+	// streamBytes is the memory that a streamed response holds: one chunk, the read-ahead of the
+	// tree, and net/http's buffers.
 	streamBytes = 256 << 10
 
-	// longValue is from which length on a value may not fit into one chunk:
-	// in JSON a byte can become six.
+	// longValue is the longest value that always fits into one chunk: JSON escaping can
+	// turn one byte into six.
 	longValue = writeChunk / 6
 
 	// valuePiece is how much of a value is encoded at a time.
@@ -35,11 +32,14 @@ const (
 	slotWork = 1 << 20
 )
 
-// errHeadDone ends the making of an answer to HEAD when it is known that its
-// length will not be told.
+// errHeadDone stops the encoding of a HEAD response once it is clear that a GET would be streamed,
+// without Content-Length.
 var errHeadDone = errors.New("HEAD needs no more")
 
-// listing is an answer in the making.
+// listing encodes the response to a read that may be large. It encodes nodes as it
+// reads them and sends them in chunks, so it holds one chunk and one page of the tree,
+// however large the response is and however slowly the client reads. A response that
+// fits into one chunk is sent with Content-Length.
 type listing struct {
 	server    *Server
 	w         http.ResponseWriter
@@ -47,29 +47,29 @@ type listing struct {
 	answer    cluster.Answer
 	buf       *buffer
 	share     budget.Share
-	streaming bool       // the head was sent, without a length
-	hasSlot   bool       // one of server.turns is ours
-	open      []openNode // the nodes whose objects are not complete, the innermost last
+	streaming bool       // the header was sent, without Content-Length
+	hasSlot   bool       // it holds one of server.encodeSlots
+	open      []openNode // the innermost last
 
 	options   readOptions
 	entered   []*store.Node // the subdirectories in which a page starts
 	charged   int           // bytes of buf that share holds for a page
-	slotStart int           // work() when next last took a turn
-	matchWork int           // what a search has spent on matching, in the units of store.Tree.Work
+	slotStart int           // work() when next last acquired a slot
+	matchWork int           // a search's cost of matching, in the units of store.Tree.Work
 }
 
-// openNode is a node whose object is not complete.
+// openNode is a node whose JSON object is not closed yet.
 type openNode struct {
 	modified, created uint64
-	hasChildren       bool // something is in it
+	hasChildren       bool // its "nodes" array has begun
 }
 
-// newListing returns an answer that the caller closes.
+// newListing returns a listing of a. The caller closes it.
 func (s *Server) newListing(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) listing {
 	return listing{server: s, w: w, r: r, answer: a, options: *o, buf: takeBuffer(), share: s.memory.Share()}
 }
 
-// list answers with a directory and what is in it, or with a file of any length.
+// list responds with a directory and its contents, or with a value of any length.
 func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, o *readOptions) {
 	l := s.newListing(w, r, a, o)
 	defer l.close()
@@ -79,9 +79,9 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, a cluster.Answer, 
 		s.writeError(w, r, err)
 	default:
 		if r.Context().Err() == nil {
-			s.log.Warn().Err(err).Str("path", r.URL.Path).Uint64("index", a.Index).Msg("an answer was broken off")
+			s.log.Warn().Err(err).Str("path", r.URL.Path).Uint64("index", a.Index).Msg("a response was aborted")
 		}
-		panic(http.ErrAbortHandler) // or the client would take it for complete
+		panic(http.ErrAbortHandler) // a normal end would look like a complete response
 	}
 }
 
@@ -92,7 +92,7 @@ func (l *listing) close() {
 	closeTree(l.answer)
 }
 
-// write makes the answer and sends it.
+// write encodes and sends the response.
 func (l *listing) write() error {
 	if l.options.count {
 		return l.writeCount()
@@ -116,7 +116,7 @@ func (l *listing) write() error {
 	return l.finish()
 }
 
-// finish closes the outermost object and sends what is left.
+// finish closes the outermost object and sends the rest of the buffer.
 func (l *listing) finish() error {
 	l.releaseSlot()
 	l.buf.b = append(l.buf.b, "}\n"...)
@@ -127,7 +127,7 @@ func (l *listing) finish() error {
 	return nil
 }
 
-// nodes writes what is in the directory.
+// nodes encodes the contents of the directory.
 func (l *listing) nodes() error {
 	if err := l.selectDirectory(); err != nil {
 		return err
@@ -146,7 +146,8 @@ func (l *listing) nodes() error {
 	}
 }
 
-// selectDirectory applies the options to what was read, which must be a directory.
+// selectDirectory applies the options to the tree. It fails if the node that was read
+// is not a directory.
 func (l *listing) selectDirectory() error {
 	if l.answer.Tree == nil {
 		return &store.Error{Code: store.CodeNotDir, Cause: l.answer.Event.Node.Key.String(), Index: l.answer.Index}
@@ -156,11 +157,11 @@ func (l *listing) selectDirectory() error {
 	return err
 }
 
-// work returns what the answer has cost so far, in the units of store.Tree.Work.
+// work returns the cost of the listing so far, in the units of store.Tree.Work.
 func (l *listing) work() int { return l.answer.Tree.Work() + l.matchWork }
 
-// next returns the next entry of the tree, nil at its end. An answer that reads
-// much and sends little takes turns with the others here.
+// next returns the next entry of the tree, or nil at its end. It yields the encoding slot
+// regularly, so that a listing that reads much and sends little does not block others.
 func (l *listing) next() (*store.Entry, error) {
 	if work := l.work(); work-l.slotStart >= slotWork {
 		l.slotStart = work
@@ -172,7 +173,7 @@ func (l *listing) next() (*store.Entry, error) {
 	return l.answer.Tree.Next()
 }
 
-// add begins the object of an entry inside that of its directory.
+// add opens the JSON object of an entry inside that of its directory.
 func (l *listing) add(e *store.Entry) error {
 	for len(l.open) > e.Level {
 		l.end()
@@ -186,11 +187,11 @@ func (l *listing) add(e *store.Entry) error {
 	return l.begin(&e.Node, e.Large)
 }
 
-// notFirst stands for the start of an object that has a field already.
+// notFirst is the start offset that makes appendName always write a comma.
 const notFirst = -1
 
-// begin writes the object of a node up to where its nodes come. large is the
-// length of a value that is still to be read.
+// begin opens the JSON object of a node and encodes the fields that precede its children. If large
+// is not 0, the value has that length and must still be read from the tree.
 func (l *listing) begin(n *store.Node, large int) error {
 	l.open = append(l.open, openNode{modified: n.ModifiedIndex, created: n.CreatedIndex})
 	l.buf.b = append(l.buf.b, '{')
@@ -211,7 +212,7 @@ func (l *listing) begin(n *store.Node, large int) error {
 	return l.flush()
 }
 
-// end completes the innermost object.
+// end closes the innermost open object.
 func (l *listing) end() {
 	last := len(l.open) - 1
 	n := l.open[last]
@@ -223,7 +224,7 @@ func (l *listing) end() {
 	l.buf.b = append(l.buf.b, '}')
 }
 
-// value writes a value from after its opening quote.
+// value encodes a value and its closing quote.
 func (l *listing) value(s string) error {
 	if l.options.base64 {
 		return l.valueInBase64(s)
@@ -253,8 +254,8 @@ func (l *listing) valueInBase64(s string) error {
 	return nil
 }
 
-// cutRunes returns a place near n where s can be cut without parting a character. Where
-// no character begins shortly before n, none reaches over it.
+// cutRunes returns an offset at or just below n that does not split a UTF-8 sequence. If no
+// sequence starts in that range, none can span n.
 func cutRunes(s string, n int) int {
 	for i := n; i > n-utf8.UTFMax; i-- {
 		if utf8.RuneStart(s[i]) {
@@ -264,8 +265,7 @@ func cutRunes(s string, n int) int {
 	return n
 }
 
-// largeValue reads the value of the tree's last entry and writes it, when there is
-// memory for it.
+// largeValue reserves memory for the value of the tree's current entry, then reads and encodes it.
 func (l *listing) largeValue(size int) error {
 	if !l.streaming {
 		if !l.share.Take(size) {
@@ -282,8 +282,8 @@ func (l *listing) largeValue(size int) error {
 	return l.value(value)
 }
 
-// awaitMemory takes memory that an answer which has begun cannot do without. For longer than a client
-// may take for a chunk it is not worth waiting: then those who hold it do not read.
+// awaitMemory reserves memory for a response that is already streaming. It waits for one write
+// timeout at most: by then, clients that hold memory and still read would have released some.
 func (l *listing) awaitMemory(size int) error {
 	l.releaseSlot()
 	ctx, cancel := context.WithTimeout(l.r.Context(), l.server.writeTimeout)
@@ -294,7 +294,7 @@ func (l *listing) awaitMemory(size int) error {
 	return l.acquireSlot()
 }
 
-// flush sends what is there if it is a chunk. A page is kept until it is complete.
+// flush sends the buffer if it holds a full chunk. A page stays buffered until it is complete.
 func (l *listing) flush() error {
 	if l.options.paged {
 		return l.buf.charge(&l.share, &l.charged)
@@ -322,16 +322,16 @@ func (l *listing) flush() error {
 	return l.acquireSlot()
 }
 
-// send sends what is there to a client that has time to take it.
+// send writes the buffer to the client, under the write timeout.
 func (l *listing) send() error {
-	_ = http.NewResponseController(l.w).SetWriteDeadline(time.Now().Add(l.server.writeTimeout)) // a writer without a connection has none
+	_ = http.NewResponseController(l.w).SetWriteDeadline(time.Now().Add(l.server.writeTimeout)) // unsupported without a connection
 	_, err := l.w.Write(l.buf.b)
 	l.buf.b = l.buf.b[:0]
 	return err
 }
 
-// acquireSlot waits until fewer long answers than server.turns are being encoded, so that
-// there is always a processor for others.
+// acquireSlot waits for one of server.encodeSlots. They limit how many listings are encoded at
+// once, so that processors remain for other requests.
 func (l *listing) acquireSlot() error {
 	select {
 	case l.server.encodeSlots <- struct{}{}:

@@ -87,8 +87,8 @@ func (l *listing) linkNext(path string, after store.Key) {
 	l.w.Header().Set(headerAfter, cursor)
 }
 
-// escapeParameter percent-encodes what cannot stand in both a query and a
-// header. Unlike url.QueryEscape it leaves usual keys as they are.
+// escapeParameter percent-encodes the bytes that are unsafe in a query or in a header. Unlike
+// url.QueryEscape, it leaves ordinary keys unchanged.
 func escapeParameter(s string) string {
 	var b []byte
 	for _, c := range []byte(s) {

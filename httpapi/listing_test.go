@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// wantListing returns what a GET of k must answer, made in memory by encoding/json.
+// wantListing returns the expected response to a GET of k, from the reference encoder.
 func wantListing(t *testing.T, m *member, k store.Key, recursive bool) string {
 	t.Helper()
 	found, refused := m.st.Read(k, recursive)
@@ -66,7 +66,7 @@ func fillTree(m *member, random *rand.Rand) (dirs []store.Key) {
 	return dirs
 }
 
-// A listing is the same to the byte however it is sent.
+// A listing equals the reference encoding, whether it is streamed or not.
 func TestListingAsEncodingJSON(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
@@ -102,7 +102,7 @@ func firstDifference(a, b string) string {
 	return fmt.Sprintf("at %d %.40q instead of %.40q", i, a[i:], b[i:])
 }
 
-// A value is the same to the byte however long it is.
+// Values of any length equal the reference encoding.
 func TestLongValues(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
@@ -117,10 +117,10 @@ func TestLongValues(t *testing.T) {
 	}
 }
 
-// socketOverflowBytes is more than the buffers of a connection take.
+// socketOverflowBytes is more than the buffers of a connection hold.
 const socketOverflowBytes = 12 << 20
 
-// fillDir makes a directory whose listing is longer than enough.
+// fillDir makes a directory whose listing is longer than socketOverflowBytes.
 func fillDir(m *member) {
 	value := strings.Repeat("0123456789abcdef", 3<<10)
 	for i := range socketOverflowBytes/len(value) + 1 {
@@ -128,7 +128,7 @@ func fillDir(m *member) {
 	}
 }
 
-// stall asks for a directory and reads the head of the answer.
+// stall sends a GET and reads only the response header.
 func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response) {
 	t.Helper()
 	c, err := net.Dial("tcp", address)
@@ -147,7 +147,7 @@ func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response)
 	return in, resp
 }
 
-// What is large is refused while others hold the memory, and what is small is not.
+// While the memory budget is exhausted, large responses are refused and small ones are served.
 func TestMemoryExhausted(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
@@ -183,7 +183,7 @@ func TestMemoryExhausted(t *testing.T) {
 	}
 }
 
-// A client that takes nothing is given up, and cannot take what it got for complete.
+// A client that does not read is disconnected, and its response does not look complete.
 func TestStalledReader(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)

@@ -12,8 +12,7 @@ import (
 
 const membersPrefix = "/v2/members"
 
-// member is one member as clients see it; all fields are always there
-// (contract §4.1).
+// member is the JSON form of a member. No field is ever omitted (contract §4.1).
 type member struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
@@ -30,8 +29,8 @@ func newMember(m cluster.Member) member {
 	}
 }
 
-// handleMembers serves /v2/members and all below it: what stands behind is the
-// id of a member, or "leader". A POST does not look at it.
+// handleMembers serves /v2/members and the paths below it. The rest of the path is a member id or
+// "leader"; a POST ignores it.
 func (s *Server) handleMembers(w http.ResponseWriter, r *http.Request) {
 	w.Header()[headerClusterID] = s.clusterID
 	rest := strings.TrimPrefix(strings.TrimPrefix(routePath(r.URL.Path), membersPrefix), "/")
@@ -90,8 +89,8 @@ func (s *Server) handleMachines(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, strings.Join(urls, ", "))
 }
 
-// formatID writes an id as clients read it: lower-case hex without leading
-// zeros, nothing for an id that is not known.
+// formatID formats a member id as lower-case hex without leading zeros. The unknown id
+// 0 becomes "".
 func formatID(id uint64) string {
 	if id == 0 {
 		return ""

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// addMember adds a member that has not started yet: POST /v2/members. The
-// answer shows it as the list of members does from now on.
+// addMember serves POST /v2/members. It adds a member that has not started yet, and responds with
+// its entry in the member list.
 func (s *Server) addMember(w http.ResponseWriter, r *http.Request) {
 	urls, ok := s.readPeerURLs(w, r)
 	if !ok {
@@ -24,7 +24,7 @@ func (s *Server) addMember(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusCreated, newMember(m), "\n")
 }
 
-// updateMember changes where a member serves its peers: PUT /v2/members/ID.
+// updateMember serves PUT /v2/members/ID, which changes a member's peer URLs.
 func (s *Server) updateMember(w http.ResponseWriter, r *http.Request, rawID string) {
 	id, ok := parseID(w, rawID)
 	if !ok {
@@ -41,7 +41,7 @@ func (s *Server) updateMember(w http.ResponseWriter, r *http.Request, rawID stri
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// removeMember removes a member for good: DELETE /v2/members/ID.
+// removeMember serves DELETE /v2/members/ID, which removes a member permanently.
 func (s *Server) removeMember(w http.ResponseWriter, r *http.Request, rawID string) {
 	id, ok := parseID(w, rawID)
 	if !ok {
@@ -54,9 +54,8 @@ func (s *Server) removeMember(w http.ResponseWriter, r *http.Request, rawID stri
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// parseID reads a member's id from the path, and answers for itself if there
-// is none: a change without an id is 405 but, unlike other 405s, does not say
-// what is allowed (contract §4.1).
+// parseID parses a member id from the path. On failure it writes the error response. A missing id
+// gets 405, without an Allow header (contract §4.1).
 func parseID(w http.ResponseWriter, raw string) (id uint64, ok bool) {
 	if raw == "" {
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
@@ -70,9 +69,9 @@ func parseID(w http.ResponseWriter, raw string) (id uint64, ok bool) {
 	return id, true
 }
 
-// writeChangeError answers a membership change that was refused or failed.
-// Where etcd hides the reason behind "Internal Server Error", as it does for a
-// change that would cost the quorum, the status is etcd's and the reason told.
+// writeChangeError responds to a membership change that was refused or failed. The status is
+// etcd's. Where etcd only says "Internal Server Error", as for a change that would lose the quorum,
+// the message gives the reason.
 func (s *Server) writeChangeError(w http.ResponseWriter, r *http.Request, id uint64, err error) {
 	status, text := http.StatusInternalServerError, causeOf(err)
 	var unsafe *cluster.UnsafeChangeError
@@ -82,14 +81,14 @@ func (s *Server) writeChangeError(w http.ResponseWriter, r *http.Request, id uin
 		status, text = http.StatusConflict, cluster.ErrPeerURLExists.Error()
 	case errors.Is(err, cluster.ErrIDExists):
 		status, text = http.StatusConflict, cluster.ErrIDExists.Error()
-	case errors.Is(err, cluster.ErrChangePending): // which one is told
+	case errors.Is(err, cluster.ErrChangePending): // the text names the pending change
 		status = http.StatusConflict
 	case errors.Is(err, cluster.ErrNoMember):
 		status, text = http.StatusNotFound, "No such member: "+strconv.FormatUint(id, 16)
 	case errors.Is(err, cluster.ErrMemberRemoved):
 		text = "Member permanently removed: " + strconv.FormatUint(id, 16)
 		if r.Method == http.MethodDelete {
-			status = http.StatusGone // of an update etcd does not say it
+			status = http.StatusGone // for an update, etcd responds with 500
 		}
 	case errors.As(err, &unsafe):
 		text = unsafe.Error()
@@ -100,8 +99,8 @@ func (s *Server) writeChangeError(w http.ResponseWriter, r *http.Request, id uin
 	writeMessage(w, status, text)
 }
 
-// logChange says in the log why a membership change is not done: members are
-// seldom changed, and whoever is on call wants to know who tried to.
+// logChange logs a membership change that did not complete, with the client's address. Such changes
+// are rare, and operators want to know of every attempt.
 func (s *Server) logChange(r *http.Request, err error) {
 	log := s.log.With().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Str("client", r.RemoteAddr).Logger()
 	switch {

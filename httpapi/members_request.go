@@ -18,11 +18,11 @@ type memberRequest struct {
 	PeerURLs []string `json:"peerURLs" validate:"min=1,max=16,dive,peerurl"`
 }
 
-// maxMemberBytes is the longest body of such a request.
+// maxMemberBytes is the longest body of a memberRequest.
 const maxMemberBytes = 64 << 10
 
-// readPeerURLs returns the peer URLs that the body of a request names, each
-// once, in ascending order. If there is a fault in it, it has been answered.
+// readPeerURLs returns the peer URLs in the request body, sorted and without duplicates. On failure
+// it writes the error response.
 func (s *Server) readPeerURLs(w http.ResponseWriter, r *http.Request) (urls []string, ok bool) {
 	if ct := mediaType(r.Header.Get(headerContentType)); ct != "application/json" {
 		writeMessage(w, http.StatusUnsupportedMediaType, "Bad Content-Type "+ct+", accept application/json")
@@ -41,8 +41,8 @@ func (s *Server) readPeerURLs(w http.ResponseWriter, r *http.Request) (urls []st
 	return urls, true
 }
 
-// mediaType returns a Content-Type without its parameters, read as etcd does:
-// only if there are some does its case not matter.
+// mediaType returns a Content-Type without its parameters. As in etcd, it is
+// lower-cased only if it has parameters.
 func mediaType(contentType string) string {
 	if before, _, found := strings.Cut(contentType, ";"); found {
 		return strings.TrimSpace(strings.ToLower(before))
@@ -74,12 +74,13 @@ func newValidator() *validator.Validate {
 		return cluster.CheckPeerURL(f.Field().String()) == nil
 	})
 	if err != nil {
-		panic(err) // the rule has no name
+		panic(err) // fails only for an empty rule name
 	}
 	return v
 }
 
-// explainPeerURLs puts the first broken rule of a memberRequest into words.
+// explainPeerURLs turns the first validation error of a memberRequest into a message
+// for the client.
 func explainPeerURLs(err error) error {
 	var faults validator.ValidationErrors
 	if !errors.As(err, &faults) {

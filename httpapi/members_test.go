@@ -50,9 +50,8 @@ func TestMemberBodySize(t *testing.T) {
 	}
 }
 
-// Clients that follow GET /v2/members and /v2/machines, as python-etcd and
-// Patroni do, see at once what they have asked of the member they ask, and
-// before long what others have asked of another.
+// /v2/members and /v2/machines, which python-etcd and Patroni follow, show a change at once on the
+// member that made it, and eventually on the others.
 func TestMembersComeAndGo(t *testing.T) {
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
 	one, two := "http://"+serve(t, c.Nodes[0], httpapi.Config{}), "http://"+serve(t, c.Nodes[1], httpapi.Config{})

@@ -10,8 +10,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// recoverPanic answers a request whose handler panicked with 500, or breaks
-// its connection if the answer had begun. The other requests go on.
+// recoverPanic is middleware that turns a handler's panic into a 500, or aborts the connection if
+// the response has begun.
 func (s *Server) recoverPanic(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
@@ -24,7 +24,7 @@ func (s *Server) recoverPanic(next http.Handler) http.Handler {
 			}
 			s.log.Error().Interface("panic", cause).Str("method", r.Method).Str("path", r.URL.Path).
 				Bytes("stack", debug.Stack()).Msg("a request's handler panicked")
-			if w.Header()["Content-Type"] != nil { // every answer sets it last of all
+			if w.Header()["Content-Type"] != nil { // the last header that a handler sets
 				panic(http.ErrAbortHandler)
 			}
 			s.writeError(w, r, &store.Error{Code: store.CodeRaftInternal, Cause: "an error of the server; its log says more"})
@@ -52,13 +52,14 @@ func (s *Server) allowOrigins(next http.Handler) http.Handler {
 	})
 }
 
-// limitRate is middleware that bounds the requests per second. It belongs behind guard, which finds the user.
+// limitRate is middleware that limits requests per second. It must run after authorize, which
+// identifies the user.
 func (s *Server) limitRate(next http.Handler) http.Handler {
 	if s.config.Admission.Rate == 0 {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// A trial might be served again and count twice, so it is left to net/http at once.
+		// A trial may be served again and would then count twice, so it is left to net/http.
 		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, userOf(r.Context())) {
 			next.ServeHTTP(w, r)
 		}

@@ -46,7 +46,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 	m.fail(errors.New("nothing is to be done"))
 	server := httpapi.NewServer(m, httpapi.Config{Pprof: true})
 	handler := server.Handler()
-	patterns := map[string][]string{ // of the document for each of chi's
+	patterns := map[string][]string{ // chi's pattern to the document's paths
 		"/v2/history/*": {"/v2/history/{key}"},
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},

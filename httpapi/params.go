@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// params are the checked parameters of a request to the key space, of
-// whichever method: all are checked, few are used (contract §1.4).
+// params are the validated parameters of a request to /v2/keys. All are validated for every method,
+// although each method uses only some (contract §1.4).
 type params struct {
 	prevIndex        uint64 // 0 = no condition
 	prevValue        string // "" = no condition
@@ -74,8 +74,8 @@ func (s *Server) parseParams(r *http.Request) (params, error) {
 	return p, s.checkSizes(&p)
 }
 
-// seen returns the index that the client says it has seen. The header is ours;
-// etcd ignores it in requests.
+// seen returns the request's X-Etcd-Index: the highest index that the client has seen. etcd ignores
+// this header in requests.
 func (f *form) seen(h http.Header) uint64 {
 	values := h[headerIndex]
 	if len(values) == 0 {
@@ -88,8 +88,8 @@ func (f *form) seen(h http.Header) uint64 {
 	return n
 }
 
-// checkSizes refuses what would be too large for the log. A prevValue is
-// bound like a value: it travels in the log too.
+// checkSizes enforces Config.MaxValueBytes. The limit applies to prevValue too, which is also
+// written to the raft log.
 func (s *Server) checkSizes(p *params) error {
 	switch limit := s.config.MaxValueBytes; {
 	case len(p.value) > limit:

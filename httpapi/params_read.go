@@ -16,7 +16,8 @@ const (
 	maxLimit     = 10_000
 	defaultLimit = 1000
 
-	// minHeartbeat keeps a client from making the server write all the time.
+	// minHeartbeat is the shortest heartbeat interval. It bounds the writes that an
+	// idle stream can cause.
 	minHeartbeat = 100 * time.Millisecond
 )
 

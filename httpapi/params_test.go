@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestCommand is the contract's table of operations (§1.2).
+// TestCommand checks the table of operations in contract §1.2.
 func TestCommand(t *testing.T) {
 	now := time.Unix(1000, 5)
 	key := store.ParseKey("/a")
@@ -67,7 +67,7 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// An expiration beyond what 64 bits can say must not come out in the past.
+// An expiration that overflows 64 bits must not wrap into the past.
 func TestExpirationDoesNotWrap(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	last := (math.MaxInt64 - now.UnixNano()) / int64(time.Second)

@@ -10,8 +10,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// What a write can say beyond v2: a raw body, base64, and HTTP's conditional
-// headers (docs/beyond-v2.md).
+// This file parses the write options that etcd does not have: a raw body, base64, and HTTP's
+// conditional headers (docs/beyond-v2.md).
 
 // hasRawBody reports whether the body of a PUT or POST is the value and not a form.
 func hasRawBody(r *http.Request) bool {
@@ -34,7 +34,7 @@ func (f *form) parseKeyWrite(r *http.Request, p *params) {
 		if e := decodeValues(&p.value, &p.prevValue); e != nil {
 			f.fail(e.Code, e.Cause)
 		}
-		if f.given[paramPrevValue] && p.prevValue == "" { // base64 of line ends only
+		if f.given[paramPrevValue] && p.prevValue == "" { // it consisted of newlines, which base64 ignores
 			f.fail(store.CodePrevValueRequired, `"prevValue" cannot be empty`)
 		}
 	}

@@ -20,14 +20,15 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 )
 
-// frontend is a way to a member.
+// frontend is an address at which a member is reached, directly or through a gateway.
 type frontend struct {
 	name    string
 	address string
 	member  *member
 }
 
-// memberAndGateway returns a member's own port and a gateway before another, equal member.
+// memberAndGateway returns one member's own port, and a gateway in front of a second,
+// identical member.
 func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 	t.Helper()
 	direct, behind := newMember(t), newMember(t)
@@ -38,7 +39,7 @@ func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 	}
 }
 
-// serveGateway starts a gateway before one member, and returns its address.
+// serveGateway starts a gateway in front of one member, and returns its address.
 func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	t.Helper()
 	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -73,7 +74,7 @@ func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	return address
 }
 
-// sendRaw sends text and nothing more, and returns all that is answered.
+// sendRaw sends text, half-closes the connection, and returns the whole response.
 func sendRaw(t *testing.T, address, text string) string {
 	t.Helper()
 	c := openConn(t, address)
@@ -90,8 +91,8 @@ func sendRaw(t *testing.T, address, text string) string {
 	return string(answer)
 }
 
-// sendRawToGateway is say for a watch at a gateway, which has a second to answer a client
-// that sends no more. A busy machine may need that for itself: then it is asked again.
+// sendRawToGateway is sendRaw, but repeats a watch that took over a second. A gateway ends a watch
+// one second after the half-close, which can be too early on a busy machine.
 func sendRawToGateway(t *testing.T, address, text string) string {
 	t.Helper()
 	for {
@@ -103,7 +104,7 @@ func sendRawToGateway(t *testing.T, address, text string) string {
 	}
 }
 
-// sortHead makes answers comparable: who sets the length decides where it stands.
+// sortHead sorts the headers of a response and drops Date, so that responses can be compared.
 func sortHead(answer string) string {
 	head, body, _ := strings.Cut(answer, "\r\n\r\n")
 	lines := strings.Split(head, "\r\n")
@@ -112,9 +113,8 @@ func sortHead(answer string) string {
 	return strings.Join(lines, "\n") + "\n\n" + body
 }
 
-// TestGatewayAnswersLikeMember sends the same to a member and to a gateway, and wants the same
-// answers to the letter. The client closes its half of the connection when it
-// has asked.
+// TestGatewayAnswersLikeMember sends the same requests to a member and to a gateway, and expects
+// identical responses. The client half-closes after each request.
 func TestGatewayAnswersLikeMember(t *testing.T) {
 	t.Parallel()
 	const form = "Content-Type: application/x-www-form-urlencoded\r\n"
@@ -175,8 +175,8 @@ var unfinished = map[string]string{
 	"half a size": "Transfer-Encoding: chunked\r\n\r\n7",
 }
 
-// TestTruncatedBody breaks off the bodies of requests of all kinds: whatever the
-// route, the method and the type, the answer is an error and nothing is done.
+// TestTruncatedBody sends truncated bodies with every route, method and media type. Each request
+// must be refused without effect.
 func TestTruncatedBody(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
@@ -198,7 +198,7 @@ func TestTruncatedBody(t *testing.T) {
 	}
 }
 
-// TestSlowBody waits with the rest of a body for longer than is allowed.
+// TestSlowBody stalls in the middle of a body until the server gives up.
 func TestSlowBody(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 20*time.Millisecond) {
@@ -218,7 +218,7 @@ func TestSlowBody(t *testing.T) {
 	}
 }
 
-// expectRefusal wants an answer of the key space's shape that ends the connection.
+// expectRefusal expects a v2 error with "Connection: close".
 func expectRefusal(t *testing.T, answer string, status int, cause string, what ...string) {
 	t.Helper()
 	head, body, _ := strings.Cut(answer, "\r\n\r\n")
@@ -232,7 +232,7 @@ func expectRefusal(t *testing.T, answer string, status int, cause string, what .
 	}
 }
 
-// TestHead wants for every GET that there is a HEAD with the same head.
+// TestHead checks that HEAD returns the same headers as GET on every route.
 func TestHead(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
@@ -245,7 +245,7 @@ func TestHead(t *testing.T) {
 			head, body := request(t, d.address, "HEAD", path, "")
 			for _, h := range []http.Header{get.Header, head.Header} {
 				h.Del("Date")
-				if path == "/v2/backup" { // of which net/http counts a short one
+				if path == "/v2/backup" { // net/http adds the length to a short backup
 					h.Del("Content-Length")
 				}
 			}

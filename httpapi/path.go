@@ -16,9 +16,8 @@ func parseKey(decoded string) store.Key {
 	return store.ParseKey(rest)
 }
 
-// routePath returns the path that the table of routes knows a request by: the
-// cleaned path with its trailing slash, if it has one, or just /v2/keys for
-// the whole key space.
+// routePath returns the path by which a request is routed: /v2/keys for every key, and otherwise
+// the cleaned path with its trailing slash, if any.
 func routePath(decoded string) string {
 	if _, ok := httpserver.KeyPath(decoded); ok {
 		return keysPrefix

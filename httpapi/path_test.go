@@ -40,9 +40,8 @@ func TestRoutePath(t *testing.T) {
 	}
 }
 
-// Whatever is written behind /v2/keys stays in the key space and means the
-// key that the store's own canonicaliser makes of it; decorating a path with
-// what cleaning removes changes nothing.
+// Any path below /v2/keys is routed there and names the key that store.ParseKey returns, also if
+// the prefix is not clean.
 func TestKeyPaths(t *testing.T) {
 	part := rapid.SampledFrom([]string{"a", "b", "_h", "..", ".", "", "...", "v2", "keys", "members", "é", "e\u0301", "\xff", "\x00", " ", ";x", "%2f", "\\"})
 	rapid.Check(t, func(t *rapid.T) {
@@ -62,8 +61,7 @@ func TestKeyPaths(t *testing.T) {
 	})
 }
 
-// A path outside the key space is where its cleaned form is, and what is
-// cleaned is not in the key space.
+// Any other path is routed by its cleaned form, and routePath is idempotent.
 func TestOtherPaths(t *testing.T) {
 	part := rapid.SampledFrom([]string{"v2", "keys", "members", "..", ".", "", "x"})
 	rapid.Check(t, func(t *rapid.T) {

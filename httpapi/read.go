@@ -12,6 +12,7 @@ import (
 // maxIndexWait is the longest wait for minIndex, whatever the client allows.
 const maxIndexWait = time.Minute
 
+// read serves a GET or HEAD of a key, in the form that its options and its size call for.
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	answer, err := s.get(r, key, p)
 	switch {
@@ -30,7 +31,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *
 
 // writeNode answers a plain read of a short value.
 func writeNode(w http.ResponseWriter, answer cluster.Answer) {
-	// A read's event is this answer's alone, so its bytes need not outlive it.
+	// The event of a read is not shared with watchers, so a pooled buffer will do.
 	buf := takeBuffer()
 	defer buf.release()
 	buf.b = slices.Grow(buf.b, sizeHint(answer.Event.Node))

@@ -11,8 +11,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// The headers of answers, spelled as net/http keeps them, so that they can be
-// put into a header map as they are.
+// Response headers in canonical form, so that they can index an http.Header directly.
 const (
 	headerClusterID     = "X-Etcd-Cluster-Id"
 	headerIndex         = "X-Etcd-Index"
@@ -24,27 +23,26 @@ const (
 	headerETag          = "Etag"
 )
 
-// writeChunk is how much is written under one deadline. Answers up to this
-// size fit into a socket's buffers and need no deadline.
+// writeChunk is how many bytes are written under one deadline. A response up to this size normally
+// fits into the socket's buffer.
 const writeChunk = 64 << 10
 
-// What answers share and nobody changes.
+// Header values that all responses share. They must not be modified.
 var (
 	jsonType   = []string{"application/json"}
 	retryAfter = []string{httpserver.RetryAfter}
 )
 
-// writeAnswer sends a successful answer of the key space.
+// writeAnswer sends a successful response with the index headers of a.
 func writeAnswer(w http.ResponseWriter, status int, a cluster.Answer, body []byte) {
 	startAnswer(w.Header(), a, len(body))
 	w.WriteHeader(status)
 	writeBody(w, body)
 }
 
-// startAnswer sets the headers of a successful answer of the key space. A
-// negative length means that it is not known yet.
+// startAnswer sets the headers of a successful response. A negative length omits Content-Length.
 func startAnswer(h http.Header, a cluster.Answer, length int) {
-	// All numbers share one string, and the values one array.
+	// To save allocations, all numbers share one string and all header values one array.
 	var room [5 * 22]byte
 	digits := strconv.AppendUint(room[:0], a.Index, 10)
 	index := len(digits)
@@ -72,8 +70,8 @@ func startAnswer(h http.Header, a cluster.Answer, length int) {
 	h[headerContentType] = jsonType
 }
 
-// writeEventList answers with an object of the given fields, the index and n events.
-// open appends event i as appendOpenEvent does. A long answer is sent as it is encoded.
+// writeEventList responds with an object of the given fields, the index and n events. open appends
+// event i as appendOpenEvent does. A long response is streamed.
 func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields string, n int, open func(b []byte, i int) []byte) {
 	buf, share := takeBuffer(), s.memory.Share()
 	defer buf.release()
@@ -105,8 +103,8 @@ func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
 	w.WriteHeader(status)
 }
 
-// writeBody sends body in pieces, each of which has the connection's write timeout.
-// A client that is gone is of no interest, so errors are not either.
+// writeBody sends body in chunks. The connection's write timeout applies to each chunk. Errors are
+// ignored: they mean that the client is gone.
 func writeBody(w http.ResponseWriter, body []byte) {
 	for len(body) > 0 {
 		n := min(len(body), writeChunk)
@@ -117,22 +115,22 @@ func writeBody(w http.ResponseWriter, body []byte) {
 	}
 }
 
-// message is the error shape of everything but the key space (contract §3.2).
+// message is the error format of the routes that do not access keys (contract §3.2).
 type message struct {
 	Message string `json:"message"`
 }
 
-// writeMessage answers with an error outside the key space.
+// writeMessage responds with an error in the format of message.
 func writeMessage(w http.ResponseWriter, status int, text string) {
 	writeJSON(w, status, message{text}, "")
 }
 
-// writeJSON answers with v, which must be of a type that always encodes, and
-// end: etcd ends some of its documents with a newline and others with nothing.
+// writeJSON responds with v as JSON, followed by end: etcd ends some documents with a newline and
+// others without. It panics if v cannot be encoded.
 func writeJSON(w http.ResponseWriter, status int, v any, end string) {
 	body, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // recoverPanic tells
+		panic(err) // recoverPanic logs it
 	}
 	body = append(body, end...)
 	h := w.Header()

@@ -10,8 +10,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// routes returns the table of paths. A path that is not in it is answered with
-// 404, OPTIONS with 200 on any path (contract §4.9).
+// routes returns the router with its middleware. An unknown path gets 404, and OPTIONS gets 200 on
+// any path (contract §4.9).
 func (s *Server) routes() http.Handler {
 	r := chi.NewRouter()
 	r.Use(s.recoverPanic)
@@ -23,8 +23,8 @@ func (s *Server) routes() http.Handler {
 	// The key space: /v2/keys and everything below, see routePath.
 	r.With(httpserver.Allow("HEAD", "GET", "PUT", "POST", "DELETE")).HandleFunc(keysPrefix, s.handleKeys)
 
-	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)         // ours
-	r.With(httpserver.Allow("GET")).HandleFunc(historyPrefix+"/*", s.handleHistory) // ours
+	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)         // not in etcd
+	r.With(httpserver.Allow("GET")).HandleFunc(historyPrefix+"/*", s.handleHistory) // not in etcd
 
 	members := r.With(httpserver.Allow("GET", "POST", "DELETE", "PUT"))
 	members.HandleFunc(membersPrefix, s.handleMembers)
@@ -35,22 +35,22 @@ func (s *Server) routes() http.Handler {
 	get.HandleFunc("/v2/stats/store", s.handleStoreStats)
 	get.HandleFunc("/v2/stats/self", s.handleSelfStats)
 	get.HandleFunc("/v2/stats/leader", s.handleLeaderStats)
-	get.HandleFunc("/v2/stats/groups", s.handleGroupStats) // ours
+	get.HandleFunc("/v2/stats/groups", s.handleGroupStats) // not in etcd
 
-	get.HandleFunc("/v2/events", s.handleEvents) // ours
-	get.HandleFunc(searchPath, s.handleSearch)   // ours
+	get.HandleFunc("/v2/events", s.handleEvents) // not in etcd
+	get.HandleFunc(searchPath, s.handleSearch)   // not in etcd
 
-	get.HandleFunc("/v2/backup", s.handleBackup) // ours
+	get.HandleFunc("/v2/backup", s.handleBackup) // not in etcd
 
 	s.routeAuth(r)
 	if s.config.Pprof {
 		get.HandleFunc("/debug/pprof/*", handleProfile)
 	}
 
-	get.HandleFunc("/openapi.yaml", s.handleDocument)     // ours
-	get.HandleFunc("/openapi.json", s.handleDocumentJSON) // ours
+	get.HandleFunc("/openapi.yaml", s.handleDocument)     // not in etcd
+	get.HandleFunc("/openapi.json", s.handleDocumentJSON) // not in etcd
 
-	// For people who are new here, or came with a client of etcd's v3 API (all ours).
+	// Help for new users and for clients of etcd's v3 API. Not in etcd.
 	get.HandleFunc("/", handleIndex)
 	get.HandleFunc("/docs", redirectToDocs)
 	get.HandleFunc("/docs/", apidocs.Serve)
@@ -61,17 +61,16 @@ func (s *Server) routes() http.Handler {
 
 	get.HandleFunc("/version", s.handleVersion)
 	get.HandleFunc("/health", s.handleHealth)
-	get.HandleFunc("/livez", httpserver.Live) // ours
-	get.HandleFunc("/readyz", s.handleReady)  // ours
+	get.HandleFunc("/livez", httpserver.Live) // not in etcd
+	get.HandleFunc("/readyz", s.handleReady)  // not in etcd
 
 	get.HandleFunc("/metrics", s.config.Observer.ServeMetrics)
 	r.With(httpserver.Allow("PUT")).HandleFunc("/config/local/log", s.config.Observer.ServeLogLevel)
 	return r
 }
 
-// routeByPath makes chi look only at the decoded, cleaned path. Methods are
-// Allow's business: chi has no answer with an Allow header for a method it has
-// never heard of.
+// routeByPath is middleware that makes chi route by the decoded, cleaned path alone.
+// httpserver.Allow checks the method, because chi sends no Allow header for an unknown method.
 func routeByPath(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		route := chi.RouteContext(r.Context())

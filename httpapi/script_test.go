@@ -31,14 +31,14 @@ const testTimeout = time.Minute
 
 // TestScripts sends the requests in testdata/*.txt and compares the answers to
 // the byte. A step of a script is a line, perhaps with lines of request headers
-// after it, and what came of it up to the next blank line:
+// after it, and its expected result up to the next blank line:
 //
-//	METHOD TARGET [BODY]    a request; a body is a form unless a header says other
+//	METHOD TARGET [BODY]    a request; a body is a form unless a header says otherwise
 //	> Name: value           a request header
 //	watch NAME TARGET       a GET of which only the head is awaited
 //	next NAME               the next event of that watch, or its end
 //	advance DURATION        let time pass for TTLs
-//	fail TEXT | heal        the cluster answers everything with an error; no more
+//	fail TEXT | heal        start or stop failing every backend call
 //
 // Raft positions and the cluster's id are masked, and Date is left out.
 func TestScripts(t *testing.T) {
@@ -111,8 +111,8 @@ func runScript(t *testing.T, file string, s *session) {
 	}
 }
 
-// splitBlock returns what is the script's own of a block, comments included,
-// and its step: the line and the request headers. A comment alone has no step.
+// splitBlock returns the input lines of a block, with comments, and its step: the command and the
+// request headers. A block of comments has no step.
 func splitBlock(block string) (asked string, step []string) {
 	for line := range strings.Lines(block) {
 		line = strings.TrimSuffix(line, "\n")
@@ -271,7 +271,7 @@ func renderBody(text []byte) string {
 	}
 }
 
-// conn is a client that sends what it is told, however odd.
+// conn is a raw HTTP client that can send malformed requests.
 type conn struct {
 	net.Conn
 	r *bufio.Reader

@@ -26,19 +26,19 @@ import (
 )
 
 const (
-	// maxFailures is how many failed requests are logged in failuresPeriod at most:
-	// without a quorum all writes fail, and the log must not fill the disk.
+	// maxFailures is the most failed requests that are logged per failuresPeriod. Without a quorum
+	// all writes fail, and the log must not fill the disk.
 	maxFailures    = 10
 	failuresPeriod = 10 * time.Second
 
-	// maxStalled is how much may be kept for clients that do not take their events.
+	// maxStalled is the most bytes of events that are buffered for clients that do not read.
 	maxStalled = 64 << 20
 
 	defaultMaxValueBytes = 1 << 20
 	defaultVersion       = "2.3.8" // contract §4.4
 )
 
-// Config is how a Server is set up. The zero Config is valid.
+// Config configures a Server. The zero Config is valid.
 type Config struct {
 	Logger zerolog.Logger
 
@@ -77,7 +77,7 @@ type Config struct {
 	// CertUsers makes the common name of a verified client certificate a user.
 	CertUsers bool
 
-	// Audit records requests; nil means that nothing does. The caller closes it.
+	// Audit records requests. Nil turns auditing off. The caller closes it.
 	Audit *audit.Log
 
 	// Pprof serves /debug/pprof/.
@@ -91,54 +91,53 @@ type Config struct {
 	Limits    httpserver.Limits
 	Admission admission.Limits
 
-	// BodyGrace is how long the body of a request may take in any case; 0
-	// means 30 s (see httpserver.Receiver).
+	// BodyGrace is the time that every request body gets to arrive. 0 means 30 s. See
+	// httpserver.Receiver.
 	BodyGrace time.Duration
 
-	// Now is the wall clock that expirations are reckoned from; nil means
-	// time.Now. Whether a key is due is not decided by it (design §5).
+	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
+	// does not decide when a key expires (design §5).
 	Now func() time.Time
 }
 
-// Server answers clients on behalf of one member. Its methods may be called
-// from many goroutines at once.
+// Server serves the client API of one member. It is safe for concurrent use.
 type Server struct {
 	backend      Backend // set by Start
 	config       Config
 	log          zerolog.Logger
 	http         *http.Server
-	versions     []byte // the answer to /version
+	versions     []byte // the response body of /version
 	bodies       httpserver.Receiver
-	writeTimeout time.Duration // of config.Limits
+	writeTimeout time.Duration // config.Limits.WriteTimeout
 	limiter      *admission.Limiter
-	validator    *validator.Validate // of bodies in JSON
+	validator    *validator.Validate // validates JSON bodies
 
 	passwords *password.Checker
-	guest     *caller // of all requests without a user; set by Start
+	guest     *caller // the caller of requests without a user; set by Start
 
-	handler  atomic.Pointer[http.Handler] // of the requests that come from now on
-	waiting  atomic.Pointer[string]       // what the start waits for
-	failures zerolog.Logger               // for lines that every request could cause
+	handler  atomic.Pointer[http.Handler] // answerStarting before Start, then the router
+	waiting  atomic.Pointer[string]       // why the member has not started yet
+	failures zerolog.Logger               // rate-limited, for lines that every request could cause
 
-	memory      *budget.Budget // held for clients, beside what is small
-	encodeSlots chan struct{}  // holds one for each long answer being encoded, not sent
-	backups     chan struct{}  // holds one for each backup being served
+	memory      *budget.Budget // for large request bodies and responses
+	encodeSlots chan struct{}  // semaphore: listings that are being encoded
+	backups     chan struct{}  // semaphore: backups that are being served
 
 	// clusterID is the value of X-Etcd-Cluster-Id, shared by all answers.
 	clusterID []string
 
 	drainer httpserver.Drainer
 
-	// closing is done when Close begins. It ends waiting, and nothing else:
-	// requests have until the end of Close to finish.
+	// closing is canceled when Close begins. It ends only watches and waits for an index; other
+	// requests may run until Close gives up.
 	closing    context.Context
 	beginClose context.CancelFunc
 
-	longPolls     *longpoll.Pool // watches
+	longPolls     *longpoll.Pool
 	serveHandoffs sync.Once
-	serving       sync.WaitGroup // of what comes back from parked
+	serving       sync.WaitGroup // the goroutine that serves longPolls.Listener
 
-	// cancelRequests ends the context of every request.
+	// cancelRequests cancels the context of every request.
 	cancelRequests context.CancelFunc
 }
 
@@ -195,8 +194,8 @@ func newServer(c Config) *Server {
 	return s
 }
 
-// Start makes a Server serve b, which must know its cluster's id already. Connections
-// that were accepted before go on. It is called once.
+// Start begins to serve b, which must know its cluster id already. Open connections stay open. Call
+// it once, on a Server from NewStartingServer.
 func (s *Server) Start(b Backend) {
 	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
 	s.guest = &caller{users: b}
@@ -207,27 +206,27 @@ func (s *Server) Start(b Backend) {
 	s.setHandler(s.routes())
 }
 
-// setHandler makes h answer the requests that come from now on.
+// setHandler makes h serve all further requests.
 func (s *Server) setHandler(h http.Handler) { s.handler.Store(&h) }
 
-// serveHTTP answers a request as the member can at that moment.
+// serveHTTP passes a request to the current handler, unless the drainer refuses it.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.drainer.Draining() {
-		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refusal does not reach the routes
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refused request does not reach allowOrigins
 	}
 	if s.drainer.Admit(w, r) {
 		(*s.handler.Load()).ServeHTTP(w, r)
 	}
 }
 
-// Checks returns what answers /health and its like, and nothing else. See httpserver.Checks.
+// Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.
 func (s *Server) Checks() http.Handler { return httpserver.Checks(s.http.Handler) }
 
-// Serve accepts connections from l until Close, closes l and returns nil, or
-// returns the error that broke l. It may be called for several listeners.
+// Serve accepts connections from l, and closes l when it returns. It returns nil after Close, and
+// otherwise the error of l. It may be called for several listeners.
 func (s *Server) Serve(l net.Listener) error {
 	s.serveHandoffs.Do(func() {
-		// It cannot break, only end.
+		// This listener fails only when it is closed.
 		s.serving.Go(func() { _ = s.http.Serve(s.longPolls.Listener()) })
 	})
 	if err := s.http.Serve(s.longPolls.Intercept(l)); !errors.Is(err, http.ErrServerClosed) {
@@ -239,9 +238,8 @@ func (s *Server) Serve(l net.Listener) error {
 // Drain moves clients to other members before Close. See httpserver.Drainer.
 func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
 
-// Close refuses new connections, ends all watches and waits for the other
-// requests to finish. When ctx ends first, what is left is cut off and the
-// error is ctx's.
+// Close stops accepting connections, ends all watches and waits for the other requests. If ctx ends
+// first, it aborts them and returns ctx's error.
 func (s *Server) Close(ctx context.Context) error {
 	s.beginClose()
 	watches := make(chan error, 1)

@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// blockingMember is a member whose writes wait for leave.
+// blockingMember is a member whose writes block until release is closed.
 type blockingMember struct {
 	*member
 	entered, release chan struct{}
@@ -109,7 +109,7 @@ func TestCloseDrains(t *testing.T) {
 	}
 }
 
-// What is not through when Close's time is up is cut off.
+// Close aborts the remaining requests when its context ends.
 func TestCloseCutsOff(t *testing.T) {
 	_, s, _, answer := startBlockedWrite(t, newMember(t))
 	ctx, cancel := context.WithCancel(context.Background())
@@ -122,7 +122,7 @@ func TestCloseCutsOff(t *testing.T) {
 	}
 }
 
-// A panic costs its own request and nothing else.
+// A panic fails only its own request.
 func TestPanic(t *testing.T) {
 	var out lockedBuffer
 	m := newMember(t)
@@ -217,7 +217,7 @@ func TestCORS(t *testing.T) {
 	}
 }
 
-// Several listeners, each served until the end.
+// One server can serve several listeners.
 func TestTwoListeners(t *testing.T) {
 	s := httpapi.NewServer(newMember(t), httpapi.Config{Version: "3.4.23"})
 	var wg sync.WaitGroup
@@ -239,7 +239,7 @@ func TestTwoListeners(t *testing.T) {
 	}
 }
 
-// Serve tells of a listener that breaks.
+// Serve returns the error of a broken listener.
 func TestBrokenListener(t *testing.T) {
 	s := httpapi.NewServer(newMember(t), httpapi.Config{})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -271,7 +271,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// What net/http itself refuses never reaches a handler, and is never two answers.
+// A malformed request gets exactly one error response and has no effect.
 func TestMalformedRequests(t *testing.T) {
 	m := newMember(t)
 	address := serve(t, m, httpapi.Config{})
@@ -308,7 +308,7 @@ func TestMalformedRequests(t *testing.T) {
 	}
 }
 
-// /v2/stats/groups is ours: what it says is what the member knows.
+// /v2/stats/groups reports the member's status.
 func TestGroupStats(t *testing.T) {
 	m := newMember(t)
 	address := serve(t, m, httpapi.Config{})

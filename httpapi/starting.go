@@ -8,12 +8,12 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// retryStarting is how many seconds a client is told to wait for a member that starts.
+// retryStarting is the Retry-After of a member that is starting, in seconds.
 const retryStarting = "1"
 
-// NewStartingServer returns a Server for a member that has not started yet. Until
-// Start it answers /livez and /metrics with 200 and everything else with 503, and says what the
-// start waits for: clients go to another member, and people see why.
+// NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
+// /livez and /metrics. Every other request gets 503 with the reason set by Waiting, so clients try
+// another member and operators see why.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.Waiting("the member is about to start")
@@ -21,9 +21,10 @@ func NewStartingServer(c Config) *Server {
 	return s
 }
 
-// Waiting notes what the start waits for, for people.
+// Waiting sets the reason that is reported to clients until Start.
 func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
+// answerStarting serves all requests until Start.
 func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 	path := routePath(r.URL.Path)
 	if path == "/livez" {
@@ -47,7 +48,7 @@ func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	body := appendError(nil, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
-	if path == "/health" { // what checks made for etcd look for
+	if path == "/health" { // health checks written for etcd expect this field
 		body = append([]byte(`{"health":"false",`), body[1:]...)
 	}
 	h[headerContentLength] = []string{strconv.Itoa(len(body))}

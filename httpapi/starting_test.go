@@ -10,8 +10,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// TestStarting asks a member that has not started yet, and then the same over
-// the same connections when it has.
+// TestStarting sends requests before and after Start, over one connection.
 func TestStarting(t *testing.T) {
 	m := newMember(t)
 	s := httpapi.NewStartingServer(httpapi.Config{})

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// storeStats is /v2/stats/store: how often each operation went well and how
-// often it did not, on this member since it started (contract §4.3).
+// storeStats is /v2/stats/store: successes and failures of each operation on this member since it
+// started (contract §4.3).
 type storeStats struct {
 	GetsSuccess             uint64 `json:"getsSuccess"`
 	GetsFail                uint64 `json:"getsFail"`
@@ -58,7 +58,7 @@ func (s *Server) handleStoreStats(w http.ResponseWriter, _ *http.Request) {
 	writeJSON(w, http.StatusOK, total, "")
 }
 
-// selfStats is /v2/stats/self. The counters are of messages that bring entries of any group.
+// selfStats is /v2/stats/self. The counters count the raft append messages of all groups.
 type selfStats struct {
 	Name                 string     `json:"name"`
 	ID                   string     `json:"id"`
@@ -66,7 +66,7 @@ type selfStats struct {
 	StartTime            time.Time  `json:"startTime"`
 	LeaderInfo           leaderInfo `json:"leaderInfo"`
 	RecvAppendRequestCnt uint64     `json:"recvAppendRequestCnt"`
-	RecvPkgRate          float64    `json:"recvPkgRate,omitempty"` // a second, like those below
+	RecvPkgRate          float64    `json:"recvPkgRate,omitempty"` // all rates are per second
 	RecvBandwidthRate    float64    `json:"recvBandwidthRate,omitempty"`
 	SendAppendRequestCnt uint64     `json:"sendAppendRequestCnt"`
 	SendPkgRate          float64    `json:"sendPkgRate,omitempty"`
@@ -79,7 +79,7 @@ type leaderInfo struct {
 	StartTime time.Time `json:"startTime"`
 }
 
-// handleSelfStats tells who this member is and whom it follows.
+// handleSelfStats reports this member's identity, its leader and its raft traffic.
 func (s *Server) handleSelfStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
 	state := "StateFollower"
@@ -98,8 +98,8 @@ func (s *Server) handleSelfStats(w http.ResponseWriter, _ *http.Request) {
 	}, "")
 }
 
-// followerStats is how a member gets the leader's entries. Latencies are in milliseconds, from sending until the
-// member has them on its disk; etcd's are until they are sent.
+// followerStats describes replication to one follower. Latencies are in milliseconds, from sending
+// an entry until the follower has it on disk; etcd measures only the sending.
 type followerStats struct {
 	Latency struct {
 		Current           float64 `json:"current"`
@@ -114,7 +114,7 @@ type followerStats struct {
 	} `json:"counts"`
 }
 
-// noMinimum is what etcd shows before there is one.
+// noMinimum is the minimum latency that etcd reports before the first sample.
 const noMinimum = 1 << 63
 
 func newFollowerStats(f *cluster.Follower) followerStats {
@@ -155,20 +155,20 @@ type groupStats struct {
 	Index     uint64   `json:"index"`
 	Hash      string   `json:"hash"`
 	Voters    []string `json:"voters"`
-	Skipped   uint64   `json:"skippedEntries"` // of the log, because they could not be read
+	Skipped   uint64   `json:"skippedEntries"` // log entries that could not be decoded
 
 	StoreBytes int64 `json:"storeBytes"` // on the disk
 }
 
-// metaStats is the group that knows the members.
+// metaStats is the meta group in /v2/stats/groups.
 type metaStats struct {
 	Leader string   `json:"leader"`
 	Term   uint64   `json:"term"`
 	Voters []string `json:"voters"`
 }
 
-// handleGroupStats shows this member's replica of each key group, who makes
-// the groups' quorums as far as it knows, and the closed index (design §3).
+// handleGroupStats reports this member's replica of each key group, the voters of each group as
+// known here, and the closed index (design §3).
 func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
 	groups := []groupStats{}

@@ -7,14 +7,13 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// noBuffering tells reverse proxies (nginx and those who follow it) to pass on
-// events as they come. It is shared by all answers and never changed.
+// noBuffering is the X-Accel-Buffering value that makes nginx and similar proxies pass events on at
+// once. It is shared and must not be modified.
 var noBuffering = []string{"no"}
 
-// watch serves a long poll or, with stream=true, a stream of events. The
-// answer's head is sent at once; the events follow when they happen, for as
-// long as the client stays (contract §2.1). A watch that ends without an event
-// leaves an empty body, which clients take as a reason to ask again.
+// watch serves a long poll or, with stream=true, a stream of events. The response header is sent at
+// once, and the events follow without a time limit (contract §2.1). A watch that ends without an
+// event has an empty body, which makes clients watch again.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	watcher, answer, err := s.backend.Watch(r.Context(), watch.Request{
 		Key: key, Recursive: p.recursive, Stream: p.stream, From: p.waitIndex,

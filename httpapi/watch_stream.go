@@ -39,8 +39,8 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	}
 }
 
-// awaitEvent serves a long poll with a timeout. The status depends on the
-// outcome, so the head is not sent before it.
+// awaitEvent serves a long poll with a timeout. The status depends on the outcome, so the header is
+// not sent in advance.
 func (s *Server) awaitEvent(w http.ResponseWriter, sub *subscription, base64 bool) error {
 	e, err := sub.next(nil)
 	if errors.Is(err, watch.ErrEnded) {
@@ -102,7 +102,7 @@ func (st *stream) serve() {
 			st.write(newline)
 		}
 		if deadline := st.sub.deadline; !deadline.IsZero() && time.Now().After(deadline) {
-			return // a busy stream never waits, and so would not notice
+			return // a busy stream never reaches the timeout in next
 		}
 	}
 }
@@ -119,8 +119,8 @@ func (st *stream) start() {
 	st.sendPosition(httpserver.EventStreamRetry)
 }
 
-// next returns the next event, or nil when a heartbeat is due. What was written
-// is flushed only before waiting, so a backlog is sent in large writes.
+// next returns the next event, or nil when a heartbeat is due. It flushes only before it waits, so
+// a backlog is sent in large writes.
 func (st *stream) next() (*store.Event, error) {
 	if e, err := st.sub.poll(); e != nil || err != nil {
 		return e, err
@@ -130,7 +130,7 @@ func (st *stream) next() (*store.Event, error) {
 	if client.Flush() != nil {
 		return nil, watch.ErrEnded
 	}
-	_ = client.SetWriteDeadline(time.Time{}) // a writer without a connection has none
+	_ = client.SetWriteDeadline(time.Time{}) // unsupported without a connection
 	if st.options.heartbeat == 0 {
 		return st.sub.next(nil)
 	}
@@ -167,5 +167,5 @@ func (st *stream) write(parts ...[]byte) {
 }
 
 func (st *stream) setDeadline() {
-	_ = http.NewResponseController(st.w).SetWriteDeadline(time.Now().Add(st.server.writeTimeout)) // a writer without a connection has none
+	_ = http.NewResponseController(st.w).SetWriteDeadline(time.Now().Add(st.server.writeTimeout)) // unsupported without a connection
 }

@@ -22,7 +22,7 @@ type subscription struct {
 	deadline time.Time // when the client's timeout is over; zero without one
 	done     <-chan struct{}
 	cancel   context.CancelFunc
-	request  *http.Request // nil once its connection is observed
+	request  *http.Request // nil once OnDisconnect was called
 }
 
 // subscribe starts a watch. The caller closes it.
@@ -57,8 +57,8 @@ func (sub *subscription) Wake() {
 	}
 }
 
-// poll returns the next event that has happened already, or nil. The error is
-// watch.ErrEnded also when the client has left or the server closes.
+// poll returns the next available event, or nil, without waiting. The error is also watch.ErrEnded
+// when the client has left or the server closes.
 func (sub *subscription) poll() (*store.Event, error) {
 	for {
 		select {

@@ -19,7 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// The head is on the wire before anything has happened, letter by letter.
+// The response header of a watch is sent before any event.
 func TestWatchHeadIsFlushed(t *testing.T) {
 	m := newMember(t)
 	set(m, "/a", "1")
@@ -60,13 +60,13 @@ func TestWatchHeadIsFlushed(t *testing.T) {
 	if _, err := io.ReadFull(c.r, got); err != nil || string(got) != body {
 		t.Errorf("got %q, %v", got, err)
 	}
-	// The connection goes on.
+	// The connection stays usable.
 	if resp, err := c.do("GET", "/version", "", nil); err != nil || resp.StatusCode != http.StatusOK {
 		t.Errorf("the next request: %v", err)
 	}
 }
 
-// A client of HTTP/1.0 gets its event unchunked and the connection's end.
+// An HTTP/1.0 client gets its event without chunking, followed by EOF.
 func TestWatchHTTP10(t *testing.T) {
 	m := newMember(t)
 	set(m, "/a", "1")
@@ -80,7 +80,7 @@ func TestWatchHTTP10(t *testing.T) {
 	}
 }
 
-// A client that goes takes its watcher with it.
+// A disconnect removes the client's watcher.
 func TestWatchEndsWithClient(t *testing.T) {
 	m := newMember(t)
 	address := serve(t, m, httpapi.Config{})
@@ -97,8 +97,7 @@ func TestWatchEndsWithClient(t *testing.T) {
 	}
 }
 
-// A watch that reaches back too far is an error before the head, with the
-// index of now.
+// A watch from a cleared index gets an error status, with the current index.
 func TestWatchHistoryCleared(t *testing.T) {
 	m := newMember(t)
 	for i := range 2004 { // indexes 4…2007, as in appendix A
@@ -134,7 +133,7 @@ func overrun(t *testing.T) (m *member, c *conn, resp *http.Response, last int) {
 	return m, c, resp, 3 + 600
 }
 
-// A slow reader that comes round gets everything, in order.
+// A slow reader that resumes gets every event, in order.
 func TestSlowReaderGetsEverything(t *testing.T) {
 	_, c, resp, last := overrun(t)
 	body := bufio.NewReader(resp.Body)
@@ -147,8 +146,7 @@ func TestSlowReaderGetsEverything(t *testing.T) {
 	}
 }
 
-// A reader that never reads costs a goroutine for as long as it may take over
-// one event, and no longer.
+// A client that never reads holds a goroutine only until the write timeout.
 func TestStuckReaderIsCutOff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes as long as a client may take over one event")
@@ -165,7 +163,7 @@ func TestStuckReaderIsCutOff(t *testing.T) {
 	eventually(t, "it is given up", func() bool { return m.hub.Watchers() == 0 && !streaming() })
 }
 
-// Long polls in numbers: each gets the one event, and all of them the same bytes.
+// Many long polls all get the first event, with the same bytes.
 func TestManyLongPolls(t *testing.T) {
 	const clients = 200
 	m := newMember(t)
@@ -231,8 +229,8 @@ func TestLongPollAfterLongPoll(t *testing.T) {
 	}
 }
 
-// A waiting long poll costs some 4 KB with the client's side, which is here
-// too: nothing of net/http and no large stack may stay with it.
+// A waiting long poll costs about 4 KB, including the client's side. It must not retain net/http's
+// buffers or a large stack.
 func TestLongPollMemory(t *testing.T) {
 	const clients, limit = 400, 6 << 10
 	if raceDetector() {
@@ -260,7 +258,7 @@ func TestLongPollMemory(t *testing.T) {
 func memoryInUse() int {
 	var s runtime.MemStats
 	runtime.GC()
-	runtime.GC() // what was pooled goes at the second
+	runtime.GC() // sync.Pool is emptied by the second cycle
 	runtime.ReadMemStats(&s)
 	return int(s.HeapAlloc + s.StackInuse)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
+// write serves a PUT, POST or DELETE of a key.
 func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	now := s.config.Now()
 	cmd := p.command(r.Method, key, now)
@@ -27,7 +28,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	default:
 		body = event.Encoded(encodeEvent)
 	}
-	if len(body) > writeChunk { // it is too late to refuse, but others find less
+	if len(body) > writeChunk { // too late to refuse, but it still counts against the budget
 		share := s.memory.Share()
 		share.Force(len(body))
 		defer share.Close()
@@ -35,7 +36,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	writeAnswer(w, successStatus(event), answer, body)
 }
 
-// successStatus returns 201 for what made a node where none was, else 200.
+// successStatus returns 201 if the write created a node, and otherwise 200.
 func successStatus(e *store.Event) int {
 	if e.Action == store.ActionCreate || e.Action == store.ActionSet && e.Prev == nil {
 		return http.StatusCreated
@@ -43,8 +44,8 @@ func successStatus(e *store.Event) int {
 	return http.StatusOK
 }
 
-// command returns what a PUT, POST or DELETE asks for. The operation is
-// decided here and nowhere else (contract §1.2).
+// command converts a PUT, POST or DELETE to a store command. Only this function chooses the
+// operation (contract §1.2).
 func (p *params) command(method string, key store.Key, now time.Time) store.Command {
 	switch method {
 	case http.MethodDelete:
@@ -79,7 +80,7 @@ func (p *params) deletion(key store.Key) store.Command {
 	return store.Command{Op: store.OpDelete, Key: key, Dir: p.dir || p.recursive, Recursive: p.recursive}
 }
 
-// creation is a write that makes a directory if it is asked for one.
+// creation is write for the operations that can create a directory.
 func (p *params) creation(op store.Op, key store.Key, now time.Time) store.Command {
 	c := p.write(op, key, now)
 	if p.dir {
@@ -96,9 +97,8 @@ func (p *params) write(op store.Op, key store.Key, now time.Time) store.Command 
 	return c
 }
 
-// expiration returns now plus ttl seconds in Unix nanoseconds. What is after
-// the last moment that 64 bits can express, in the year 2262, is shown as that
-// moment.
+// expiration returns now plus ttl seconds in Unix nanoseconds. It saturates at
+// math.MaxInt64, in the year 2262.
 func expiration(now time.Time, ttl int64) int64 {
 	start := now.UnixNano()
 	if ttl > (math.MaxInt64-start)/int64(time.Second) {

@@ -35,7 +35,7 @@ func watchOrFail(b *testing.B, h *Hub, req Request) *Watcher {
 	return w
 }
 
-// BenchmarkPublish shows that only those who watch the key cost anything.
+// BenchmarkPublish shows that the cost depends only on the watchers of the key.
 func BenchmarkPublish(b *testing.B) {
 	nothing := func(*Hub) {}
 	b.Run("nobody", func(b *testing.B) { publish(b, nothing, nothing) })
@@ -115,7 +115,7 @@ func BenchmarkRemovalOfADirectory(b *testing.B) {
 	}
 }
 
-// BenchmarkLongPoll is one round of a client: watch, be told, close.
+// BenchmarkLongPoll measures one round of a client: Watch, Next and Close.
 func BenchmarkLongPoll(b *testing.B) {
 	h := NewHub(&history{}, 0, 16<<20)
 	ctx := b.Context()
@@ -130,7 +130,7 @@ func BenchmarkLongPoll(b *testing.B) {
 	}
 }
 
-// BenchmarkMergePublish has nobody watch; the groups take turns.
+// BenchmarkMergePublish publishes to the groups in turn, without watchers.
 func BenchmarkMergePublish(b *testing.B) {
 	for _, groups := range []int{1, 4} {
 		b.Run(fmt.Sprint(groups, " groups"), func(b *testing.B) {

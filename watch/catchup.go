@@ -7,16 +7,15 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// A watcher that looks back takes the history page by page, so that neither a
-// lock is held long nor much memory held for a slow reader.
+// A watcher catches up page by page. That bounds the time under the hub's lock and the memory held
+// for a slow reader.
 const (
 	pageEvents = 256
 	pageBytes  = 64 << 10 // of keys and values in a page from the Source, unless it is one event
 )
 
-// checkRetained returns an error if the history no longer has from. The tail is
-// not asked although it may have more: what counts as cleared must be the same
-// on every member and after every restart.
+// checkRetained returns an error if the Source has cleared index from. It ignores the tail, which
+// may reach further back: the result must be the same on every member and after a restart.
 func (h *Hub) checkRetained(from, last uint64) error {
 	_, _, err := h.src.ReadHistory(store.HistoryQuery{From: from, To: from})
 	if cleared := asCleared(err); cleared != nil {
@@ -28,7 +27,7 @@ func (h *Hub) checkRetained(from, last uint64) error {
 	return nil
 }
 
-// asCleared returns err as the error that says that history is gone, or nil.
+// asCleared returns err as a *store.Error if its code is CodeEventIndexCleared, and otherwise nil.
 func asCleared(err error) *store.Error {
 	var e *store.Error
 	if errors.As(err, &e) && e.Code == store.CodeEventIndexCleared {
@@ -37,22 +36,21 @@ func asCleared(err error) *store.Error {
 	return nil
 }
 
-// goLiveLocked registers w, which has been offered all that is published.
+// goLiveLocked adds w to the tree of live watchers. w must have caught up with h.last.
 func (h *Hub) goLiveLocked(w *Watcher) {
 	h.live.add(w)
 	w.setLive()
 }
 
-// catchUp moves the cursor of w on by one page of the tail, or of the Source
-// if the tail does not reach back that far. The last page of the tail and the
-// registration are one step under the lock: no event can fall between them.
-// Only the reader of w calls it.
+// catchUp advances w by one page of the tail, or of the Source if the tail does not reach back far
+// enough. It scans the last page and makes w live in one critical section, so no event can fall
+// between the two. Only w's reader may call it.
 func (h *Hub) catchUp(w *Watcher) error {
 	var buf [pageEvents]*store.Event
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, ok := h.all[w]; !ok {
-		return nil // ended meanwhile: Next finds out
+		return nil // already ended; take reports that
 	}
 	i, ok := h.tail.find(w.pos)
 	if !ok {
@@ -76,8 +74,7 @@ func (h *Hub) catchUp(w *Watcher) error {
 	return nil
 }
 
-// readSourceLocked moves the cursor of w on by one page of the Source. It lets
-// go of h.mu while it reads.
+// readSourceLocked advances w by one page of the Source. It releases h.mu during the read.
 func (h *Hub) readSourceLocked(w *Watcher) error {
 	q := store.HistoryQuery{From: w.pos, To: h.last, Scope: w.req.scope(), Events: 1, Bytes: pageBytes}
 	if w.req.Stream {
@@ -94,7 +91,7 @@ func (h *Hub) readSourceLocked(w *Watcher) error {
 		return nil
 	}
 	if _, ok := h.all[w]; !ok {
-		return nil // ended meanwhile, perhaps together with the Source
+		return nil // ended during the read; the Source may be closed
 	}
 	h.endLocked(w, endDropped)
 	if asCleared(err) == nil {
@@ -103,8 +100,8 @@ func (h *Hub) readSourceLocked(w *Watcher) error {
 	return nil
 }
 
-// scan moves the cursor over events, keeps those that are wanted for Next, and
-// reports whether the watcher has all it wants.
+// scan advances w.pos over events and appends the matching ones to w.page. It reports whether a
+// long poll has found its event.
 func (w *Watcher) scan(events []*store.Event) (done bool) {
 	for _, e := range events {
 		w.pos = e.Index + 1

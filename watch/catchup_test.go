@@ -20,7 +20,7 @@ func TestStreamReplaysThenGoesLive(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newFixture(c.tail)
-			s.history.page = 100 // it may find nothing before it has got to the end
+			s.history.page = 100 // so a read may return no events before the end
 			var want []uint64
 			for i := uint64(1); i <= 1000; i++ {
 				key := "/b"
@@ -55,7 +55,7 @@ func TestTailIsOnlyACache(t *testing.T) {
 	}
 }
 
-// The tail may have what the history has dropped, and on another member not.
+// A cleared index is refused even if the tail has it, because tails differ between members.
 func TestClearedThoughStillInTheTail(t *testing.T) {
 	s := newFixture(1 << 20)
 	for i := uint64(1); i <= 10; i++ {
@@ -93,8 +93,8 @@ func TestStreamThatFallsBehindTheHistoryEnds(t *testing.T) {
 	}
 }
 
-// A burst, or a slow reader, costs no more memory than the queue: what does
-// not fit is read from the history, for as long as that has it.
+// A burst or a slow reader costs no more memory than the queue. The remaining events are read from
+// the history, unless it was cleared.
 func TestSlowReaderCatchesUp(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -179,7 +179,7 @@ func TestSkipSendsWatchersToTheSource(t *testing.T) {
 	}
 }
 
-// A reader that stops holds about as many bytes of the past, whatever events weigh.
+// A page of the history is bounded in bytes, whatever the size of the events.
 func TestPagesAreBoundedInBytes(t *testing.T) {
 	for size, want := range map[int]int{1: pageEvents, pageBytes / 8: 7, pageBytes: 1, 10 * pageBytes: 1} {
 		s := newFixture(1)
@@ -199,7 +199,7 @@ func TestPagesAreBoundedInBytes(t *testing.T) {
 	}
 }
 
-// Who lets go of what is at hand holds nothing, and misses nothing.
+// After DropBuffered a watcher holds no events and misses none.
 func TestDropBuffered(t *testing.T) {
 	for _, tail := range []int{1, 1 << 20} {
 		s := newFixture(tail)

@@ -1,11 +1,11 @@
-// Package watch tells those who wait what changes in the key tree.
+// Package watch delivers changes of the key tree to watchers.
 //
-// A [Hub] takes the events of one key group in index order and hands each to
-// the watchers it concerns; what is past it reads back from a [Source]. A
-// [Merge] makes one sequence of several groups' events for the hub of the root.
-// Every watcher is told each event it asked for exactly once and in index
-// order, or it is ended; it is never silently skipped (design §6, contract §2).
+// A [Hub] receives the events of one key group in index order and passes each to the
+// matching watchers. It reads past events from a [Source]. A [Merge] combines the
+// events of several groups into one sequence, for the hub that serves watches of the
+// root. A [Watcher] gets every matching event exactly once and in index order, or it is
+// ended; no event is silently skipped (design §6, contract §2).
 //
-// The package starts no goroutine, does no I/O but through Source, and never
-// lets a watcher hold up a publisher. DESIGN.md says why it is built as it is.
+// The package runs no background goroutine, does I/O only through Source, and never lets a watcher
+// block a publisher. DESIGN.md gives the reasons.
 package watch

@@ -49,9 +49,8 @@ func removal(index uint64, key string, gone ...string) *store.Event {
 	return e
 }
 
-// setRemoved makes e answer Removed. Only a store can make such events, but it
-// would have to be led to each of the cases tried here by real writes, and
-// slowly; TestWithAStore shows that its events do the same.
+// setRemoved sets the unexported function behind e.Removed. Making every case with real writes
+// would be slow; TestWithAStore shows that a store's events behave the same.
 func setRemoved(e *store.Event, removed func(store.Key) bool) {
 	f := reflect.ValueOf(e).Elem().FieldByName("removed")
 	*(*func(store.Key) bool)(unsafe.Pointer(f.UnsafeAddr())) = removed
@@ -99,7 +98,7 @@ func (h *history) ReadHistory(q store.HistoryQuery) (found []*store.Event, next 
 	return found, max(q.From, q.To+1), nil
 }
 
-// clearedError is what a Source says for an index before its history.
+// clearedError returns a Source's error for an index before its history.
 func clearedError(oldest, want uint64) *store.Error {
 	return &store.Error{
 		Code:  store.CodeEventIndexCleared,
@@ -120,7 +119,7 @@ func (h *history) add(events ...*store.Event) {
 	}
 }
 
-// clearBelow forgets what lies below oldest.
+// clearBelow clears the history below oldest.
 func (h *history) clearBelow(oldest uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,7 +132,7 @@ func (h *history) calls() int {
 	return h.asked
 }
 
-// fixture is a hub with its history, for tests that play one group.
+// fixture is the hub of one group, with its history.
 type fixture struct {
 	*Hub
 	history *history
@@ -169,8 +168,8 @@ func from(index uint64) func(*Request) {
 	return func(r *Request) { r.From = index }
 }
 
-// nonBlocking is a context for Next that does not end but lets nobody wait: Next
-// returns nil, nil where it would sleep.
+// nonBlocking is a context that is done but has no error. With it, Next returns nil,
+// nil instead of waiting.
 type nonBlocking struct{ context.Context }
 
 func (nonBlocking) Done() <-chan struct{} {
@@ -196,8 +195,7 @@ func drain(t testing.TB, w *Watcher) (got []uint64, ended bool) {
 	}
 }
 
-// expect fails unless w has exactly the events of these indexes now, and
-// whether it ended is as said.
+// expect drains w and compares the indexes of its events, and whether it has ended.
 func expect(t testing.TB, w *Watcher, ended bool, want ...uint64) {
 	t.Helper()
 	got, over := drain(t, w)
@@ -215,7 +213,7 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// deadline is a context for what must not take long.
+// deadline returns a context that bounds a wait.
 func deadline(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)

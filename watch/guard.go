@@ -8,9 +8,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Guard decides whether a watcher may go on. It is asked before every event, so
-// that a permission that is revoked takes effect at once. Check is called from
-// many goroutines, with locks held: it must not wait.
+// Guard authorizes a watcher. It is asked before every event, so a revoked permission takes effect
+// at once. Check is called concurrently, possibly under the reader's locks, and must not block.
 type Guard interface {
 	Check(store.Scope) Access
 }
@@ -75,8 +74,8 @@ func (w *Watcher) takeAllowed(waker Waker) (*store.Event, action) {
 	return nil, actionEnd
 }
 
-// hold has waker called after holdPause. It reports false if the watcher is
-// closed or has been held for too long.
+// hold schedules a call of waker after holdPause. It reports false if the watcher is closed or has
+// been held for too long.
 func (w *Watcher) hold(waker Waker) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

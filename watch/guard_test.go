@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// setGuard decides as it was told last.
+// setGuard is a Guard whose decision the test sets.
 type setGuard struct{ access atomic.Uint32 }
 
 func (g *setGuard) set(a Access)             { g.access.Store(uint32(a)) }

@@ -6,36 +6,36 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Source is the history on disk that a hub looks back into.
+// Source is the stored history, from which watchers catch up. *store.Store implements it.
 type Source interface {
-	// ReadHistory returns the changes that q asks for, ascending, and the index
-	// to go on from: no others are wanted before it. There may be none although
-	// q.To is not reached. A *store.Error with CodeEventIndexCleared says
-	// that q.From lies before what is kept, also when no events are asked for. Whatever
-	// was handed to Publish is there, or was there and has been cleared. It may
-	// do I/O; many goroutines call it, none of them holds a lock of this package.
+	// ReadHistory returns events that match q, in index order, and the index at which to continue.
+	// It may return no events before it reaches q.To. If q.From is older than the history, the
+	// error is a *store.Error with CodeEventIndexCleared, even if q asks for no events.
+	//
+	// Every event passed to Publish must be readable until it is cleared. ReadHistory may do I/O.
+	// It is called concurrently, and never under a lock of this package.
 	ReadHistory(q store.HistoryQuery) (events []*store.Event, next uint64, err error)
 }
 
-// Hub passes the events of one key group, or of a Merge, on to watchers.
-// All methods may be called from many goroutines at once, but Publish
-// and Skip only from one at a time.
+// Hub delivers the events of one key group, or of a Merge, to watchers. It is safe for concurrent
+// use, but calls of Publish and Skip must not overlap.
 type Hub struct {
 	src Source
 
-	// mu guards all below and, with their own locks, the watchers. Nothing that
-	// waits or does I/O happens under it.
+	// mu guards the fields below. It is never held while waiting or reading the Source.
+	//
+	// Lock order: Merge.mu, Hub.mu, Watcher.mu, then any lock that a Waker takes.
 	mu     sync.Mutex
 	last   uint64 // everything at or below it has been published
 	tail   tail
 	live   tree
-	all    map[*Watcher]struct{} // those in live and those that still look back
+	all    map[*Watcher]struct{} // open watchers, live or catching up
 	closed bool
-	stats  Stats // but for Polls, which follows from all
+	stats  Stats // except Polls, which is derived from all
 }
 
-// NewHub returns a hub that has published everything up to last, which src
-// has. It keeps about tailBytes of the newest events in memory.
+// NewHub returns a hub whose events up to index last are in src. It caches about tailBytes of the
+// newest events in memory.
 func NewHub(src Source, last uint64, tailBytes int) *Hub {
 	return &Hub{
 		src:  src,
@@ -45,13 +45,12 @@ func NewHub(src Source, last uint64, tailBytes int) *Hub {
 	}
 }
 
-// Watch accepts a watcher. Whatever happens from req.From on, or after
-// Index if that is 0, will reach it. The caller closes it.
+// Watch returns a watcher of the matching events from index req.From on, or of future events if
+// From is 0. The caller closes it.
 //
-// The error is a *store.Error with CodeEventIndexCleared when req.From lies
-// before the history (contract §2.3), ErrEnded when the hub is closed, or the
-// wrapped error of the Source. Only for a From in the past is the Source
-// asked, once, whether it still has that index.
+// The error is a *store.Error with CodeEventIndexCleared if req.From is older than the history
+// (contract §2.3), ErrEnded if the hub is closed, or a wrapped error of the Source. The Source is
+// called only if From is in the past, and only to check that it still has that index.
 func (h *Hub) Watch(req Request) (*Watcher, error) {
 	if last := h.Last(); req.From != 0 && req.From <= last {
 		if err := h.checkRetained(req.From, last); err != nil {
@@ -77,10 +76,9 @@ func (h *Hub) Watch(req Request) (*Watcher, error) {
 	return w, nil
 }
 
-// Publish passes on events, which must be all there are above Last and at or
-// below frontier, in order of their indexes. An event at or below Last is a
-// repetition and passed over. Publish neither waits nor does I/O; a watcher
-// that has no room left looks back for the rest.
+// Publish delivers events and advances Last to frontier. events must be all events above Last and
+// up to frontier, in index order; those at or below Last are ignored as duplicates. Publish never
+// waits for a watcher: one whose queue is full catches up from the history later.
 func (h *Hub) Publish(frontier uint64, events ...*store.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -99,9 +97,9 @@ func (h *Hub) Publish(frontier uint64, events ...*store.Event) {
 	h.last = max(h.last, frontier)
 }
 
-// Skip says that everything up to frontier has happened and is to be had from
-// the Source only. The tail is dropped and each watcher looks back from where
-// it is; one for which the Source no longer has what it needs is ended.
+// Skip advances Last to frontier when the events in between are only in the Source, for
+// example after a snapshot. Every watcher then catches up from its position, or ends if
+// the Source has cleared that.
 func (h *Hub) Skip(frontier uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -118,7 +116,7 @@ func (h *Hub) Skip(frontier uint64) {
 	h.last = frontier
 }
 
-// Close ends every watcher. Nothing is published or watched from then on.
+// Close ends every watcher. Afterwards Publish does nothing and Watch returns ErrEnded.
 func (h *Hub) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -136,22 +134,22 @@ func (h *Hub) Last() uint64 {
 	return h.last
 }
 
-// Watchers returns how many watchers wait for events or look back.
+// Watchers returns the number of open watchers.
 func (h *Hub) Watchers() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.all)
 }
 
-// Stats counts a hub's watchers, and what it has done since it was made.
+// Stats holds a hub's current watcher counts and its cumulative counters.
 type Stats struct {
-	Polls, Streams int    // open watchers that want one event, and all events
+	Polls, Streams int    // open watchers, without and with Request.Stream
 	Published      uint64 // events
-	Notified       uint64 // events that waiting watchers wanted, once for each watcher
+	Notified       uint64 // matches of an event with a live watcher
 	Dropped        uint64 // watchers that the hub has ended
 }
 
-// Stats returns the counts as they are now.
+// Stats returns the current counts.
 func (h *Hub) Stats() Stats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -162,8 +160,8 @@ func (h *Hub) Stats() Stats {
 
 // notifyLocked queues e for every live watcher that wants it.
 func (h *Hub) notifyLocked(e *store.Event) {
-	// Many may watch one key, and whether a removal took it is searched for
-	// among all keys that it took: ask once for neighbours alike.
+	// Matching the removal of a directory can be costly, so consecutive watchers with the same
+	// scope share one result.
 	var asked Request
 	var answer, known bool
 	h.live.candidates(e, func(w *Watcher) {
@@ -187,17 +185,16 @@ func (h *Hub) notifyLocked(e *store.Event) {
 	})
 }
 
-// endReason is why a watcher ends.
+// endReason is why a watcher ended.
 type endReason uint8
 
 const (
-	endServed  endReason = iota // it was no stream and got its event
+	endServed  endReason = iota // a long poll got its event
 	endClosed                   // its reader closed it
-	endDropped                  // the hub could not or would not go on with it
+	endDropped                  // hub closed, history cleared or unreadable, or access denied
 )
 
-// endLocked takes w off the hub. This is the only way a watcher ends, and
-// nothing happens the second time.
+// endLocked removes w from the hub. Every watcher ends here. A second call does nothing.
 func (h *Hub) endLocked(w *Watcher, why endReason) {
 	if _, ok := h.all[w]; !ok {
 		return

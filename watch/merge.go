@@ -8,35 +8,32 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Merge makes one sequence, in index order, of the events of all key groups,
-// for the hub of the root (design §3). An event is released when the closed
-// index, the lowest frontier of all groups, has reached it: nothing below it
-// can come any more.
+// Merge combines the events of all key groups in index order, for the hub of the root (design §3).
+// It releases an event when the closed index, the lowest frontier of all groups, has reached it,
+// because no earlier event can then arrive.
 //
-// Events that wait are queued, up to as many bytes as the tail of the hub may
-// hold. If one idle group holds back more than that, which only happens while
-// nobody waits and so nobody moves that group on, the queues are dropped
-// and the hub has to read what was in them from its Source (Hub.Skip).
+// Unreleased events are queued, up to the size of the hub's tail. An idle group can hold back more
+// than that, since it is only advanced while a client waits. The queues are then dropped, and
+// watchers read those events from the Source; see [Hub.Skip].
 //
-// All methods may be called from many goroutines at once; for each group, calls
-// to Publish and Skip must come one after the other.
+// A Merge is safe for concurrent use, but calls of Publish and Skip for one group must not overlap.
 type Merge struct {
 	out *Hub
 
-	// mu guards all below, and makes the Merge the one publisher of out.
+	// mu guards the fields below and serializes publishing to out. It is taken before Hub.mu.
 	mu        sync.Mutex
 	frontiers []uint64
-	closed    uint64 // the lowest frontier; what out has published
+	closed    uint64 // the lowest frontier; equals out.Last()
 	queues    [][]*store.Event
-	bytes     int    // weight of all that is queued
-	limit     int    // of bytes
+	bytes     int    // total eventSize of the queues
+	limit     int    // the maximum of bytes
 	highest   uint64 // no event above it has been seen
-	skipTo    uint64 // of what is at or below it and above closed, some is not queued
+	skipTo    uint64 // events in (closed, skipTo] may be missing from the queues
 	batch     []*store.Event
 }
 
-// NewMerge returns a merge that publishes to out, beginning after the groups'
-// frontiers. Nobody else may publish to out.
+// NewMerge returns a Merge that starts after the given frontiers, one per group. It must be the
+// only publisher of out.
 func NewMerge(out *Hub, frontiers []uint64) *Merge {
 	m := &Merge{
 		out:       out,
@@ -45,14 +42,14 @@ func NewMerge(out *Hub, frontiers []uint64) *Merge {
 		queues:    make([][]*store.Event, len(frontiers)),
 		limit:     out.tail.limit,
 		highest:   slices.Max(frontiers),
-		skipTo:    slices.Max(frontiers), // what a group did before now was not seen here
+		skipTo:    slices.Max(frontiers), // earlier events are only in the Source
 	}
 	out.Skip(m.closed)
 	return m
 }
 
-// Publish says that group has come to frontier and that events are all it did
-// on the way, in order of their indexes.
+// Publish advances group to frontier. events must be all its events since the previous
+// frontier, in index order.
 func (m *Merge) Publish(group int, frontier uint64, events ...*store.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -69,8 +66,7 @@ func (m *Merge) Publish(group int, frontier uint64, events ...*store.Event) {
 	m.advanceLocked(group, frontier)
 }
 
-// Skip says that group has come to frontier and that what it did on the way is
-// to be had from the hub's Source only.
+// Skip advances group to frontier when the events in between are only in the hub's Source.
 func (m *Merge) Skip(group int, frontier uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,8 +94,7 @@ func (m *Merge) Lagging(target uint64) []int {
 	return groups
 }
 
-// Pending returns the highest index at which there is, or may be, an event
-// that waits for the closed index to reach it, and 0 if nothing waits.
+// Pending returns the highest index that may have an unreleased event, or 0 if there is none.
 func (m *Merge) Pending() (highest uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -109,11 +104,11 @@ func (m *Merge) Pending() (highest uint64) {
 	return m.highest
 }
 
-// queueLocked keeps e until it can be released, or gives up the queues.
+// queueLocked queues e until its release. It drops all queues if they exceed the limit.
 func (m *Merge) queueLocked(group int, e *store.Event) {
 	m.highest = max(m.highest, e.Index)
 	if e.Index <= m.skipTo {
-		return // out will read it from its Source, with what was lost around it
+		return // in the range that watchers read from the Source
 	}
 	m.queues[group] = append(m.queues[group], e)
 	if m.bytes += eventSize(e); m.bytes > m.limit {
@@ -123,7 +118,7 @@ func (m *Merge) queueLocked(group int, e *store.Event) {
 	}
 }
 
-// skipLocked leaves everything up to frontier to the Source.
+// skipLocked records that events up to frontier must be read from the Source.
 func (m *Merge) skipLocked(group int, frontier uint64) {
 	if frontier <= m.frontiers[group] {
 		return
@@ -132,7 +127,7 @@ func (m *Merge) skipLocked(group int, frontier uint64) {
 	m.skipTo = max(m.skipTo, frontier)
 }
 
-// advanceLocked moves group on to frontier and releases what that closes.
+// advanceLocked advances group to frontier, and releases the events up to the new closed index.
 func (m *Merge) advanceLocked(group int, frontier uint64) {
 	m.frontiers[group] = max(m.frontiers[group], frontier)
 	before := m.closed
@@ -148,8 +143,8 @@ func (m *Merge) advanceLocked(group int, frontier uint64) {
 	clear(batch)
 }
 
-// takeLocked takes what the closed index has reached off the queues and
-// returns it in index order. The result is good until the next call.
+// takeLocked dequeues the events up to the closed index and returns them in index order. The result
+// is valid until the next call.
 func (m *Merge) takeLocked() []*store.Event {
 	batch := m.batch[:0]
 	for g, q := range m.queues {

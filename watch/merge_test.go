@@ -70,8 +70,7 @@ func TestMergeOfOneGroupPassesThrough(t *testing.T) {
 	expect(t, w, false, 13, 15)
 }
 
-// After a restart one group may be ahead: what it did before the merge was
-// made lies in the history only.
+// After a restart one group may be ahead. Its earlier events are only in the history.
 func TestMergeStartsWithUnevenFrontiers(t *testing.T) {
 	s := newFixture(1 << 20)
 	s.history.add(change(2, "/a"), change(4, "/a"), change(6, "/a"))

@@ -29,7 +29,7 @@ func poll(t *testing.T, w *Watcher, waker Waker) (got []uint64, ended bool) {
 	}
 }
 
-// Who polled in vain is woken once, by whatever is worth another Poll.
+// After an empty Poll, each kind of change calls the waker exactly once.
 func TestPollIsWokenOnce(t *testing.T) {
 	wakers := map[string]struct {
 		do    func(s *fixture, w *Watcher)
@@ -67,9 +67,9 @@ func TestPollIsWokenOnce(t *testing.T) {
 	}
 }
 
-// Poll looks back page by page and asks to be asked again.
+// Poll reads one page at a time, and calls the waker while more remain.
 func TestPollCatchesUpByPages(t *testing.T) {
-	s := newFixture(1) // no tail to speak of
+	s := newFixture(1) // the tail holds one event
 	s.history.page = 200
 	const last = 1000
 	for i := uint64(1); i <= last; i++ {
@@ -107,8 +107,8 @@ type chanWaker chan struct{}
 
 func (p chanWaker) Wake() { p <- struct{}{} }
 
-// One goroutine serves many watchers, told by their wakers alone, while events
-// are published and skipped: each watcher misses nothing.
+// One goroutine polls many watchers, driven only by their wakers, while events are published and
+// skipped. No watcher misses an event.
 func TestPollRace(t *testing.T) {
 	const watchers, events, burst = 20, 2000, 100
 	s := newFixture(1 << 20)

@@ -12,9 +12,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestAgainstModel plays a random life of a root hub, several groups and their
-// watchers, and compares what each watcher is told with a filter over the list
-// of all events ever made.
+// TestAgainstModel applies random operations to a root hub with several groups. It compares each
+// watcher's events with a filter over all events.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
@@ -34,7 +33,7 @@ func TestAgainstModel(t *testing.T) {
 }
 
 type model struct {
-	past      *history // every event there is; what lies before its oldest was cleared
+	past      *history // all events, including cleared ones
 	hub       *Hub
 	merge     *Merge
 	frontiers []uint64
@@ -44,7 +43,7 @@ type model struct {
 type modelWatcher struct {
 	*Watcher
 	next uint64 // index it has been checked up to
-	done bool   // has had all it may have
+	done bool   // no more events are expected
 }
 
 func newModel(t *rapid.T) *model {
@@ -73,7 +72,7 @@ func (m *model) record(t *rapid.T, group int, after, upTo uint64) []*store.Event
 	return events
 }
 
-// step moves a group on and returns what it did.
+// step advances a random group and returns its new events.
 func (m *model) step(t *rapid.T) (group int, frontier uint64, events []*store.Event) {
 	group = rapid.IntRange(0, len(m.frontiers)-1).Draw(t, "group")
 	before := m.frontiers[group]

@@ -89,8 +89,8 @@ func TestCatchUpRacesPublish(t *testing.T) {
 	}
 }
 
-// TestGetThenWatchSeesTheNextWrite is the recipe every client uses: take the
-// index, watch from the next (reliability MR-5).
+// TestGetThenWatchSeesTheNextWrite follows the usual client pattern: read the index, then watch
+// from the next one.
 func TestGetThenWatchSeesTheNextWrite(t *testing.T) {
 	const last = 5000
 	s := newFixture(8 * kiB)
@@ -125,8 +125,8 @@ func TestGetThenWatchSeesTheNextWrite(t *testing.T) {
 	}
 }
 
-// TestEndingsRace has watchers come, go, be skipped and be ended at once; the
-// race detector and the tree's own bookkeeping are what it asks.
+// TestEndingsRace opens, closes and drops watchers concurrently. It relies on the race detector,
+// and checks that the tree ends up empty.
 func TestEndingsRace(t *testing.T) {
 	s := newFixture(4 * kiB)
 	stop := make(chan struct{})

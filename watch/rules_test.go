@@ -63,8 +63,8 @@ var matchCases = []struct {
 	{"deep key not there when removed from near", deep, false, removal(2, deep[:len(deep)-2]), false},
 }
 
-// TestMatching checks each rule wherever an event can come from. The event is
-// followed by one on the watched key, so that silence needs no waiting.
+// TestMatching checks each rule on every delivery path. A second event on the watched key follows,
+// so the test need not wait to see that the first did not match.
 func TestMatching(t *testing.T) {
 	ways := map[string]func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher{
 		"live": func(s *fixture, watch func(...func(*Request)) *Watcher, e, next *store.Event) *Watcher {

@@ -45,8 +45,8 @@ func (g *group) apply(op store.Op, key string, recursive bool) {
 	g.hub.Publish(r.Index, r.Event)
 }
 
-// TestWithAStore has the history of a real store tell the same as live events,
-// removals above all (contract §2.2).
+// TestWithAStore checks that a real store's history matches the same events as live delivery,
+// especially for removals (contract §2.2).
 func TestWithAStore(t *testing.T) {
 	g := newGroup(t, 0, 1)
 	reqs := map[string]Request{}

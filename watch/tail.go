@@ -6,16 +6,16 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// tail is the newest part of the history, kept in memory for watchers that are
-// nearly up to date. It is a cache: what it no longer has is in the Source.
+// tail caches the newest events in a ring buffer, for watchers that are nearly up to date. Older
+// events are in the Source.
 //
-// Invariant: every published event with an index of start or more is in it.
+// Invariant: it holds every published event whose index is at least start.
 type tail struct {
 	ring  []*store.Event // its length is a power of two, or 0
-	head  int            // where the oldest event is
+	head  int            // position of the oldest event
 	n     int            // number of events
-	bytes int            // sum of their weights
-	limit int            // in bytes; the newest event is kept even if it is heavier
+	bytes int            // their total eventSize
+	limit int            // in bytes; the newest event is kept even if it is larger
 	start uint64
 }
 
@@ -24,8 +24,7 @@ func (t *tail) restart(start uint64) {
 	*t = tail{limit: t.limit, start: start}
 }
 
-// push appends an event whose index is above all others and lets go of the
-// oldest ones that no longer fit.
+// push appends the newest event, and evicts the oldest ones that no longer fit.
 func (t *tail) push(e *store.Event) {
 	if t.n == len(t.ring) {
 		t.grow()
@@ -77,8 +76,8 @@ func (t *tail) page(i int, buf []*store.Event) []*store.Event {
 	return buf[:n]
 }
 
-// eventOverhead is what an event costs beside its keys and values: the Event,
-// its two nodes, and the punctuation of its wire form. In bytes, roughly.
+// eventOverhead estimates the bytes of an event apart from its keys and values: the Event, its two
+// nodes, and the fixed part of its wire form.
 const eventOverhead = 512
 
 // eventSize is the memory an event keeps alive, in bytes, for bounding buffers.

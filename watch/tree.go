@@ -6,31 +6,30 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// maxDepth bounds how many places one watched key can cost. A key with more
-// components is kept at its ancestor of this depth; Request.wants, which every
-// candidate has to pass, tells it apart from its neighbours there.
+// maxDepth bounds the tree nodes that one watched key can cost. The watcher of a deeper
+// key is stored at the key's ancestor of this depth. That is safe, because every
+// candidate must still pass Request.wants.
 const maxDepth = 32
 
-// tree holds the live watchers by their keys, component by component. To tell
-// an event to its watchers costs one step per component of its key, however
-// many watchers there are elsewhere; for a removed directory the watchers
-// below it are found the same way.
+// tree is a trie of the live watchers, by key component. Finding the watchers of an
+// event takes one step per component, however many watch other keys. The watchers below
+// a removed directory are its subtree.
 type tree struct {
 	root treeNode
 }
 
-// treeNode is one key somebody watches, or a directory above one.
+// treeNode is a watched key or an ancestor of one.
 //
-// Invariant: but for the root, a place has watchers or places below it.
+// Invariant: every node except the root has watchers or children.
 type treeNode struct {
 	parent    *treeNode
 	name      string // last component of its key
 	children  map[string]*treeNode
-	exact     []*Watcher // not recursive
-	recursive []*Watcher // recursive
+	exact     []*Watcher // watchers that are not recursive
+	recursive []*Watcher
 }
 
-// add puts w, which must not be in the tree, at the place of its key.
+// add inserts w, which must not be in the tree.
 func (t *tree) add(w *Watcher) {
 	p := &t.root
 	rest := components(w.req.Key)
@@ -86,8 +85,8 @@ func (p *treeNode) eachBelow(f func(*Watcher)) {
 	}
 }
 
-// each goes backwards: when f removes a watcher, the one that takes its slot
-// has had its turn.
+// each calls f for every watcher in list. It iterates backwards, so that if f removes a watcher,
+// the one that takes its slot has already been visited.
 func each(list *[]*Watcher, f func(*Watcher)) {
 	for i := len(*list) - 1; i >= 0; i-- {
 		f((*list)[i])
@@ -102,7 +101,7 @@ func (p *treeNode) list(w *Watcher) *[]*Watcher {
 	return &p.exact
 }
 
-// child returns the place called name in p, made if need be.
+// child returns the named child, and creates it if needed.
 func (p *treeNode) child(name string) *treeNode {
 	c := p.children[name]
 	if c == nil {
@@ -115,7 +114,7 @@ func (p *treeNode) child(name string) *treeNode {
 	return c
 }
 
-// prune takes p, and what is above it, out of the tree as far as it is empty.
+// prune removes p and its ancestors as long as they are empty.
 func (p *treeNode) prune() {
 	for p.parent != nil && len(p.exact) == 0 && len(p.recursive) == 0 && len(p.children) == 0 {
 		delete(p.parent.children, p.name)

@@ -8,59 +8,56 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// ErrEnded says that no more events will come from a watcher, or that the hub
-// is closed. A client goes on with a new watcher from the index after the last
-// event it got.
+// ErrEnded means that a watcher will return no more events, or that the hub is closed. A client
+// resumes with a new watcher, from the index after its last event.
 var ErrEnded = errors.New("watch: the watcher has ended")
 
-// The most a stream's reader can be behind before it has to look back for the
-// rest. It may always have one event, however heavy.
+// Limits of a watcher's queue. A stream that exceeds them catches up from the history. A single
+// event always fits, whatever its size.
 const (
 	queueEvents = 256
 	queueBytes  = 4 << 20
 )
 
-// Watcher hands one client the events it asked for. It is a cursor that looks
-// back until it has reached the newest event, and from then on a queue that
-// the hub fills.
+// Watcher returns the events that match one Request. While it catches up, it is a cursor over the
+// history. Once it has reached the newest event it is live: a queue that the hub fills.
 //
-// One goroutine at a time, the reader, may call Next, Poll and LetGo. All other
-// methods may be called from any goroutine.
+// Only one goroutine at a time, the reader, may call Next, Poll, Position and DropBuffered. The
+// other methods are safe for concurrent use.
 type Watcher struct {
 	hub   *Hub
 	req   Request
 	index uint64
 
-	// pos is the lowest index the watcher has not been offered yet. While it
-	// looks back it belongs to the reader; while it is live it is guarded by
-	// hub.mu.
+	// pos is the index at which catching up continues; a live watcher ignores events below it. The
+	// reader owns it while the watcher catches up, and hub.mu guards it while it is live.
 	pos uint64
 
 	// Owned by the reader.
-	page  []*store.Event // found while looking back, to be returned before anything queued
-	wake  wakeup         // what Next waits for; made when it first waits
+	page  []*store.Event // found while catching up; returned before the queue
+	wake  wakeup         // created by the first Next
 	holds uint8          // how often the next event was held back for an undecided guard
 
-	// Guarded by hub.mu. place is nil unless the watcher is live.
+	// The position in hub.live, guarded by hub.mu. node is nil unless the watcher is live.
 	node *treeNode
 	slot int
 
-	// mu is taken after hub.mu where both are held.
+	// mu guards the fields below. It is taken after hub.mu.
 	mu      sync.Mutex
-	live    bool // in the tree of the hub; otherwise it looks back from pos
-	done    bool // off the hub; what is queued may still be read
-	dropped bool // over although the client could have had more
-	closed  bool // by Close
+	live    bool // in hub.live; otherwise it catches up from pos
+	done    bool // removed from the hub; the queue may still be read
+	dropped bool // ended with endDropped
+	closed  bool // Close was called
 	held    bool // a timer will wake the reader, see hold
 	queue   []*store.Event
-	bytes   int           // weight of queue
-	waker   Waker         // of the reader that waits; nil if none does
-	ended   chan struct{} // made when first asked for
+	bytes   int           // total eventSize of queue
+	waker   Waker         // nil unless the reader waits
+	ended   chan struct{} // created by the first call of Ended
 }
 
-// Waker is told that a watcher it waits for has something to say. Wake is
-// called on the goroutine of the publisher, with locks held: it must not wait,
-// and not call the watcher or its hub.
+// Waker is notified when a watcher should be polled again. Wake may run on the
+// publisher's goroutine, under the locks of the hub and the watcher. It must not block,
+// and must not call either of them.
 type Waker interface{ Wake() }
 
 // wakeup is the Waker of Next.
@@ -73,14 +70,13 @@ func (w wakeup) Wake() {
 	}
 }
 
-// Index returns the hub's last index when the watcher was accepted: the
-// X-Etcd-Index of the response. Whatever the watcher is told without having
-// asked for the past has a higher index.
+// Index returns the hub's last index when the watcher was created: the X-Etcd-Index of the
+// response. Unless Request.From is in the past, all events have a higher index.
 func (w *Watcher) Index() uint64 { return w.index }
 
-// Position returns an index up to which the reader has had every event it wants.
-// It rises with the hub although nothing is wanted. Once the watcher has ended
-// it may be below the last event returned. Only the reader may call it.
+// Position returns an index up to which all matching events were returned. It advances with the hub
+// even if no event matches. After the watcher has ended, it may be below the last event returned.
+// Only the reader may call it.
 func (w *Watcher) Position() uint64 {
 	if len(w.page) > 0 {
 		return w.page[0].Index - 1
@@ -98,13 +94,12 @@ func (w *Watcher) Position() uint64 {
 	return w.pos - 1
 }
 
-// Next returns the next event the watcher wants, and waits for it if need be.
-// Events come in index order, each once. The error is ErrEnded when nothing
-// more will come: the only event of a watcher that is no stream was returned,
-// its position is no longer in the history, the hub was closed, or the watcher
-// closed. It is ctx.Err() when ctx ended
-// first, and the wrapped error of the Source when the history could not be
-// read, which ends the watcher too.
+// Next returns the next matching event, and waits for it if necessary. Events come in
+// index order, each once.
+//
+// The error is ErrEnded after the only event of a long poll, after Close, and when the hub has
+// dropped the watcher (see Ended). It is ctx.Err() if ctx ends first. An error of the Source is
+// wrapped, and also ends the watcher.
 func (w *Watcher) Next(ctx context.Context) (*store.Event, error) {
 	if w.wake == nil {
 		w.wake = make(wakeup, 1)
@@ -133,15 +128,14 @@ func (w *Watcher) Next(ctx context.Context) (*store.Event, error) {
 	}
 }
 
-// DropBuffered forgets the events that are at hand and not read yet; the watcher will
-// look back for them. It is for a reader that does not know when it will go on, and
-// only the reader may call it.
+// DropBuffered frees the events that are buffered and not yet read. The watcher reads them from the
+// history again later. The reader calls it before a pause of unknown length.
 func (w *Watcher) DropBuffered() {
 	h := w.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, ok := h.all[w]; !ok {
-		return // there is no more than what is at hand
+		return // an ended watcher could not read them again
 	}
 	pos := w.pos
 	if w.node != nil {
@@ -161,10 +155,9 @@ func (w *Watcher) DropBuffered() {
 	w.rewind(pos)
 }
 
-// Poll is Next for a reader that serves many watchers. It does not wait: nil
-// and no error say that there is no event now, and that waker will be called,
-// once, when it is time to ask again. That may be at once: Poll looks back by
-// no more than a page. A nil waker is not called.
+// Poll is like Next but never waits for an event, so one goroutine can serve many watchers. If it
+// returns nil, nil, then waker is called once when it is time to poll again. That may be
+// immediately, because Poll catches up by at most one page. waker may be nil.
 func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 	for looked := false; ; looked = true {
 		e, next := w.takeAllowed(waker)
@@ -185,20 +178,20 @@ func (w *Watcher) Poll(waker Waker) (*store.Event, error) {
 	}
 }
 
-// Close takes the watcher off its hub. Calling it again does nothing. Next
-// returns ErrEnded once it has returned what it had found before.
+// Close removes the watcher from its hub. It may be called more than once. Next may still return
+// events that were found before, and then returns ErrEnded.
 func (w *Watcher) Close() {
 	w.hub.end(w, endClosed)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.closed = true
-	w.wakeLocked() // a reader whose event is held back waits even after the end
+	w.wakeLocked() // a reader may be waiting in hold although the watcher had ended
 }
 
-// Ended returns a channel that is closed when the hub has ended the watcher
-// although more might have come: its position is no longer in the history, or
-// the hub was closed. A reader that is stuck in handing on an event can give up then.
-// It is not closed when the one event of a long poll was delivered, nor by Close.
+// Ended returns a channel that is closed when the hub drops the watcher: its history is
+// cleared or unreadable, its guard does not allow it, or the hub is closed. A reader
+// that is blocked in sending an event can then give up. The channel is not closed by
+// Close, or by the event of a long poll.
 func (w *Watcher) Ended() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -211,18 +204,18 @@ func (w *Watcher) Ended() <-chan struct{} {
 	return w.ended
 }
 
-// action is what the reader has to do next.
+// action tells the reader how to proceed after take.
 type action uint8
 
 const (
-	actionReturn  action = iota // hand out the event
-	actionEnd                   // nothing will come
-	actionCatchUp               // move the cursor on
-	actionWait                  // sleep until woken
+	actionReturn  action = iota // return the event
+	actionEnd                   // return ErrEnded
+	actionCatchUp               // read a page of the history
+	actionWait                  // wait for the waker
 )
 
-// take takes the oldest event at hand, if there is one, and says how to go on.
-// If that is to wait, waker is called when it is over.
+// take removes the oldest buffered event, if any, and returns the reader's next action. For
+// actionWait it registers waker.
 func (w *Watcher) take(waker Waker) (*store.Event, action) {
 	if len(w.page) > 0 {
 		e := w.page[0]
@@ -264,7 +257,7 @@ func (w *Watcher) push(e *store.Event) bool {
 	return true
 }
 
-// wakeLocked makes a waiting reader look again.
+// wakeLocked calls the registered waker, if any, and unregisters it.
 func (w *Watcher) wakeLocked() {
 	if w.waker != nil {
 		w.waker.Wake()
@@ -272,14 +265,14 @@ func (w *Watcher) wakeLocked() {
 	}
 }
 
-// setLive says that from now on the hub queues what comes.
+// setLive records that the hub now fills the queue.
 func (w *Watcher) setLive() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.live = true
 }
 
-// rewind sends the reader, once it has emptied its queue, to look back from pos.
+// rewind makes the reader catch up from pos once it has emptied the queue.
 func (w *Watcher) rewind(pos uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -287,7 +280,7 @@ func (w *Watcher) rewind(pos uint64) {
 	w.wakeLocked()
 }
 
-// setDone says that the watcher is off the hub.
+// setDone records that the watcher was removed from the hub, and wakes the reader.
 func (w *Watcher) setDone(why endReason) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

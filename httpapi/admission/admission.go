@@ -17,7 +17,7 @@ import (
 // Limits are the bounds of one server. 0 means no bound.
 type Limits struct {
 	InFlight           int // requests being served, without watches
-	InFlightPerAddress int // those of one IP address
+	InFlightPerAddress int // the same, per IP address
 	Watches            int // open watches
 	Rate               int // requests per second of one user, or without a user of one IP address
 }
@@ -27,14 +27,15 @@ type Limiter struct {
 	limits  Limits
 	rate    *httprate.RateLimiter
 	parked  func() int
-	watches atomic.Int64 // whose handlers have not returned
+	watches atomic.Int64 // watches whose handlers are running
 
 	mu        sync.Mutex
 	inFlight  int
 	byAddress map[string]int // Invariant: no entry is 0.
 }
 
-// New returns a Limiter. parked tells how many watches are open although their handlers have returned.
+// New returns a Limiter. parked returns the number of watches that are still open after their
+// handlers have returned.
 func New(limits Limits, parked func() int) *Limiter {
 	return &Limiter{
 		limits: limits, parked: parked, byAddress: map[string]int{},
@@ -42,8 +43,8 @@ func New(limits Limits, parked func() int) *Limiter {
 	}
 }
 
-// Concurrency is middleware that bounds requests in flight and watches. It belongs
-// behind httpserver.Receiver, so that clients who send slowly take no place.
+// Concurrency is middleware that limits requests in flight and watches. It must run after
+// httpserver.Receiver, so that slow uploads do not count against the limit.
 func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

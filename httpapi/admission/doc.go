@@ -1,7 +1,6 @@
-// Package admission refuses requests when a member or a gateway has too many:
-// in flight, waiting for events, or per second.
+// Package admission limits the load on a member or a gateway: requests in flight, open watches, and
+// requests per second.
 //
-// A refused request has done nothing and is told when to come again. Health
-// checks and metrics are never refused. Raft uses the peer port and does not
-// pass here. See docs/limits.md.
+// A refused request has no effect, and its response has Retry-After. Health checks and metrics are
+// never refused. Raft traffic uses the peer port and is not limited here. See docs/limits.md.
 package admission

@@ -25,7 +25,7 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-
 //go:embed index.html start.js
 var own embed.FS
 
-// files has what is served, by the last part of its URL.
+// files maps the last segment of a URL to the embedded file.
 var files = map[string]struct {
 	fs                embed.FS
 	name, contentType string

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	maxBuffered = 4 << 20         // bytes that wait for the disk
-	closeTime   = 5 * time.Second // for the last of them
+	maxBuffered = 4 << 20         // bytes not yet written
+	closeTime   = 5 * time.Second // how long Close waits for the disk
 )
 
 // Entry is one line. It has no field for a value, a query or a password.
@@ -50,8 +50,8 @@ type Log struct {
 	dropped int // lines that were lost and not yet reported in the audit log
 }
 
-// Open appends to the file at path, which it creates with mode 0600, or writes to
-// standard output if path is "-". Trouble after that is reported to logger.
+// Open appends to the file at path, which it creates with mode 0600, or writes to standard output
+// if path is "-". Later errors are reported to logger.
 func Open(path string, logger zerolog.Logger) (*Log, error) {
 	return start(func() (io.WriteCloser, error) {
 		if path == "-" {
@@ -97,8 +97,8 @@ func (l *Log) Record(e *Entry) {
 	notify(l.wake)
 }
 
-// Reopen has the file opened again by its name, after it was renamed for
-// rotation. If that fails, the old file stays in use.
+// Reopen reopens the file by its name, in the background, for log rotation. If that fails, the old
+// file stays in use.
 func (l *Log) Reopen() { notify(l.reopen) }
 
 // Close writes what is buffered and closes the file. It is called once.

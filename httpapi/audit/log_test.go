@@ -12,8 +12,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// disk takes from each write as many bytes as it is told, and waits to be told.
-// Once room is closed it takes everything.
+// disk is a writer that blocks until room says how many bytes to accept. Once room is closed it
+// accepts everything.
 type disk struct {
 	room    chan int
 	written bytes.Buffer

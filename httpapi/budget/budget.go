@@ -1,9 +1,9 @@
-// Package budget bounds the memory that clients can make a server hold: answers
-// that are being made or not read yet, and bodies that are still arriving.
+// Package budget limits the memory that clients can make a server hold, in large request bodies and
+// large responses.
 //
-// What is small does without: it is over before it matters. For the rest there
-// is one Budget, of which every request has a Share. Memory is taken before the
-// work that fills it, and given back when its last byte is with the client.
+// A server has one [Budget], and each request has a [Share] of it. A request reserves bytes before
+// it allocates them, and returns them when its response is sent. Small requests are short-lived and
+// are not counted.
 package budget
 
 import (
@@ -14,44 +14,42 @@ import (
 	"sync/atomic"
 )
 
-// ErrExhausted says that a request needs memory which others hold. Clients are
-// told so with 503 and Retry-After.
+// ErrExhausted means that other requests hold the memory that a request needs. The client gets 503
+// with Retry-After.
 var ErrExhausted = errors.New("this server holds as much for its clients as it may: large answers that are not read yet, and large requests " +
 	"that have not arrived; ask again in some seconds, ask another member, or ask for less at a time")
 
-// Budget is a number of bytes that many share. Its methods and those of different
-// shares may be called concurrently.
+// Budget is a limit in bytes that all requests share. It is safe for concurrent use.
 //
-// A quarter is reserved for those who have begun: a request that is let in
-// may need more on its way, and if only such requests were left, each waiting for the
-// others, none would ever end.
+// The last quarter is available only to [Share.Wait]. A response that has begun may need more
+// memory, and without this reserve all such responses could wait for each other forever.
 type Budget struct {
 	limit int64
 	used  atomic.Int64
 
-	hasWaiters atomic.Bool // freed is set
+	hasWaiters atomic.Bool // freed != nil; lets release skip the lock
 	mu         sync.Mutex
-	freed      chan struct{} // closed when something is given back; nil if nobody waits
+	freed      chan struct{} // closed at the next release; nil if there are no waiters
 }
 
-// New returns a budget of so many bytes.
+// New returns a budget with the given limit.
 func New(bytes int64) *Budget { return &Budget{limit: bytes} }
 
-// ForProcess returns the budget of a process that may use so much memory, 0 for 1 GiB: an eighth,
-// which is enough for some fifty listings in a container of 128 MiB, and 1 GiB at most: for some
-// hundred writes of 1 MiB at once, each with the answer that shows the old value and the new one.
+// ForProcess returns the default budget of a process that may use memoryLimit bytes (0 means 1
+// GiB). It is an eighth of the limit, enough for about fifty listings in a container of 128 MiB. It
+// is capped at 1 GiB, enough for a few hundred concurrent writes of 1 MiB with their responses.
 func ForProcess(memoryLimit int64) *Budget {
 	return New(min(cmp.Or(memoryLimit, 1<<30)/8, 1<<30))
 }
 
-// Limit returns how many bytes there are.
+// Limit returns the size of the budget in bytes.
 func (b *Budget) Limit() int64 { return b.limit }
 
-// Used returns how many bytes are taken.
+// Used returns how many bytes are reserved.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// take takes n bytes for somebody who holds some already, if no more than limit are
-// taken then. Who is alone gets what it needs: otherwise what is larger than the
+// take reserves n bytes for a share that has held bytes, unless the total would exceed
+// limit. The only user of the budget may exceed it; otherwise a request larger than the
 // budget could never be served.
 func (b *Budget) take(n, held, limit int64) bool {
 	for {
@@ -65,7 +63,7 @@ func (b *Budget) take(n, held, limit int64) bool {
 	}
 }
 
-// release gives n bytes back.
+// release returns n bytes and wakes all waiters.
 func (b *Budget) release(n int64) {
 	b.used.Add(-n)
 	if !b.hasWaiters.Load() {
@@ -80,7 +78,7 @@ func (b *Budget) release(n int64) {
 	}
 }
 
-// nextRelease returns a channel that is closed when something is given back after the call.
+// nextRelease returns a channel that the next release closes.
 func (b *Budget) nextRelease() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -91,8 +89,8 @@ func (b *Budget) nextRelease() <-chan struct{} {
 	return b.freed
 }
 
-// Share is what one request has of a budget. It is used by one goroutine at a time. The
-// zero Share is of none, and gets whatever it takes.
+// Share is the part of a budget that one request holds. It is not safe for concurrent use. The zero
+// Share is unlimited, and supports only Take, Held and Close.
 type Share struct {
 	budget *Budget
 	held   int64
@@ -104,8 +102,8 @@ func (b *Budget) Share() Share { return Share{budget: b} }
 // Held returns how many bytes the share has.
 func (s *Share) Held() int { return int(s.held) }
 
-// Take takes n bytes more and reports whether they were to be had. It is for requests
-// that can still be refused.
+// Take reserves n more bytes and reports whether they were available. Use it while the request can
+// still be refused.
 func (s *Share) Take(n int) bool {
 	if s.budget == nil {
 		return true
@@ -117,12 +115,12 @@ func (s *Share) Take(n int) bool {
 	return true
 }
 
-// Wait takes n bytes more as soon as they are to be had, or returns the error of
-// ctx. It is for requests that have begun to be answered.
+// Wait reserves n more bytes, and blocks until they are available. It returns ctx's error if ctx
+// ends first. Use it once the response has begun.
 func (s *Share) Wait(ctx context.Context, n int) error {
 	for !s.budget.take(int64(n), s.held, s.budget.limit) {
 		freed := s.budget.nextRelease()
-		if s.budget.take(int64(n), s.held, s.budget.limit) { // given back before we waited
+		if s.budget.take(int64(n), s.held, s.budget.limit) { // released before nextRelease was called
 			break
 		}
 		select {
@@ -135,20 +133,19 @@ func (s *Share) Wait(ctx context.Context, n int) error {
 	return nil
 }
 
-// Force takes n bytes more whether or not they are to be had, so that others find less:
-// for what is in memory already.
+// Force reserves n more bytes, even beyond the limit. Use it for memory that is already allocated.
 func (s *Share) Force(n int) {
 	s.budget.used.Add(int64(n))
 	s.held += int64(n)
 }
 
-// Return gives back n of the bytes that the share has.
+// Return releases n of the share's bytes.
 func (s *Share) Return(n int) {
 	s.held -= int64(n)
 	s.budget.release(int64(n))
 }
 
-// Close gives everything back. The share may be used again.
+// Close releases all bytes. The share may be used again.
 func (s *Share) Close() {
 	if s.held != 0 {
 		s.Return(int(s.held))

@@ -35,7 +35,7 @@ func TestTake(t *testing.T) {
 	}
 }
 
-// What is larger than the budget is served when nothing else is.
+// A request larger than the budget is served if it is the only one.
 func TestTakeAlone(t *testing.T) {
 	t.Parallel()
 	b := New(100)
@@ -67,7 +67,7 @@ func TestWait(t *testing.T) {
 	}
 }
 
-// Nobody waits for ever, and the budget is kept.
+// Concurrent shares neither deadlock nor exceed the limit.
 func TestConcurrentShares(t *testing.T) {
 	t.Parallel()
 	const limit, largest = 1000, 250

@@ -9,8 +9,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// BenchmarkForward reads a key directly, through the gateway, and through the
-// least that forwards at all: no failover, no hop-by-hop headers, no streams.
+// BenchmarkForward reads a key directly, through the gateway, and through a minimal proxy without
+// failover, header filtering or streaming.
 func BenchmarkForward(b *testing.B) {
 	member := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -1,19 +1,16 @@
-// Package gateway forwards the v2 API to the members of a cluster, for clients
-// that should need to know one address only (contract §5.8). It keeps no data
-// beside the list of members it begins with.
+// Package gateway is a reverse proxy for the v2 API, for clients that know only one address
+// (contract §5.8). It stores nothing but the members' peer URLs.
 //
-// An answer goes to the client as it comes, the head of a watch and each event
-// of a stream at once. Where etcd's proxy sends whatever failed to the next
-// member, this one repeats a write only if it certainly did not arrive: done
-// twice, a POST makes two keys and a compare-and-swap fails on its own work.
+// Responses are streamed, so the header of a watch and each event reach the client at
+// once. etcd's proxy retries every failed request at the next member. This one retries
+// a write only if it certainly had no effect: applied twice, a POST creates two keys
+// and a compare-and-swap fails on its own result.
 //
-// A member that hangs is found out by asking for its health. What waits for it
-// then is ended: a read is sent to another member, a watch goes on there from
-// where it was, and who has sent a write is told that nobody knows.
+// Health checks detect a member that hangs, and its requests are aborted. A read is
+// then retried at another member, a watch resumes there at the next index, and a write
+// fails with an unknown outcome.
 //
-// Its parts: gateway.go starts and stops, handler.go answers or forwards a
-// request, forward.go chooses the member, inflight.go knows what waits for which,
-// watch.go is about answers without an end, line.go is the order in which members
-// are tried, members.go learns who they are, health.go how they are, saved.go
-// remembers them.
+// A request passes handler.go (local routes, limits), proxy.go (headers, errors) and forward.go
+// (failover); watch.go resumes watches. Two background loops, in members.go and health.go, maintain
+// the ordered list in endpoints.go.
 package gateway

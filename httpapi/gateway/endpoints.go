@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// endpointList is the order in which members are tried. A request goes to the first;
-// who fails goes to the end. So clients stay with one member for as long as it
-// is well, and do not see it move back and forth between members of which one
-// may know less than the other. Every gateway has an order of its own.
+// endpointList is the order in which members are tried. Requests go to the first endpoint, and one
+// that fails moves to the end. So clients stay with one member while it is healthy, and do not
+// alternate between members that lag differently. It is safe for concurrent use.
 type endpointList struct {
-	backoff time.Duration // how long one that failed is left alone
+	backoff time.Duration // how long a failed endpoint is tried last
 
 	mu      sync.Mutex
 	entries []endpoint
@@ -22,12 +21,12 @@ type endpointList struct {
 // endpoint is a client URL of a member.
 type endpoint struct {
 	url    url.URL
-	failed time.Time // zero if it never did
+	failed time.Time // time of the last failure, or zero
 }
 
-// update makes urls the members. Those that are known keep their places,
-// others come to a random one, so that gateways spread evenly over members. It
-// reports whether anything has changed.
+// update replaces the endpoints with urls and reports whether the set has changed.
+// Known endpoints keep their order. New ones get a random position, so that gateways
+// spread evenly over the members.
 func (l *endpointList) update(urls []url.URL) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,10 +42,8 @@ func (l *endpointList) update(urls []url.URL) bool {
 	return changed
 }
 
-// candidates returns whom to try, the best first. Those that are left alone
-// come last: they are for requests that nobody else answers. (etcd's proxy
-// does not try them at all, and has nothing to say for five seconds after its
-// only member was restarted.)
+// candidates returns the endpoints in the order in which to try them. Those in backoff come last.
+// (etcd's proxy skips them, and so fails for five seconds after its only member has restarted.)
 func (l *endpointList) candidates() []url.URL {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,13 +63,13 @@ func (l *endpointList) backingOff(e endpoint, now time.Time) bool {
 	return !e.failed.IsZero() && now.Sub(e.failed) < l.backoff
 }
 
-// fail sends u to the end of the line and leaves it alone for a while.
+// fail moves u to the end of the list and starts its backoff.
 func (l *endpointList) fail(u url.URL) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	i := l.indexLocked(u)
 	now := time.Now()
-	if i < 0 || l.backingOff(l.entries[i], now) { // of many requests that failed at once the first has done it
+	if i < 0 || l.backingOff(l.entries[i], now) { // concurrent failures count once
 		return
 	}
 	l.entries = append(slices.Delete(l.entries, i, i+1), endpoint{url: u, failed: now})
@@ -88,7 +85,6 @@ func (l *endpointList) indexLocked(u url.URL) int {
 	return slices.IndexFunc(l.entries, func(e endpoint) bool { return e.url == u })
 }
 
-// urlStrings returns URLs as they are written.
 func urlStrings(urls []url.URL) []string {
 	all := make([]string, len(urls))
 	for i, u := range urls {

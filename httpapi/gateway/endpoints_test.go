@@ -16,23 +16,23 @@ func expectOrder(t *testing.T, l *endpointList, want ...url.URL) {
 	}
 }
 
-// TestEndpointOrder sends members to the end and back.
+// An endpoint that fails moves to the end.
 func TestEndpointOrder(t *testing.T) {
 	l := &endpointList{backoff: time.Hour, entries: []endpoint{{url: a}, {url: b}, {url: c}}}
 	expectOrder(t, l, a, b, c)
 	l.fail(a)
 	expectOrder(t, l, b, c, a)
-	l.fail(a) // is there already
-	l.fail(d) // is none of them
+	l.fail(a) // already last
+	l.fail(d) // unknown
 	expectOrder(t, l, b, c, a)
 	l.fail(b)
 	expectOrder(t, l, c, a, b)
 	l.entries = append(l.entries, endpoint{url: d})
-	expectOrder(t, l, c, d, a, b) // one that is new is better than one that failed
+	expectOrder(t, l, c, d, a, b) // a new endpoint precedes those in backoff
 	l.fail(c)
 	l.fail(d)
 	expectOrder(t, l, a, b, c, d)
-	l.fail(a) // has failed already: many requests do at once
+	l.fail(a) // a failure during backoff changes nothing
 	expectOrder(t, l, a, b, c, d)
 
 	l.backoff = 0 // time has passed
@@ -40,7 +40,7 @@ func TestEndpointOrder(t *testing.T) {
 	expectOrder(t, l, b, c, d, a)
 }
 
-// TestUpdate keeps the places of those that stay.
+// An update keeps the order of the remaining endpoints.
 func TestUpdate(t *testing.T) {
 	l := &endpointList{backoff: time.Hour, entries: []endpoint{{url: a}, {url: b}, {url: c}}}
 	if l.update([]url.URL{c, a, b}) {
@@ -57,7 +57,7 @@ func TestUpdate(t *testing.T) {
 	expectOrder(t, l, a, d)
 }
 
-// TestSpread has gateways that begin with different members.
+// Gateways spread evenly over the members.
 func TestSpread(t *testing.T) {
 	first := map[url.URL]int{}
 	for range 300 {

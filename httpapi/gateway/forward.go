@@ -12,17 +12,17 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// errNoEndpoints says that no member is known yet.
+// errNoEndpoints means that no member is known yet.
 var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 
-// unreachableError says that none of the members that were tried can be reached.
+// unreachableError means that every member was tried and none responded.
 type unreachableError struct{ tried int }
 
 func (e *unreachableError) Error() string {
 	return fmt.Sprintf("proxy: unable to get response from %d endpoint(s)", e.tried)
 }
 
-// unknownOutcomeError says that a write was sent and its answer did not come.
+// unknownOutcomeError means that a write was sent and no response came. It may have been applied.
 type unknownOutcomeError struct {
 	member string
 	err    error
@@ -35,7 +35,7 @@ func (e *unknownOutcomeError) Error() string {
 
 func (e *unknownOutcomeError) Unwrap() error { return e.err }
 
-// forwarder sends a request to the first member in the line that answers.
+// forwarder is an http.RoundTripper that tries the endpoints in order.
 type forwarder struct {
 	endpoints *endpointList
 	inflight  *inflight
@@ -44,9 +44,8 @@ type forwarder struct {
 	log       zerolog.Logger
 }
 
-// RoundTrip implements http.RoundTripper. The request's body is sent as often
-// as it must be, so it must have GetBody. The answer to a watch goes on at
-// another member when its own fails.
+// RoundTrip implements http.RoundTripper. A request with a body must have GetBody, because it may
+// be sent several times. The body of a watch resumes at another member if its member fails.
 func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, member, err := f.send(req, f.endpoints.candidates())
 	if err == nil && isOpenWatch(req, resp) {
@@ -55,12 +54,11 @@ func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// send returns the answer of the first of the candidates that gives one.
+// send tries the candidates in order, and returns the first response and its member.
 //
-// A read that failed goes to the next member. A write does only if it did not
-// leave: no connection, or one that broke before the head was written, without
-// which no server begins. After that nobody knows. What a member declines goes to the
-// next one, too; its answer says why, and is the client's if there is no other.
+// A failed read is retried at the next member. A failed write is retried only if its header was not
+// written, because a server cannot act without that. A declined request is always retried. If no
+// member accepts it, the last refusal is returned, since it gives the reason.
 func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Response, url.URL, error) {
 	if len(candidates) == 0 {
 		return nil, url.URL{}, errNoEndpoints
@@ -75,7 +73,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 			refusal, from = resp, member
 			continue
 		}
-		if err != nil && req.Context().Err() == nil { // or the client is gone, or we are; the member has no part in it
+		if err != nil && req.Context().Err() == nil { // a canceled request is not the member's failure
 			f.markFailed(member, err)
 			if !sent || isSafeMethod(req.Method) {
 				continue
@@ -91,42 +89,42 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 	return nil, url.URL{}, &unreachableError{tried: len(candidates)}
 }
 
-// closeResponse closes an answer that is not passed on, if there is one.
+// closeResponse closes a response that is not passed on. resp may be nil.
 func closeResponse(resp *http.Response) {
 	if resp != nil {
-		_ = resp.Body.Close() // nobody reads it
+		_ = resp.Body.Close()
 	}
 }
 
-// errDeclined says that a member has done nothing of what was asked.
+// errDeclined is logged for a member that has declined a request.
 var errDeclined = errors.New("the member cannot serve this now")
 
-// declined reports whether a member has done nothing and asks to be left alone
-// for a while: it starts, or is short of memory for large answers.
+// declined reports whether a member has refused a request without acting on it, and asks for a
+// retry. It does so while it starts, stops or is overloaded.
 func declined(resp *http.Response) bool {
 	return (resp.StatusCode == http.StatusServiceUnavailable || isEventStream(resp)) && resp.Header.Get("Retry-After") != ""
 }
 
-// markFailed sends a member to the end of the line. Whether it is well again, and
-// that it is not, is found out and logged by keepHealthy.
+// markFailed moves a member to the end of the list and triggers a health check. healthLoop logs the
+// changes of its health.
 func (f *forwarder) markFailed(member url.URL, err error) {
 	f.log.Debug().Err(err).Str("member", member.String()).Msg("a member did not answer")
 	f.endpoints.fail(member)
 	f.onFailure()
 }
 
-// isSafeMethod reports whether a request changes nothing.
+// isSafeMethod reports whether a method has no side effects, so that it can be retried.
 func isSafeMethod(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
-// attempt sends the request to one member. sent is false if it certainly did
-// not get there.
+// attempt sends the request to one member. sent is false if the member certainly did
+// not receive it.
 func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Response, sent bool, err error) {
-	var head atomic.Bool // was written
+	var head atomic.Bool // the request header was written
 	trace := &httptrace.ClientTrace{
-		// An idle connection that the member has closed meanwhile makes
-		// net/http take another, if nothing or only a read was written to it.
+		// If the member has closed an idle connection, net/http retries on another one, provided
+		// that nothing was written or the request is a read.
 		GotConn:      func(httptrace.GotConnInfo) { head.Store(false) },
 		WroteHeaders: func() { head.Store(true) },
 	}

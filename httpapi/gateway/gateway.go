@@ -20,22 +20,22 @@ import (
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
-// Config is how a Gateway is set up.
+// Config configures a Gateway.
 type Config struct {
 	Logger zerolog.Logger
 
 	// Observer counts, logs and traces requests. Nil means a new one for Logger.
 	Observer *observe.Observer
 
-	// File is where the members' peer URLs are kept for the next start, "" if
-	// nowhere. See SavedPeers.
+	// File stores the members' peer URLs for the next start. Empty means that they are
+	// not stored. See SavedPeers.
 	File string
 
-	// ReadOnly lets nothing but GET and HEAD pass.
+	// A read-only gateway forwards only GET and HEAD.
 	ReadOnly bool
 
-	// CORS lists the origins whose browsers may read answers; "*" means all. If it is empty,
-	// it is the members who decide.
+	// CORS lists the origins whose browsers may read responses; "*" means all. If it is empty, the
+	// members' CORS headers are passed on.
 	CORS []string
 
 	// Hosts lists the host names that requests without TLS may name. Empty means all.
@@ -45,64 +45,62 @@ type Config struct {
 	Limits    httpserver.Limits
 	Admission admission.Limits
 
-	// BodyGrace is how long the body of a request may take in any case; 0
-	// means 30 s (see httpserver.Receiver).
+	// BodyGrace is the time that every request body gets to arrive. 0 means 30 s. See
+	// httpserver.Receiver.
 	BodyGrace time.Duration
 
 	// MemoryLimit is how many bytes of memory the whole process may use; 0 means 1 GiB.
 	MemoryLimit int64
 
-	// FailureWait is how long a member that failed is left alone while others
-	// answer. Refresh is the time between two looks at the list of members.
+	// FailureWait is how long a member that failed is tried last. Refresh is the interval at which
+	// the member list is fetched.
 	FailureWait, Refresh time.Duration
 
-	// DialTimeout limits connecting to a member, WriteTimeout and ReadTimeout
-	// each piece sent to it and received. 0 means no limit. Watches are silent
-	// for as long as nothing happens, so ReadTimeout ends them.
+	// DialTimeout limits connecting to a member. WriteTimeout and ReadTimeout limit each write and
+	// read on that connection, so ReadTimeout also ends idle watches. 0 means no limit.
 	DialTimeout, WriteTimeout, ReadTimeout time.Duration
 
 	// PeerTLS is for the https URLs of peer ports, where the members are listed, and
 	// ClientTLS for those of client ports. nil means the system's CAs and no certificate.
 	PeerTLS, ClientTLS *tlsconn.Credentials
 
-	// healthTimeout is how long a member may take to say how it is; 0 means 2 s.
+	// healthTimeout limits one health check. 0 means 2 s.
 	healthTimeout time.Duration
 }
 
-// Gateway answers clients with what the members say. Its methods may be called
-// from many goroutines at once.
+// Gateway forwards client requests to the members of a cluster. It is safe for concurrent use.
 type Gateway struct {
 	config       Config
 	log          zerolog.Logger
-	name         string // in Via
+	name         string // identifies this gateway in the Via header
 	http         *http.Server
 	proxy        *httputil.ReverseProxy
 	bodies       httpserver.Receiver
 	endpoints    *endpointList
 	inflight     *inflight
 	members      *memberPoller
-	healthWanted chan struct{} // asks for a look at the members' health
+	healthWanted chan struct{} // triggers an early health check
 	transport    *http.Transport
-	client       *http.Client // for questions of our own
+	client       *http.Client // for health checks
 
 	drainer   httpserver.Drainer
-	watchers  atomic.Int64 // being forwarded
-	unhealthy atomic.Int64 // members, at the last health check
+	watchers  atomic.Int64 // watches being forwarded
+	unhealthy atomic.Int64 // members that failed the last health check
 
-	// closing is done when Close begins. It ends the watches, and only them:
-	// other requests have until the end of Close to finish.
+	// closing is canceled when Close begins. It ends the watches and the background loops; other
+	// requests may run until Close gives up.
 	closing    context.Context
 	endWatches context.CancelFunc
 
-	// base is above the context of every request. cut ends it.
+	// base is the parent of every request's context.
 	base           context.Context
 	cancelRequests context.CancelFunc
 
-	work sync.WaitGroup // goroutines that live until closing
+	work sync.WaitGroup // the background loops
 }
 
-// Open returns a Gateway that knows no member before Follow, and says so to
-// clients. Nothing is served before Serve. It must be closed.
+// Open returns a Gateway, which the caller must close. It responds with 503 until
+// Follow has found a member.
 func Open(c Config) *Gateway {
 	if c.Observer == nil {
 		c.Observer = observe.New(observe.Config{Logger: c.Logger})
@@ -130,28 +128,27 @@ func Open(c Config) *Gateway {
 	return g
 }
 
-// Follow makes the gateway ask at the peer URLs who the members are, and keep
-// asking. It is called once, before Close.
+// Follow starts polling the member list, beginning at peerURLs. Call it once, before Close.
 func (g *Gateway) Follow(peerURLs []string) {
 	g.members.peers = peerURLs
 	g.work.Go(func() { g.members.run(g.closing) })
 }
 
-// refreshSoon asks for a look at who the members are and how: one has failed.
+// refreshSoon triggers an early poll of the member list and an early health check.
 func (g *Gateway) refreshSoon() {
 	for _, wanted := range []chan struct{}{g.members.pollWanted, g.healthWanted} {
 		select {
 		case wanted <- struct{}{}:
-		default: // somebody has asked already
+		default: // already triggered
 		}
 	}
 }
 
-// Checks returns what answers /health and its like, and nothing else. See httpserver.Checks.
+// Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.
 func (g *Gateway) Checks() http.Handler { return httpserver.Checks(g.http.Handler) }
 
-// Serve accepts connections from l until Close, closes l and returns nil, or
-// returns the error that broke l. It may be called for several listeners.
+// Serve accepts connections from l, and closes l when it returns. It returns nil after Close, and
+// otherwise the error of l. It may be called for several listeners.
 func (g *Gateway) Serve(l net.Listener) error {
 	if err := g.http.Serve(httpserver.CountLengths(l)); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -162,9 +159,8 @@ func (g *Gateway) Serve(l net.Listener) error {
 // Drain moves clients to other gateways before Close. See httpserver.Drainer.
 func (g *Gateway) Drain(delay time.Duration) { g.drainer.Drain(delay) }
 
-// Close refuses new connections, ends all watches and waits for the other
-// requests to finish. When ctx ends first, what is left is cut off and the
-// error is ctx's.
+// Close stops accepting connections, ends all watches and waits for the other requests. If ctx ends
+// first, it aborts them and returns ctx's error.
 func (g *Gateway) Close(ctx context.Context) error {
 	g.endWatches()
 	err := g.http.Shutdown(ctx)

@@ -21,10 +21,10 @@ import (
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
-// testTimeout is how long anything may take before a test gives up.
+// testTimeout bounds every wait.
 const testTimeout = time.Minute
 
-// backend stands where a member's client port would be.
+// backend is a fake member that counts its requests.
 type backend struct {
 	*httptest.Server
 	asked atomic.Int32
@@ -34,7 +34,7 @@ func startBackend(t *testing.T, h http.HandlerFunc) *backend {
 	t.Helper()
 	b := &backend{}
 	b.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/health" { // which is asked for when a member has failed
+		if r.URL.Path != "/health" { // health checks come at any time
 			b.asked.Add(1)
 		}
 		h(w, r)
@@ -46,19 +46,19 @@ func startBackend(t *testing.T, h http.HandlerFunc) *backend {
 	return b
 }
 
-// echo is a backend that is well.
+// echo responds with the method and the body of the request.
 func echo(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	fmt.Fprintf(w, "%s %s", r.Method, body)
 }
 
-// hangUp reads the whole request and goes without a word.
+// hangUp reads the request and closes the connection without a response.
 func hangUp(_ http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	panic(http.ErrAbortHandler)
 }
 
-// hang reads the whole request and says nothing for as long as it can.
+// hang reads the request and never responds.
 func hang(_ http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	<-r.Context().Done()
@@ -70,7 +70,7 @@ func unreachableURL(t *testing.T) string {
 	return "http://" + freeport.Address(t)
 }
 
-// startGateway returns a gateway whose line is urls and its own URL.
+// startGateway starts a gateway with the given endpoints, and returns it with its URL.
 func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	t.Helper()
 	c.Logger = zerolog.New(zerolog.NewTestWriter(t)).Level(zerolog.ErrorLevel)
@@ -157,8 +157,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// TestFailover sends a request to a line of two, of which the first has some
-// fault and the second is well.
+// TestFailover sends a request to two endpoints: a faulty one and then a healthy one.
 func TestFailover(t *testing.T) {
 	const lost = "may have been done or not"
 	internal := func(w http.ResponseWriter, _ *http.Request) {
@@ -176,7 +175,7 @@ func TestFailover(t *testing.T) {
 		status int
 		body   string // or a part of it
 		second int32  // requests that the second member got
-		blamed bool   // the first is left alone
+		blamed bool   // the first member moves to the end
 	}{
 		{"nobody there, read", nil, "GET", 200, "GET ", 1, true},
 		{"nobody there, write", nil, "PUT", 200, "PUT value=x", 1, true},
@@ -224,7 +223,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// TestDeclined has no member but one that starts, whose reason the client hears.
+// If the only reachable member declines, the client gets its response.
 func TestDeclined(t *testing.T) {
 	t.Parallel()
 	starting := startBackend(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -243,7 +242,7 @@ func unavailable(cause string) string {
 	return `{"errorCode":300,"message":"Raft Internal Error","cause":"` + cause + `","index":0}` + "\n"
 }
 
-// TestNoReachableMember has no member that answers.
+// The gateway responds with 503 if it knows no member, and with 502 if it reaches none.
 func TestNoReachableMember(t *testing.T) {
 	_, base := startGateway(t, Config{})
 	if status, body := send(t, newRequest(t, "GET", base+"/v2/keys/a", "")); status != 503 ||
@@ -251,7 +250,7 @@ func TestNoReachableMember(t *testing.T) {
 		t.Errorf("no member known: %d %s", status, body)
 	}
 	_, base = startGateway(t, Config{}, unreachableURL(t), unreachableURL(t))
-	for range 2 { // the second time both are left alone, and tried all the same
+	for range 2 { // the second time both are in backoff, and are still tried
 		if status, body := send(t, newRequest(t, "PUT", base+"/v2/keys/a", "value=x")); status != 502 ||
 			body != unavailable("proxy: unable to get response from 2 endpoint(s)") {
 			t.Errorf("no member there: %d %s", status, body)
@@ -259,8 +258,8 @@ func TestNoReachableMember(t *testing.T) {
 	}
 }
 
-// TestNoRepeat breaks a connection that was used before, which net/http takes
-// as a reason to send some requests again by itself.
+// TestNoRepeat breaks a reused connection, after which net/http retries some requests by itself. A
+// write must arrive only once.
 func TestNoRepeat(t *testing.T) {
 	member := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
@@ -340,7 +339,7 @@ func TestClose(t *testing.T) {
 	goleak.VerifyNone(t, leaks)
 }
 
-// TestCloseAbortsRequests gives up on a write that does not end.
+// Close aborts a hanging write when its context ends.
 func TestCloseAbortsRequests(t *testing.T) {
 	member := startBackend(t, hang)
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour})
@@ -374,7 +373,7 @@ func TestCloseAbortsRequests(t *testing.T) {
 	}
 }
 
-// TestTimedConn talks to somebody who neither sends nor reads.
+// TestTimedConn uses a peer that neither sends nor reads.
 func TestTimedConn(t *testing.T) {
 	near, far := net.Pipe()
 	defer func() { _, _ = near.Close(), far.Close() }()

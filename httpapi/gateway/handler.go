@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// handler returns what answers clients.
+// handler returns the root handler. It serves the gateway's own routes and forwards all others.
 func (g *Gateway) handler() http.Handler {
 	onlyGet := httpserver.Allow(http.MethodGet)
 	own := map[string]http.Handler{
@@ -49,8 +49,8 @@ func (g *Gateway) handler() http.Handler {
 	})
 }
 
-// forward hands a request to the members. Its body is here already, so that it
-// can be sent again and a slow client does not keep a member busy.
+// forward passes a request to the members. Its body is already in memory, so it can be sent again
+// and a slow client does not occupy a member.
 func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	if slices.ContainsFunc(r.Header["Via"], func(via string) bool { return strings.Contains(via, g.name) }) {
 		refuse(w, http.StatusLoopDetected, "proxy: this request has come back to where it was: "+
@@ -73,13 +73,13 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	g.proxy.ServeHTTP(clientWriter{w, g.config.Limits.WriteTimeout}, out)
 }
 
-// upstreamContext returns a context that does not end with r's. net/http ends that one
-// when it reads the end of what the client sends, and a client that has nothing
-// more to ask may well wait for its answer, as it may at a member. One that is
-// really gone is noticed when the answer is written.
+// upstreamContext returns the context for forwarding r. It does not end with r's
+// context, which net/http also cancels for a client that has only half-closed its
+// connection and still waits for the response. The price: when a client really leaves,
+// its request runs on until the member responds.
 //
-// A watch may have none for years, so it ends soon after its client's last word,
-// and when the gateway closes.
+// A watch may never get an event, so it ends halfCloseGrace after r's context, or when
+// the gateway closes.
 func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	if !httpserver.IsWatch(r) {
@@ -91,12 +91,12 @@ func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done fu
 	return ctx, func() { stop(); left(); cancel() }
 }
 
-// halfCloseGrace is what a watch has left to answer a client that sends no more: with
-// its head, and with what has happened already.
+// halfCloseGrace is how long a watch continues after its client has closed its side. A client that
+// still reads gets the header and past events in that time.
 const halfCloseGrace = time.Second
 
-// refuse answers as a member does when its cluster cannot do what is asked, so
-// that clients try elsewhere, or again.
+// refuse responds with error code 300, like a member whose cluster is unavailable, so
+// that clients retry.
 func refuse(w http.ResponseWriter, status int, cause string) {
 	httpserver.WriteError(w, status, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
 }

@@ -75,7 +75,7 @@ func TestUnchanged(t *testing.T) {
 	}
 }
 
-// TestBody sends what is as long as it may be, and longer.
+// TestBody sends bodies at the size limit and above it.
 func TestBody(t *testing.T) {
 	member := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		n, _ := io.Copy(io.Discard, r.Body)
@@ -99,7 +99,7 @@ func TestBody(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			req.Header.Set("Expect", "100-continue") // so that nobody is cut off while sending
+			req.Header.Set("Expect", "100-continue") // so that the client is not cut off while sending
 			if status, got := send(t, req); status != tc.status || got != tc.body {
 				t.Errorf("%d bytes, chunked %t: %d %s", tc.size, chunked, status, got)
 			}
@@ -110,7 +110,7 @@ func TestBody(t *testing.T) {
 	}
 }
 
-// TestReadOnly lets nothing but GET and HEAD pass.
+// A read-only gateway forwards only GET and HEAD.
 func TestReadOnly(t *testing.T) {
 	member := startBackend(t, echo)
 	_, base := startGateway(t, Config{ReadOnly: true}, member.URL)
@@ -129,7 +129,7 @@ func TestReadOnly(t *testing.T) {
 	}
 }
 
-// TestOwnPaths asks for what the gateway answers itself.
+// TestOwnPaths requests the routes that the gateway serves itself.
 func TestOwnPaths(t *testing.T) {
 	member := startBackend(t, echo)
 	g, base := startGateway(t, Config{}, member.URL)
@@ -167,7 +167,7 @@ func TestOwnPaths(t *testing.T) {
 	}
 }
 
-// TestLoop has a member that calls the gateway's address its own.
+// A member that advertises the gateway's address causes an error, not a loop.
 func TestLoop(t *testing.T) {
 	g, base := startGateway(t, Config{})
 	setEndpoints(g, base)
@@ -176,7 +176,7 @@ func TestLoop(t *testing.T) {
 	}
 }
 
-// TestCORS has members and a gateway that disagree about who may read.
+// The gateway's CORS setting, if it has one, overrides that of the members.
 func TestCORS(t *testing.T) {
 	member := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS{"*"}.Allow(w.Header(), r)

@@ -13,28 +13,27 @@ import (
 )
 
 const (
-	// defaultHealthTimeout is above what a member may take to find out (contract §4.5).
+	// defaultHealthTimeout is longer than a member's own timeout for /health (contract §4.5).
 	defaultHealthTimeout = 2 * time.Second
 
-	// maxMissed is how often in a row a member must have said nothing before
-	// writes that wait for it are ended, while another is well. If none is,
-	// everything waits for more of them: a short pause of a lone member should
-	// cost time and nothing else.
+	// maxMissed is how many health checks in a row a member must leave unanswered before its writes
+	// are aborted. If no member is healthy, nothing is aborted before maxMissedWithoutFallback: a
+	// short pause of the only member should just cause a delay.
 	maxMissed, maxMissedWithoutFallback = 2, 5
 )
 
-// errUnhealthy says that a member has answered, and that it has no quorum.
+// errUnhealthy means that a member has answered /health with an error status.
 var errUnhealthy = errors.New("the member is not healthy")
 
-// healthState is what is known of a member's health.
+// healthState is the result of the recent health checks of a member.
 type healthState struct {
-	err    error // nil if it is well
-	missed int   // looks in a row without any answer
+	err    error // nil if it is healthy
+	missed int   // consecutive checks without a response
 }
 
-// healthLoop looks after the members until ctx ends. One that can be reached
-// and has lost the others answers reads from the past and writes with an error;
-// one that hangs answers nothing, and connecting to it goes well all the same.
+// healthLoop checks the members' health until ctx ends. It detects two failures in which connecting
+// still succeeds: a member without a quorum, which serves stale reads and fails writes, and a
+// member that hangs.
 func (g *Gateway) healthLoop(ctx context.Context) {
 	known := map[url.URL]healthState{}
 	for ctx.Err() == nil {
@@ -49,8 +48,8 @@ func (g *Gateway) healthLoop(ctx context.Context) {
 	}
 }
 
-// checkHealth asks all members how they are. Those that are not well go to the
-// end of the line if another is, and what waits for them is ended.
+// checkHealth runs one round of health checks and returns the new states. If any member is healthy,
+// the unhealthy ones move to the end of the list and their requests are aborted; see maxMissed.
 func (g *Gateway) checkHealth(ctx context.Context, before map[url.URL]healthState) map[url.URL]healthState {
 	members := g.endpoints.candidates()
 	now := g.probeAll(ctx, members)
@@ -94,7 +93,7 @@ func (g *Gateway) logChange(member url.URL, before, now error) {
 	}
 }
 
-// probeAll asks members for their health, all at once.
+// probeAll probes the members concurrently.
 func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]healthState {
 	all := make(map[url.URL]healthState, len(members))
 	var mu sync.Mutex
@@ -114,7 +113,7 @@ func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]h
 	return all
 }
 
-// probe returns nil if a member is well.
+// probe returns nil if a member answers /health with 200.
 func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
 	defer cancel()

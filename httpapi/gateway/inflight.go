@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// errAborted ends what waits for a member that has been given up.
-var errAborted = errors.New("the member has been given up")
+// errAborted is the cancellation cause of the requests to an unhealthy member.
+var errAborted = errors.New("aborted because the member is not healthy")
 
-// inflight knows which requests wait for which member: one that hangs, with
-// its machine or without, keeps its connections and never breaks them.
+// inflight tracks the open requests to members, so that they can be aborted. A member that hangs
+// does not close its connections.
 type inflight struct {
 	mu        sync.Mutex
 	exchanges map[*exchange]struct{}
@@ -20,13 +20,12 @@ type inflight struct {
 
 func newInflight() *inflight { return &inflight{exchanges: map[*exchange]struct{}{}} }
 
-// exchange is a request to a member and the answer to it.
+// exchange is one request to a member, until its response is closed.
 type exchange struct {
 	member url.URL
 	cancel context.CancelCauseFunc
 
-	// movable says that another member can do the same, or go on with it.
-	// Guarded by inflight.mu.
+	// movable means that another member can repeat or resume the request. Guarded by inflight.mu.
 	movable bool
 }
 
@@ -36,15 +35,14 @@ func (f *inflight) add(e *exchange) {
 	f.exchanges[e] = struct{}{}
 }
 
-// pin is called when the client has the head of an answer that only this
-// member can go on with.
+// pin marks e as not movable: its response has begun and cannot be resumed elsewhere.
 func (f *inflight) pin(e *exchange) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e.movable = false
 }
 
-// remove is called when e is over. It may be called more than once.
+// remove cancels e and stops tracking it. It may be called more than once.
 func (f *inflight) remove(e *exchange) {
 	e.cancel(nil)
 	f.mu.Lock()
@@ -52,7 +50,7 @@ func (f *inflight) remove(e *exchange) {
 	delete(f.exchanges, e)
 }
 
-// abort ends what waits for a member: all of it, or only what is movable.
+// abort cancels the movable requests to a member or, if all is set, every request to it.
 func (f *inflight) abort(member url.URL, all bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -63,7 +61,7 @@ func (f *inflight) abort(member url.URL, all bool) {
 	}
 }
 
-// responseBody is the body of an answer in flight.
+// responseBody is a response body that calls onClose when it is closed.
 type responseBody struct {
 	io.ReadCloser
 	onClose func()

@@ -14,29 +14,30 @@ import (
 )
 
 const (
-	// minInterval is the pause between two looks while a member has yet to say where
-	// its clients go, and the least one after a member has failed.
+	// minInterval is the shortest time between two polls or health checks that failures trigger. It
+	// is also the poll interval while a member has no client URLs yet.
 	minInterval = time.Second
 
 	fetchTimeout   = 5 * time.Second
 	maxAnswerBytes = 1 << 20
 )
 
-// memberPoller knows who the members are. Whoever is one now can tell.
+// memberPoller keeps the endpoints up to date. It fetches the member list from the peer
+// port of any current member.
 type memberPoller struct {
 	log        zerolog.Logger
 	client     *http.Client
 	endpoints  *endpointList
 	refresh    time.Duration
 	file       string        // "" = none
-	pollWanted chan struct{} // asks for a look before it is time
+	pollWanted chan struct{} // triggers an early poll
 
-	// Of follow's goroutine alone.
+	// Owned by run.
 	peers   []string
-	saved   []string // what file holds, as far as we know
-	partial bool     // there is a member that cannot be in the line yet
-	failing bool     // no member has answered, and that was said
-	found   bool     // a member has answered before
+	saved   []string // the peer URLs last written to file
+	partial bool     // some member has no client URLs yet
+	failing bool     // the last poll failed, and that was logged
+	found   bool     // a poll has succeeded before
 }
 
 func newMemberPoller(g *Gateway) *memberPoller {
@@ -51,7 +52,7 @@ func newMemberPoller(g *Gateway) *memberPoller {
 	}
 }
 
-// run keeps the line up to date until ctx ends.
+// run polls until ctx ends.
 func (p *memberPoller) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		p.poll(ctx)
@@ -63,8 +64,8 @@ func (p *memberPoller) run(ctx context.Context) {
 	}
 }
 
-// awaitNextRound returns after the pause, or when somebody asked for a look and the last
-// one is long enough ago.
+// awaitNextRound returns after pause, or when ctx ends. A signal on wanted shortens the pause, but
+// not below minInterval.
 func awaitNextRound(ctx context.Context, wanted <-chan struct{}, pause time.Duration) {
 	earliest := time.NewTimer(min(pause, minInterval))
 	defer earliest.Stop()
@@ -82,7 +83,7 @@ func awaitNextRound(ctx context.Context, wanted <-chan struct{}, pause time.Dura
 	}
 }
 
-// poll asks one member after the other for the list, and takes the first.
+// poll asks the peers in turn for the member list and uses the first valid response.
 func (p *memberPoller) poll(ctx context.Context) {
 	var errs []error
 	for _, peer := range p.peers {
@@ -94,25 +95,25 @@ func (p *memberPoller) poll(ctx context.Context) {
 		errs = append(errs, err)
 	}
 	if ctx.Err() == nil && !p.failing {
-		p.failing = true // once; it would be a line a second
-		p.log.Warn().Err(errors.Join(errs...)).Strs("peer-urls", p.peers).Msg("proxy: no member tells who the members are; trying again")
+		p.failing = true // log once, not every second
+		p.log.Warn().Err(errors.Join(errs...)).Strs("peer-urls", p.peers).Msg("proxy: cannot fetch the member list; trying again")
 	}
 }
 
-// member is one as the peer port shows it (contract §4.1).
+// member is an entry of /members on the peer port (contract §4.1).
 type member struct {
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"`
 }
 
-// memberURLs is what a member says of all of them.
+// memberURLs are the URLs of all members.
 type memberURLs struct {
 	peers   []string // sorted
 	clients []url.URL
-	partial bool // one has not started
+	partial bool // some member has not started
 }
 
-// fetch reads the list of members from one of them.
+// fetch reads the member list from one peer.
 func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -135,7 +136,7 @@ func (p *memberPoller) fetch(ctx context.Context, peer string) (memberURLs, erro
 	return collectURLs(peer, members)
 }
 
-// collectURLs takes what is of use from a list of members. One without client URLs
+// collectURLs extracts the usable URLs from a member list. A member without client URLs
 // has not started.
 func collectURLs(peer string, members []member) (memberURLs, error) {
 	var l memberURLs
@@ -145,7 +146,7 @@ func collectURLs(peer string, members []member) (memberURLs, error) {
 		for _, raw := range m.ClientURLs {
 			u, err := url.Parse(raw)
 			if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-				continue // a socket of that machine, perhaps
+				continue // for example a Unix socket
 			}
 			if c := (url.URL{Scheme: u.Scheme, Host: u.Host}); !slices.Contains(l.clients, c) {
 				l.clients = append(l.clients, c)
@@ -159,12 +160,12 @@ func collectURLs(peer string, members []member) (memberURLs, error) {
 	return l, nil
 }
 
-// update puts the members into the line and their peer URLs into the file.
+// update makes the client URLs the endpoints, and saves the peer URLs.
 func (p *memberPoller) update(l memberURLs) {
 	changed := p.endpoints.update(l.clients)
 	endpoints := urlStrings(p.endpoints.candidates())
 	switch {
-	case !p.found: // the words other projects' suites wait for (contract §5.9)
+	case !p.found: // other projects' test suites wait for this message (contract §5.9)
 		p.log.Info().Msgf("proxy: endpoints found %q", endpoints)
 	case changed:
 		p.log.Info().Msgf("proxy: endpoints changed %q", endpoints)
@@ -177,7 +178,7 @@ func (p *memberPoller) update(l memberURLs) {
 		return
 	}
 	if err := savePeers(p.file, l.peers); err != nil {
-		p.log.Warn().Err(err).Msg("the members are not remembered for the next start")
+		p.log.Warn().Err(err).Msg("cannot save the member list for the next start")
 		return
 	}
 	p.saved = l.peers

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// startPeer stands where a member's peer port would be and says what list holds.
+// startPeer starts a fake peer port that serves the content of list at /members.
 func startPeer(t *testing.T, list *atomic.Value) *backend {
 	t.Helper()
 	return startBackend(t, func(w http.ResponseWriter, r *http.Request) {
@@ -41,7 +41,7 @@ func (g *Gateway) has(clients ...string) func() bool {
 	}
 }
 
-// TestFollow changes the members under a gateway that looks often.
+// TestFollow changes the member list while a gateway polls it.
 func TestFollow(t *testing.T) {
 	var list atomic.Value
 	list.Store("[]")
@@ -76,7 +76,7 @@ func TestFollow(t *testing.T) {
 		t.Errorf("the directory: %v, %v", info.Mode(), err)
 	}
 
-	// What is known stays when nobody tells any more.
+	// The endpoints stay when polls fail.
 	list.Store("nonsense")
 	asked = peer.asked.Load()
 	eventually(t, "a look", func() bool { return peer.asked.Load() > asked+1 })
@@ -85,8 +85,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestRefreshAfterFailure fails to reach a member that was replaced, long before it is
-// time to look.
+// A failed request triggers a poll of the member list, long before the next is due.
 func TestRefreshAfterFailure(t *testing.T) {
 	var list atomic.Value
 	old := unreachableURL(t)
@@ -104,7 +103,7 @@ func TestRefreshAfterFailure(t *testing.T) {
 	eventually(t, "the new member", g.has(member.URL))
 }
 
-// TestUnstarted looks again soon when a member had not started.
+// The gateway polls again soon if a member has not started yet.
 func TestUnstarted(t *testing.T) {
 	var list atomic.Value
 	list.Store("[]")
@@ -143,7 +142,7 @@ func TestSavedPeers(t *testing.T) {
 	}
 }
 
-// TestHealth moves away from a member that answers and has lost the others.
+// A health check moves unhealthy members behind the healthy ones.
 func TestHealth(t *testing.T) {
 	health := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -161,6 +160,6 @@ func TestHealth(t *testing.T) {
 	}
 
 	setEndpoints(g, dead, unhealthy.URL)
-	g.checkHealth(t.Context(), nil) // nobody is better
+	g.checkHealth(t.Context(), nil) // without a healthy member the order stays
 	expectOrder(t, g.endpoints, parse(dead), parse(unhealthy.URL))
 }

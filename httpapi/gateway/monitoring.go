@@ -29,15 +29,15 @@ func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
 	g.config.Observer.ServeLogLevel(w, r)
 }
 
-// showEndpoints lists the members that requests go to, the first one first.
+// showEndpoints lists the members' client URLs in the order in which they are tried.
 func (g *Gateway) showEndpoints(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(struct { // a client that is gone is of no interest
+	_ = json.NewEncoder(w).Encode(struct { // fails only if the client is gone
 		Endpoints []string `json:"endpoints"`
 	}{urlStrings(g.endpoints.candidates())})
 }
 
-// showReady says whether clients should be sent here, and if not, why.
+// showReady serves /readyz: whether clients should be sent to this gateway, and if not, why.
 func (g *Gateway) showReady(w http.ResponseWriter, r *http.Request) {
 	httpserver.WriteProbe(w, r,
 		httpserver.Require("shutdown", !g.drainer.Draining() && g.closing.Err() == nil, "the gateway is shutting down"),

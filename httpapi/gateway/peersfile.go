@@ -10,14 +10,14 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
-// peersFile is etcd's own format, so that a gateway can take the place of a proxy
-// of etcd with its directory.
+// peersFile is the content of Config.File. The format is etcd's, so a gateway can take over the
+// data directory of an etcd proxy.
 type peersFile struct {
 	PeerURLs []string
 }
 
-// SavedPeers returns the peer URLs that a gateway has left in a file, none if
-// there is no file.
+// SavedPeers returns the peer URLs that a gateway has saved in file, or nil if the file
+// does not exist.
 func SavedPeers(file string) ([]string, error) {
 	b, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -33,7 +33,7 @@ func SavedPeers(file string) ([]string, error) {
 	return s.PeerURLs, nil
 }
 
-// savePeers replaces the file in one step: a crash leaves the old or the new.
+// savePeers replaces the file atomically.
 func savePeers(file string, peers []string) (err error) {
 	defer func() {
 		if err != nil {

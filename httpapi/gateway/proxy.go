@@ -15,9 +15,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// newProxy returns what carries requests and answers back and forth. That
-// httputil does all the rest was measured beside the least that can be written
-// by hand, see BenchmarkForward.
+// newProxy returns the reverse proxy. BenchmarkForward compares its cost with that of a minimal
+// hand-written proxy.
 func (g *Gateway) newProxy() *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite:        g.rewrite,
@@ -29,10 +28,10 @@ func (g *Gateway) newProxy() *httputil.ReverseProxy {
 	}
 }
 
-// rewrite makes of what a client has sent what a member gets: the same, but
-// for what concerns the connection, and with where it has been.
+// rewrite prepares a request for a member. It removes hop-by-hop headers and extends
+// X-Forwarded-For and Via.
 func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
-	// Members read queries that the standard library would not.
+	// ReverseProxy drops query parameters that it cannot parse, but members accept some of them.
 	p.Out.URL.RawQuery = p.In.URL.RawQuery
 	h := p.Out.Header
 	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
@@ -43,30 +42,30 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	if client, _, err := net.SplitHostPort(p.In.RemoteAddr); err == nil {
 		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
 	}
-	h.Add("Via", "1.1 "+g.name)                           // by this, members do not take the gateway's certificate for the client's
-	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) { // the members need not know the origin
+	h.Add("Via", "1.1 "+g.name)                           // stops members from taking the gateway's certificate for the client's
+	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) { // the members' --cors need not list the origin
 		h.Del("Origin")
 		h.Del("Sec-Fetch-Site")
 	}
-	// Members switch no protocols and send no trailers, the body is at hand, and
-	// net/http sends again what has these keys, which mean nothing to members.
+	// Members use no upgrades and no trailers, and the body has already arrived. Members also
+	// ignore idempotency keys, which would make net/http retry a write.
 	for _, name := range []string{"Connection", "Te", "Upgrade", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {
 		h.Del(name)
 	}
 }
 
-// modifyResponse looks at an answer before the client gets it.
+// modifyResponse removes the response headers that the gateway has already set itself.
 func (g *Gateway) modifyResponse(resp *http.Response) error {
 	if resp.Request.Header[httpserver.HeaderRequestID] != nil {
-		delete(resp.Header, httpserver.HeaderRequestID) // the gateway has set it already
+		delete(resp.Header, httpserver.HeaderRequestID)
 	}
 	if len(g.config.CORS) > 0 {
-		httpserver.RemoveCORS(resp.Header) // ours are there already
+		httpserver.RemoveCORS(resp.Header)
 	}
 	return nil
 }
 
-// handleError answers a request that no member has answered.
+// handleError responds to a request that could not be forwarded.
 func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error) {
 	var unreachable *unreachableError
 	var unknown *unknownOutcomeError
@@ -87,7 +86,7 @@ func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error)
 	}
 }
 
-// bufferPool lends out the space in which answers are copied.
+// bufferPool pools the buffers through which responses are copied.
 type bufferPool struct{ pool sync.Pool }
 
 // Get implements httputil.BufferPool.
@@ -101,14 +100,14 @@ func (b *bufferPool) Get() []byte {
 // Put implements httputil.BufferPool.
 func (b *bufferPool) Put(p []byte) { b.pool.Put(&p) }
 
-// clientWriter gives the client some time for each piece of an answer.
+// clientWriter applies a timeout to each write to the client.
 type clientWriter struct {
 	http.ResponseWriter
 	timeout time.Duration
 }
 
 func (w clientWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(w.timeout)) // a writer without a connection has none
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(w.timeout)) // unsupported without a connection
 	return w.ResponseWriter.Write(p)
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// TestStreamFailsOver cuts a stream off. It must go on after the last index, at a
-// member that can serve it.
+// TestStreamFailsOver breaks a stream. It must resume after the last index, at a member
+// that can serve it.
 func TestStreamFailsOver(t *testing.T) {
 	starting := startBackend(t, func(w http.ResponseWriter, _ *http.Request) { httpserver.RetryEventStream(w, "starting") })
 	healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {

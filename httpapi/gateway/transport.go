@@ -10,21 +10,20 @@ import (
 )
 
 const (
-	// upstreamIdle is below the members' IdleTimeout, so that it is the gateway who
-	// closes: a write could be lost otherwise.
+	// upstreamIdle is how long an idle connection to a member is kept. It is below the members'
+	// IdleTimeout: if the member closed first, a write could be lost.
 	upstreamIdle = 90 * time.Second
 
 	// maxIdle is how many idle connections are kept to each member.
 	maxIdle = 256
 )
 
-// newTransport returns what members are spoken to with. It adds nothing to
-// requests, compression included, and knows no HTTP proxy: members are near.
+// newTransport returns a transport for connections to members. It does not ask for compression and
+// ignores HTTP_PROXY.
 func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 	dialer := &net.Dialer{
 		Timeout: c.DialTimeout,
-		// A watch says nothing for hours. These find out within half a minute
-		// that there is nobody at the other end any more.
+		// A watch can be idle for hours. TCP keep-alive detects a dead member within 30 s.
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3},
 	}
 	timed := func(conn net.Conn, err error) (net.Conn, error) {
@@ -43,7 +42,7 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			host, _, _ := net.SplitHostPort(address) // it was dialed
+			host, _, _ := net.SplitHostPort(address) // valid, since the dial succeeded
 			return timed(credentials.Client(ctx, conn, host))
 		}
 	}

@@ -23,23 +23,21 @@ func isEventStream(resp *http.Response) bool {
 	return resp.Header.Get("Content-Type") == httpserver.EventStreamType
 }
 
-// maxFailovers is how often a watch goes on elsewhere without an event between.
-// Its client would be in a better position to find out what is wrong.
+// maxFailovers limits the failovers of a watch between two events. After that the watch ends, and
+// the client decides what to do.
 const maxFailovers = 8
 
-// watchBody is the body of a watch. When its member fails, another one goes on
-// from the next index, and the client sees nothing of it. If there is none that
-// can, the body ends as it does when a member ends a watch in order, which clients
-// take as a reason to ask again: with nothing, or after whole events. Only half
-// an event is an error.
+// watchBody is the response body of a watch. When its member fails, it resumes at the next index on
+// another member, invisibly to the client. If that is impossible, the body ends cleanly, which
+// makes clients watch again. Only a failure in the middle of an event is an error.
 type watchBody struct {
-	io.ReadCloser // of the member's answer
+	io.ReadCloser // the current member's response body
 
 	forwarder *forwarder
 	req       *http.Request
 	member    url.URL
 	stream    bool
-	next      uint64 // where to go on
+	next      uint64 // the index at which to resume
 	events    eventScanner
 	failovers int // since the last event
 }
@@ -69,7 +67,7 @@ func (b *watchBody) Read(p []byte) (int, error) {
 		}
 		switch {
 		case n > 0 && !errors.Is(err, io.EOF):
-			return n, nil // an error comes again
+			return n, nil // the next Read returns the error again
 		case err == nil || errors.Is(err, io.EOF) || b.events.inEvent:
 			return n, err
 		case !b.canFailOver(err) || !b.failOver(err):
@@ -78,14 +76,14 @@ func (b *watchBody) Read(p []byte) (int, error) {
 	}
 }
 
-// canFailOver reports whether the watch should go on elsewhere after err.
+// canFailOver reports whether the watch should resume at another member after err.
 func (b *watchBody) canFailOver(err error) bool {
-	answered := !b.stream && b.events.seen // all but the end of the answer has come
+	answered := !b.stream && b.events.seen // the long poll has delivered its event
 	timedOut := errors.Is(err, os.ErrDeadlineExceeded)
 	return !answered && !timedOut && b.req.Context().Err() == nil && b.failovers < maxFailovers
 }
 
-// failOver asks the other members to go on with the watch, and reports whether one does.
+// failOver tries to resume the watch at another member, and reports whether it did.
 func (b *watchBody) failOver(err error) bool {
 	b.failovers++
 	b.forwarder.markFailed(b.member, err)
@@ -94,36 +92,36 @@ func (b *watchBody) failOver(err error) bool {
 
 	again := b.req.Clone(b.req.Context())
 	again.URL.RawQuery = "waitIndex=" + strconv.FormatUint(b.next, 10) + "&" + b.req.URL.RawQuery // the first one counts
-	again.Header.Del(httpserver.HeaderLastEventID)                                                // or it would win
+	again.Header.Del(httpserver.HeaderLastEventID)                                                // it would override waitIndex
 	others := slices.DeleteFunc(b.forwarder.endpoints.candidates(), func(u url.URL) bool { return u == b.member })
 	resp, member, err := b.forwarder.send(again, others)
 	if err != nil {
 		return false
 	}
 	if resp.StatusCode != http.StatusOK {
-		_ = resp.Body.Close() // the client will ask again, and hear for itself
+		_ = resp.Body.Close() // the client gets this error when it watches again
 		return false
 	}
 	b.ReadCloser, b.member = resp.Body, member
 	return true
 }
 
-// indexName is what stands before the index of an event. In a JSON string the
-// quotes would be escaped.
+// indexName precedes the index of an event. It cannot occur in a key or value, where the quotes
+// would be escaped.
 const indexName = `"modifiedIndex":`
 
-// eventScanner finds the indexes of events in the text of a watch, which may
-// come in pieces. Each event is a line, and the first index in it is its own.
+// eventScanner extracts event indexes from the body of a watch, which may be split anywhere. Each
+// event is one line, and its index is the first modifiedIndex in it.
 type eventScanner struct {
-	serverSent bool   // the text is server-sent events instead
-	line       []byte // the start of their current line
+	serverSent bool   // the body consists of server-sent events
+	line       []byte // if serverSent, the start of the current line
 
 	inEvent bool // an event has begun and not ended
-	seen    bool // one has ended
+	seen    bool // at least one event is complete
 
-	matched int    // bytes of indexName
-	found   bool   // in this event
-	index   uint64 // of this event, as far as it was read
+	matched int    // bytes of indexName matched so far
+	found   bool   // index is complete
+	index   uint64 // of the current event
 }
 
 // scan returns the index of the last event that ends in p, 0 if none does.

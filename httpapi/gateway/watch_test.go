@@ -42,7 +42,7 @@ func TestWatch(t *testing.T) {
 		{"the member goes within a listing", "?recursive=true", nil, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			// The head comes although nothing else does.
+			// The header arrives before any event.
 			resp, err := http.DefaultClient.Do(newRequest(t, "GET", base+"/v2/keys/a"+tc.query, ""))
 			if err != nil {
 				t.Fatal(err)
@@ -68,7 +68,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// TestClientGone cancels the request to the member.
+// When the client of a watch leaves, the request to the member is canceled.
 func TestClientGone(t *testing.T) {
 	for _, headFirst := range []bool{true, false} {
 		ended := make(chan struct{})
@@ -123,8 +123,8 @@ func TestIsWatch(t *testing.T) {
 	}
 }
 
-// startHungBackend is a member that hangs: its connections stay, and it says nothing, not
-// even how it is. A watch gets its head first, and the events that are given.
+// startHungBackend starts a member that keeps its connections open and never responds, even to
+// health checks. A watch first gets its header and the given events.
 func startHungBackend(t *testing.T, events string) *backend {
 	t.Helper()
 	return startBackend(t, func(w http.ResponseWriter, r *http.Request) {
@@ -138,8 +138,8 @@ func startHungBackend(t *testing.T, events string) *backend {
 	})
 }
 
-// TestHungMember has requests in flight to a member that hangs, while another is
-// well. The gateway looks at their health when the test says so.
+// TestHungMember has requests in flight to a member that hangs, while another is healthy. The test
+// drives the health checks.
 func TestHungMember(t *testing.T) {
 	t.Parallel()
 	const event, next = `{"action":"set","node":{"key":"/a","value":"\"modifiedIndex\":99","modifiedIndex":7,"createdIndex":6}}` + "\n", `{"next":1}` + "\n"

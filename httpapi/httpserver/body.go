@@ -15,45 +15,43 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// MaxBodyBytes is the longest body that is taken by default (contract §1.3).
+// MaxBodyBytes is the default limit of a request body (contract §1.3).
 const MaxBodyBytes = 10 << 20
 
 const (
-	// defaultGrace is how long a body may take in any case, and leastRate how
-	// many bytes of it must have come for each second beyond that.
+	// A body has defaultGrace to arrive, and one more second for every minRate bytes received.
 	defaultGrace = 30 * time.Second
 	minRate      = 32 << 10
 )
 
-// Receiver receives the bodies of requests. The zero Receiver is ready for use.
+// Receiver reads request bodies into memory before their handlers run. The zero
+// Receiver is ready for use.
 type Receiver struct {
-	// Grace is the time that every body has; 0 means 30 s. What has come
-	// already earns it more.
+	// Grace is the time that every body gets to arrive; 0 means 30 s. Each 32 KiB
+	// received add a second.
 	Grace time.Duration
 
 	// MaxBytes is the longest body; 0 means MaxBodyBytes.
 	MaxBytes int
 
-	// Memory is what long bodies are counted in, from their arrival until they are
-	// served; nil if they are not.
+	// Memory accounts for large bodies until their requests are served. Nil means no limit.
 	Memory *budget.Budget
 }
 
-// body is the body of a request that has arrived whole.
+// body is a request body in memory.
 type body struct {
 	text      []byte
-	announced int  // its length, -1 if that is not known
-	read      int  // by Read
-	retained  bool // by Keep
+	announced int  // Content-Length, or -1
+	read      int  // offset of the next Read
+	retained  bool // RetainBody was called
 
 	share   budget.Share
-	refused bool // there was no memory for it
+	refused bool // the memory budget was exhausted
 }
 
-// Receive returns a handler that calls next when the request's body has
-// arrived whole: ReceivedBody returns it then. A request whose body does not arrive,
-// or not in time, is refused whatever it asks for: nobody knows what it would
-// have said.
+// Receive is middleware that reads the whole body before it calls next, which gets it from
+// ReceivedBody. A request with a truncated or late body is refused on every route: the missing part
+// may have held a value or a condition.
 func (rc *Receiver) Receive(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength == 0 {
@@ -69,7 +67,7 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 			refuseBody(w, r, len(b.text), err)
 			return
 		}
-		// net/http has the other one in hand, too, and closes it.
+		// Restore the original body afterwards; net/http closes it.
 		received := r.Body
 		r.Body = b
 		defer func() { r.Body = received }()
@@ -82,13 +80,11 @@ var (
 	errTooSlow  = errors.New("the body of the request took too long")
 )
 
-// receive reads r's body into b. The client has longer the more has come, so
-// that a large value may come over a slow line and a small one cannot keep a
-// connection for long.
+// receive reads r's body into b. The read deadline grows with the bytes received, so a large value
+// can come over a slow link, but a small one cannot hold a connection for long.
 //
-// The limit is lifted when the body is all there: what net/http reads from then
-// on is the silence of a client that waits for its answer. Otherwise it stays,
-// because after the answer net/http reads what is left.
+// The deadline is cleared once the body is complete, because the client then sends nothing while it
+// waits. After an error it stays, because net/http drains the rest of the body.
 func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) error {
 	limit := cmp.Or(rc.MaxBytes, MaxBodyBytes)
 	if r.ContentLength > int64(limit) && r.Header["Expect"] != nil {
@@ -97,7 +93,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 	grace := cmp.Or(rc.Grace, defaultGrace)
 	client := http.NewResponseController(w)
 	begun := time.Now()
-	_ = client.SetReadDeadline(begun.Add(grace)) // a writer without a connection has none
+	_ = client.SetReadDeadline(begun.Add(grace)) // unsupported without a connection
 	b.announced = int(r.ContentLength)
 	b.text = slices.Grow(b.text, int(min(max(r.ContentLength, 0)+minRead, maxPreallocated)))
 	for total := 0; ; {
@@ -117,7 +113,7 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 		case err != nil:
 			return err
 		case r.ContentLength > int64(limit) || b.refused:
-			b.text = b.text[:0] // read all the same: a client that still sends would not see the answer
+			b.text = b.text[:0] // drain it: a client that is still sending would miss the response
 		}
 		earned := time.Duration(total) * time.Second / minRate
 		_ = client.SetReadDeadline(begun.Add(grace + earned))
@@ -125,24 +121,24 @@ func (rc *Receiver) receive(b *body, w http.ResponseWriter, r *http.Request) err
 }
 
 const (
-	// minRead is the least room for a read.
+	// minRead is the least free space in the buffer for a read.
 	minRead = 512
 
-	// maxPreallocated is how much room a client gets for what it announces. Beyond that
-	// room grows with what has come.
+	// maxPreallocated caps the buffer that is allocated on the basis of Content-Length. Beyond
+	// that, the buffer grows only as data arrives.
 	maxPreallocated = 16 << 10
 )
 
-// grow makes room for a read. A long body is counted twice: it is copied when
-// its room grows, and again when its parameters are taken out of it. One for which there
-// is no memory is forgotten, and what still comes of it.
+// grow makes space for a read. A large body is charged twice its size, because it is copied when
+// the buffer grows and when its parameters are parsed. If the budget is exhausted, the body is
+// discarded and marked as refused.
 func (b *body) grow() {
 	if cap(b.text)-len(b.text) >= minRead {
 		return
 	}
 	size := max(2*cap(b.text), 2*minRead)
 	if whole := b.announced + minRead; cap(b.text) < whole && whole < size {
-		size = whole // all that is to come
+		size = whole // no more than announced
 	}
 	if size > maxPooled && !b.share.Take(2*size-b.share.Held()) {
 		b.refused = true
@@ -153,7 +149,7 @@ func (b *body) grow() {
 	b.text = append(make([]byte, 0, size), b.text...)
 }
 
-// readSome reads once.
+// readSome appends the result of one Read to the body.
 func (b *body) readSome(from io.Reader) (int, error) {
 	b.grow()
 	n, err := from.Read(b.text[len(b.text):cap(b.text)])
@@ -161,7 +157,7 @@ func (b *body) readSome(from io.Reader) (int, error) {
 	return n, err
 }
 
-// refuseBody answers a request of whose body only so many bytes have come.
+// refuseBody responds with an error of receive, and has the connection closed.
 func refuseBody(w http.ResponseWriter, r *http.Request, received int, err error) {
 	w.Header().Set("Connection", "close")
 	const undone = "; nothing was done, send the request again"
@@ -184,17 +180,16 @@ func refuseBody(w http.ResponseWriter, r *http.Request, received int, err error)
 	}
 }
 
-// ReceivedBody returns the bytes of r's body, which must have been received.
-// They are the request's: see Keep.
+// ReceivedBody returns the body of a request that has passed a Receiver. The bytes are valid until
+// the handler returns; see RetainBody.
 func ReceivedBody(r *http.Request) []byte {
 	if b, ok := r.Body.(*body); ok {
 		return b.text
 	}
-	return nil // it has none
+	return nil // the request has no body
 }
 
-// RetainBody returns the bytes of r's body like ReceivedBody, for longer than the
-// request is served.
+// RetainBody is like ReceivedBody, but the bytes stay valid after the handler returns.
 func RetainBody(r *http.Request) []byte {
 	if b, ok := r.Body.(*body); ok {
 		b.retained = true
@@ -215,7 +210,7 @@ func (b *body) Read(p []byte) (int, error) {
 // Close implements io.Closer.
 func (b *body) Close() error { return nil }
 
-// maxPooled is the largest body whose room is kept for others.
+// maxPooled is the largest buffer that is reused. Larger ones count against the memory budget.
 const maxPooled = 128 << 10
 
 var bodies = sync.Pool{New: func() any { return new(body) }}

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 )
 
-// deadlineRecorder is a connection's side of a request: it remembers the deadlines.
+// deadlineRecorder is a ResponseWriter that records the read deadlines.
 type deadlineRecorder struct {
 	*httptest.ResponseRecorder
 	deadlines []time.Time
@@ -43,8 +43,7 @@ func receive(method string, length int64, body io.Reader, headers ...string) (go
 	return got, called, c
 }
 
-// The time a client has grows with what has come, and is lifted for a handler,
-// which may take as long as it likes.
+// The read deadline grows with the bytes received, and is cleared before the handler runs.
 func TestDeadlines(t *testing.T) {
 	const second = minRate
 	text := strings.Repeat("x", 10*second)
@@ -88,14 +87,14 @@ func TestBodyLimit(t *testing.T) {
 			t.Errorf("%s: %d %s", name, c.Code, c.Body)
 		}
 	}
-	// Who asks first is told before he sends.
+	// With an Expect header, the request is refused before its body is read.
 	_, called, c := receive("PUT", MaxBodyBytes+1, iotest.ErrReader(errors.New("it was read")), "Expect")
 	if called || !strings.Contains(c.Body.String(), "POST too large") {
 		t.Errorf("expecting 100: %d %s", c.Code, c.Body)
 	}
 }
 
-// A handler that keeps a body has it for itself.
+// A retained body is not overwritten by later requests.
 func TestRetainBody(t *testing.T) {
 	var rc Receiver
 	var kept []string
@@ -114,7 +113,7 @@ func TestRetainBody(t *testing.T) {
 	}
 }
 
-// meteredBody is a body that looks at what is held for it while it comes.
+// meteredBody is a request body that checks the reserved memory at each read.
 type meteredBody struct {
 	t      *testing.T
 	memory *budget.Budget
@@ -135,7 +134,7 @@ func (c *meteredBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// What is held for a long body grows with what has come of it, until it is served.
+// The memory reserved for a large body grows as it arrives, and is released after the handler.
 func TestBodyMemory(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20

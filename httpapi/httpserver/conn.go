@@ -7,7 +7,7 @@ import (
 	"net/http"
 )
 
-// Conn is a connection as the server of New needs it.
+// Conn is the interface that connections of a server from New must implement.
 type Conn interface {
 	net.Conn
 	Lengths() *LengthCounter
@@ -32,12 +32,12 @@ type tlsConn struct {
 	tlsState
 }
 
-// Unwrap is for handlers that hijack the connection.
+// Unwrap returns the wrapped connection, for handlers that hijack it.
 func (c *tlsConn) Unwrap() net.Conn { return c.Conn }
 
 type connKey struct{}
 
-// withConn is an http.Server's ConnContext.
+// withConn is the http.Server.ConnContext that stores the connection for ConnOf.
 func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }

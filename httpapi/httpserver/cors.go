@@ -5,18 +5,17 @@ import (
 	"slices"
 )
 
-// CORS lists the origins whose browsers may read answers, compared letter by
-// letter; "*" means all. Empty means none.
+// CORS lists the origins whose browsers may read responses. Origins must match exactly; "*" means
+// all, and an empty list none.
 type CORS []string
 
-// corsHeaders are what Allow may set.
+// corsHeaders are the headers that Allow sets.
 var corsHeaders = []string{
 	"Access-Control-Allow-Methods", "Access-Control-Allow-Origin", "Access-Control-Allow-Headers", "Access-Control-Expose-Headers",
 }
 
-// Allow puts the CORS headers on an answer to r, if its origin is allowed to
-// read it (contract §4.9). The indexes are exposed, or a page could not go on
-// watching from where it was.
+// Allow sets the CORS headers in h if r's origin is allowed (contract §4.9). It exposes the index
+// headers, which a page needs to resume a watch.
 func (c CORS) Allow(h http.Header, r *http.Request) {
 	if len(c) == 0 {
 		return
@@ -26,7 +25,7 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	case slices.Contains(c, "*"):
 		origin = "*"
 	case slices.Contains(c, origin):
-		h.Add("Vary", "Origin") // the answer is not for a cache to show to another origin
+		h.Add("Vary", "Origin") // caches must not serve this to another origin
 	default:
 		return
 	}
@@ -36,14 +35,14 @@ func (c CORS) Allow(h http.Header, r *http.Request) {
 	h.Set("Access-Control-Expose-Headers", "X-Etcd-Index, X-Etcd-Cluster-Id, X-Raft-Index, X-Raft-Term, ETag, Link, X-Witan-After")
 }
 
-// RemoveCORS takes the headers that Allow sets from somebody else's answer.
+// RemoveCORS deletes the CORS headers from a forwarded response.
 func RemoveCORS(h http.Header) {
 	for _, name := range corsHeaders {
 		h.Del(name)
 	}
 }
 
-// sameOrigin judges by Sec-Fetch-Site, or else by Origin and Host.
+// sameOrigin detects cross-origin writes by Sec-Fetch-Site, or else by Origin and Host.
 var sameOrigin http.CrossOriginProtection
 
 // IsForeignWrite reports whether r is a change that a browser sends for a page of
@@ -53,9 +52,8 @@ func (c CORS) IsForeignWrite(r *http.Request) bool {
 	return sameOrigin.Check(r) != nil && !c.AllowsWrite(r)
 }
 
-// AllowsWrite reports whether the origin of r may make this change. "*" does not
-// allow POST, the one change that a browser sends with credentials and without
-// asking first.
+// AllowsWrite reports whether r's origin may make this write. "*" does not allow POST, the only
+// write that a browser sends with credentials and without a preflight request.
 func (c CORS) AllowsWrite(r *http.Request) bool {
 	return slices.Contains(c, r.Header.Get("Origin")) || r.Method != http.MethodPost && slices.Contains(c, "*")
 }

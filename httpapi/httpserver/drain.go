@@ -35,7 +35,7 @@ func (d *Drainer) Drain(delay time.Duration) {
 // Draining reports whether Drain has been called.
 func (d *Drainer) Draining() bool { return d.draining.Load() }
 
-// Admit reports whether a request is to be served. If not, it has answered it.
+// Admit reports whether a request may be served. If not, it has written the response.
 func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
 	if !d.draining.Load() {
 		return true

@@ -8,12 +8,12 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// RetryAfter is when memory may have become free for a request that was refused for want of
-// it, in seconds: a client that reads nothing is given up after WriteTimeout.
+// RetryAfter is the Retry-After, in seconds, of a request that is refused for lack of memory.
+// Memory is freed soon: a client that does not read is disconnected after WriteTimeout.
 const RetryAfter = "5"
 
-// WriteError answers with an error of the key space's shape (contract §3.1). It
-// is for what is wrong before, or after, a member has looked at a request.
+// WriteError responds with an error in the format of /v2/keys (contract §3.1). It is
+// for middleware and gateways.
 func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 	body, err := json.Marshal(struct {
 		Code    store.Code `json:"errorCode"`
@@ -30,10 +30,11 @@ func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 	h.Set("Content-Type", "application/json")
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // a client that is gone is of no interest
+	_, _ = w.Write(body) // fails only if the client is gone
 }
 
-// WriteMessage answers with an error of the shape used outside the key space (contract §3.2).
+// WriteMessage responds with an error in the format of the routes that do not access keys
+// (contract §3.2).
 func WriteMessage(w http.ResponseWriter, status int, text string) {
 	body, err := json.Marshal(map[string]string{"message": text})
 	if err != nil {

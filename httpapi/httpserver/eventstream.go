@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Names of server-sent events. The header is spelled as net/http keeps it.
+// The media type of server-sent events, and their request header in canonical form.
 const (
 	EventStreamType   = "text/event-stream"
 	HeaderLastEventID = "Last-Event-Id"
@@ -21,7 +21,7 @@ func AcceptsEventStream(r *http.Request) bool {
 	return r.Method == http.MethodGet && Accepts(r, EventStreamType) && BoolParameter(r, "wait")
 }
 
-// StartEventStream sends the head of a stream of server-sent events.
+// StartEventStream sends the response header for server-sent events.
 func StartEventStream(w http.ResponseWriter) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Content-Type", EventStreamType)
@@ -35,5 +35,5 @@ func RetryEventStream(w http.ResponseWriter, reason string) {
 	w.Header().Set("Retry-After", "1")
 	StartEventStream(w)
 	comment := ": " + strings.Join(strings.Fields(reason), " ") + "\n"
-	_, _ = io.WriteString(w, comment+EventStreamRetry) // a client that is gone is of no interest
+	_, _ = io.WriteString(w, comment+EventStreamRetry) // fails only if the client is gone
 }

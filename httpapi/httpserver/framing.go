@@ -10,20 +10,19 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// LengthCounter counts the lines that begin with Content-Length in what net/http
-// reads of a connection. net/http takes a request that has such a header beside a
-// Transfer-Encoding, forgets the first, and tells nobody. A proxy in front of us
-// that goes by the other one would take the rest of the body for the next
-// request, or that for a body.
+// LengthCounter detects requests that have both Content-Length and Transfer-Encoding. They allow
+// request smuggling: a proxy in front of the server may use the other header to find the end of the
+// body. net/http silently drops Content-Length from such a request, so the counter looks for that
+// header in the raw bytes of the connection.
 type LengthCounter struct {
-	read    atomic.Int64 // lines so far; requests may be read ahead of their turn
-	served  int64        // of those, how many were in the headers of requests served so far
-	matched int          // bytes of the current line that are as in lengthName, or -1
+	read    atomic.Int64 // Content-Length lines read, including those of pipelined requests
+	served  int64        // requests served that had a Content-Length
+	matched int          // bytes of lengthName that the current line matches, or -1
 }
 
 const lengthName = "content-length:"
 
-// Scan looks at the next bytes of the connection.
+// Scan must be called with all bytes that are read from the connection, in order.
 func (l *LengthCounter) Scan(p []byte) {
 	for len(p) > 0 {
 		if l.matched < 0 {
@@ -46,10 +45,9 @@ func (l *LengthCounter) Scan(p []byte) {
 	}
 }
 
-// isAmbiguous reports whether r, which came over the connection, has a Content-Length
-// beside its Transfer-Encoding. It has to be asked for each request, once. It may say
-// yes wrongly where requests with such headers, or bodies with such lines, surround a
-// chunked one.
+// isAmbiguous reports whether r has both headers. It must be called once for each request that has
+// either. A false positive is possible if a chunked request is pipelined with one that has a
+// Content-Length, or if a body contains such a line.
 func (l *LengthCounter) isAmbiguous(r *http.Request) bool {
 	if len(r.TransferEncoding) == 0 {
 		l.served++
@@ -58,8 +56,8 @@ func (l *LengthCounter) isAmbiguous(r *http.Request) bool {
 	return l.read.Load() > l.served
 }
 
-// refuseAmbiguousLength refuses requests whose end is told in two ways, and ends
-// their connections.
+// refuseAmbiguousLength is middleware that refuses a request with both Content-Length and
+// Transfer-Encoding, and closes its connection.
 func refuseAmbiguousLength(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.TransferEncoding) > 0 || r.Header["Content-Length"] != nil {
@@ -75,8 +73,7 @@ func refuseAmbiguousLength(next http.Handler) http.Handler {
 	})
 }
 
-// CountLengths returns l with connections that count. It is for servers whose
-// connections do not do so themselves.
+// CountLengths wraps the connections of l so that they implement Conn.
 func CountLengths(l net.Listener) net.Listener { return &countingListener{l} }
 
 type countingListener struct{ net.Listener }
@@ -102,7 +99,8 @@ func (c *countingConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// CloseWrite lets net/http say all it has to say to a client that still sends.
+// CloseWrite half-closes the connection. net/http uses it so that a client that is still sending
+// can read the response.
 func (c *countingConn) CloseWrite() error {
 	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()

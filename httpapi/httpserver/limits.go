@@ -13,17 +13,14 @@ const (
 	// and how long the head of a request may take from its first byte.
 	HeaderTimeout = 30 * time.Second
 
-	// IdleTimeout is how long a connection may wait for its next request. It is
-	// longer than the 90 s for which Go's own client keeps an idle connection,
-	// so that it is the client who closes: a server that closes first can cut
-	// off a write the client is about to send, and a client does not know
-	// whether that one may be repeated.
+	// IdleTimeout is how long a connection may wait for its next request. It exceeds the 90 s of
+	// Go's client, so that the client closes first. If the server did, it could cut off a write,
+	// and the client would not know whether a retry is safe.
 	IdleTimeout = 3 * time.Minute
 
-	// WriteTimeout is how long a client may take to read one event, or one
-	// piece of a large answer, before its connection is given up. The deadline
-	// stays on until the connection is idle, so it covers what net/http writes
-	// last.
+	// WriteTimeout is how long a client may take to read one event, or one chunk of a large
+	// response, before it is disconnected. The deadline stays set until the connection is idle, so
+	// it covers net/http's final flush.
 	WriteTimeout = 10 * time.Second
 
 	// MaxHeaderBytes is the longest request line with its headers (contract §1.3).
@@ -51,7 +48,7 @@ func (l Limits) WithDefaults() Limits {
 	return l
 }
 
-// NewBudget returns the memory for the clients of a process that may use memoryLimit bytes.
+// NewBudget returns the memory budget of a process that may use memoryLimit bytes.
 func (l Limits) NewBudget(memoryLimit int64) *budget.Budget {
 	if l.MaxBufferBytes > 0 {
 		return budget.New(l.MaxBufferBytes)

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Allow lets requests with one of methods pass, and HEAD wherever there is GET.
-// Others are answered with 405, as text and with the methods in etcd's order
-// and spelling (contract §1.1), which names HEAD only where etcd does.
+// Allow returns middleware that admits the given methods, and HEAD if GET is among them. Other
+// methods get 405. Its Allow header lists methods exactly as given, so that it can match etcd's
+// (contract §1.1).
 func Allow(methods ...string) func(http.Handler) http.Handler {
 	allowed := []string{strings.Join(methods, ",")}
 	if slices.Contains(methods, http.MethodGet) {

@@ -9,11 +9,9 @@ import (
 	"strings"
 )
 
-// NextParameter returns the first parameter of text, which is a query or a
-// form, and what stands behind it. Both are read by this one parser: a
-// parameter ends with "&", and a semicolon in it stands for itself. (It
-// separated parameters when etcd 2.3 was built, in queries only, and etcd built
-// with Go since 1.17 refuses it.)
+// NextParameter returns the first parameter of a query or form body, and the rest of text. Only "&"
+// separates parameters; a semicolon is an ordinary character. (etcd 2.3 splits queries at
+// semicolons, and etcd built with Go 1.17 or later refuses them.)
 func NextParameter(text string) (name, value, rest string, err error) {
 	pair, rest, _ := strings.Cut(text, "&")
 	name, value, _ = strings.Cut(pair, "=")
@@ -26,8 +24,7 @@ func NextParameter(text string) (name, value, rest string, err error) {
 	return name, value, rest, nil
 }
 
-// Parameter returns the first value that text gives for a name, passing over
-// what is wrong with others.
+// Parameter returns the first value of name in a query or form body. It skips malformed parameters.
 func Parameter(text, name string) (value string, given bool) {
 	for text != "" {
 		n, v, rest, err := NextParameter(text)
@@ -51,8 +48,8 @@ func IsWatch(r *http.Request) bool {
 	return path.Clean(r.URL.Path) == "/v2/events"
 }
 
-// BoolParameter reports whether a switch is on. What is wrong with it is for the member
-// to say.
+// BoolParameter reports whether a query parameter is true. An invalid value counts as false; the
+// handler reports it.
 func BoolParameter(r *http.Request, name string) bool {
 	value, _ := Parameter(r.URL.RawQuery, name)
 	on, err := strconv.ParseBool(value)

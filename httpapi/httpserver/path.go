@@ -2,14 +2,12 @@ package httpserver
 
 import "strings"
 
-// KeyPath returns what stands behind /v2/keys in a percent-decoded request
-// path, and whether the path is in the key space at all.
+// KeyPath returns the part after /v2/keys of a percent-decoded request path, and whether the path
+// is below /v2/keys at all.
 //
-// Paths are cleaned in place, where etcd answers with a redirect that turns a
-// PUT into a GET in most clients (contract §1.1). A path is read from the left
-// and belongs to the key space as soon as it has come to /v2/keys: what
-// follows is a key and ".." in it stays in the key space, so no spelling of a
-// key reaches another endpoint.
+// An unclean path is accepted. etcd redirects it, which turns a PUT into a GET in most clients
+// (contract §1.1). The path is resolved from the left, and once it reaches /v2/keys the rest is a
+// key. So ".." in a key never leads to another route.
 func KeyPath(decoded string) (rest string, ok bool) {
 	if rest, ok = strings.CutPrefix(decoded, "/v2/keys"); ok && (rest == "" || rest[0] == '/') {
 		return rest, true

@@ -59,8 +59,8 @@ func WriteProbe(w http.ResponseWriter, r *http.Request, checks ...Check) {
 // restart does not repair a lost quorum, and a member whose disk fails exits.
 func Live(w http.ResponseWriter, r *http.Request) { WriteProbe(w, r, Check{Name: "serving"}) }
 
-// Checks returns a handler for what supervisors and monitors ask, and nothing
-// else: an address for them alone may be open to who must not see the keys.
+// Checks restricts h to the paths of IsCheck. It is for a monitoring address, whose clients must
+// not reach the keys.
 func Checks(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !IsCheck(r.URL.Path) {
@@ -71,7 +71,7 @@ func Checks(h http.Handler) http.Handler {
 	})
 }
 
-// IsCheck reports whether a path is one that supervisors and monitors ask for.
+// IsCheck reports whether path is a health check, /version or /metrics.
 func IsCheck(path string) bool {
 	return slices.Contains([]string{"/health", "/livez", "/readyz", "/version", "/metrics"}, path)
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// New returns a server for h whose requests have contexts below base. What it serves
-// must count lengths, as the connections of CountLengths do. limits must have its defaults.
-func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base is no context of this call
+// New returns a server for h whose request contexts derive from base. Its connections must
+// implement Conn; see CountLengths. limits must come from Limits.WithDefaults.
+func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
@@ -36,11 +36,11 @@ func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Log
 	}
 }
 
-// clearWriteDeadline takes back the write deadline that a watch or a large
-// answer has set, before the connection's next request.
+// clearWriteDeadline clears the write deadline of the previous response when a
+// connection becomes idle.
 func clearWriteDeadline(c net.Conn, state http.ConnState) {
 	if state == http.StateIdle {
-		// An error here means a broken connection, which the next read meets.
+		// If the connection is broken, the next read fails too.
 		_ = c.SetWriteDeadline(time.Time{})
 	}
 }

@@ -8,27 +8,26 @@ import (
 	"syscall"
 )
 
-// requestBytes is the room for what a client says next. What does not fit is
-// for net/http to read.
+// requestBytes is the size of a read from a client. Longer requests are left to net/http.
 const requestBytes = 4 << 10
 
-// maxPooled is the largest buffer kept for others.
+// maxPooled is the largest buffer that is reused.
 const maxPooled = 128 << 10
 
-// buffer is room for one read or one write.
+// buffer holds the bytes of one read or one write.
 type buffer struct {
 	b []byte
 
-	// What is to be written after b: an event too large to be copied for
-	// every watcher, and what stands behind it.
+	// event and tail are written after b. event is too large to be copied for every watcher, and
+	// tail is the chunk framing that follows it.
 	event []byte
 	tail  []byte
 
-	// For tryWrite.
+	// Argument and results of writeNow.
 	out      []byte
 	n        int
 	err      error
-	writable func(fd uintptr) bool // b.writeNow, made once
+	writable func(fd uintptr) bool // b.writeNow, bound once to save an allocation
 }
 
 var buffers = sync.Pool{New: func() any {
@@ -39,7 +38,7 @@ var buffers = sync.Pool{New: func() any {
 
 func takeBuffer() *buffer { return buffers.Get().(*buffer) }
 
-// release gives the buffer back. Nothing of it may be used afterwards.
+// release returns the buffer to the pool. Its bytes must not be used afterwards.
 func (b *buffer) release() {
 	if b.writable != nil && cap(b.b) <= maxPooled {
 		b.reset()
@@ -51,7 +50,7 @@ func (b *buffer) reset() { b.b, b.event, b.tail, b.out = b.b[:0], nil, nil, nil 
 
 func (b *buffer) isEmpty() bool { return len(b.b)+len(b.event) == 0 }
 
-// parts returns what is to be written, in order.
+// parts returns the slices to write, in order.
 func (b *buffer) parts() [3][]byte { return [...][]byte{b.b, b.event, b.tail} }
 
 func (b *buffer) Write(p []byte) (int, error) {
@@ -64,8 +63,8 @@ func (b *buffer) WriteString(s string) (int, error) {
 	return len(s), nil
 }
 
-// tryWrite writes what the socket takes at once, and returns the rest, which
-// outlives the buffer.
+// tryWrite writes as much as possible without blocking. It returns the rest, which
+// stays valid after release.
 func (b *buffer) tryWrite(c *conn) (rest net.Buffers, err error) {
 	for i, part := range b.parts() {
 		n := 0
@@ -78,14 +77,14 @@ func (b *buffer) tryWrite(c *conn) (rest net.Buffers, err error) {
 			continue
 		}
 		if i == 0 {
-			part = bytes.Clone(part) // the others do not belong to the buffer
+			part = bytes.Clone(part) // only b.b is reused
 		}
 		rest = append(rest, part)
 	}
 	return rest, nil
 }
 
-// tryPart writes as much of part as the connection takes at once.
+// tryPart writes as much of part as possible without blocking.
 func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
 	switch {
 	case c.tls != nil:
@@ -100,7 +99,7 @@ func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
 	return b.n, b.err
 }
 
-// writeNow writes as much of out as the socket takes, and never waits.
+// writeNow is the callback for syscall.RawConn.Write. It makes one attempt to write b.out.
 func (b *buffer) writeNow(fd uintptr) bool {
 	n, err := ignoringInterrupts(transmit, fd, b.out)
 	if errors.Is(err, syscall.EAGAIN) {

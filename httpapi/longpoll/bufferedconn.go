@@ -11,41 +11,42 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// bufferedConn is a connection as net/http has it: one of which something has been
-// read already. It spares what net/http does for every request and needs for few.
+// bufferedConn is a connection that was handed off to net/http. Read first returns the bytes that
+// the pool has already read. The type also avoids two costs that net/http has for every request.
 //
-// Reading ahead: while a request is served, net/http reads one byte in a goroutine, to
-// notice a client that leaves, and breaks that off before it answers: a system
-// call, two changes of a deadline and two of goroutines. Here a request that
-// waits long is a watch, and that one waits in the lot or calls OnDisconnect. So
-// the first read of a single byte after anything else finds nothing, and has no
-// error either, with which net/http is content; who asks again is not that goroutine and waits.
-// Of a PUT over 64 connections that is a tenth of the server's CPU.
+// The background read: while a handler runs, net/http reads one byte on another goroutine to detect
+// a disconnect, and interrupts that read afterwards. This takes a system call, two deadline changes
+// and two goroutine switches: a tenth of the CPU time of a PUT at 64 connections. Read skips it.
+// The price is that a request's context does not end with its client, unless the handler asks for
+// that with [CancelOnDisconnect] or [OnDisconnect].
 //
-// Deadlines: half a dozen for every request, nearly all later than the one before, and
-// most while nobody reads. The runtime's timer is set to one of them when somebody
-// does, and moved when it has run out.
+// Deadlines: net/http sets about six per request, mostly later than the previous one and while no
+// read is pending. They are only recorded. The socket's deadline (the timer) is moved when a read
+// needs an earlier one, or when it has expired too soon.
 type bufferedConn struct {
 	net.Conn
 	direct      directIO
 	buffered    []byte
-	skippedRead atomic.Bool // for a single byte at last
-	readAhead   sync.Mutex  // held by who reads while a handler may run: net/http or OnDisconnect
+	skippedRead atomic.Bool // the last call was a skipped one-byte Read
+	readAhead   sync.Mutex  // held for reads during a handler; taken before mu
 	lengths     httpserver.LengthCounter
 
 	writeTimeout time.Duration // of writes without a deadline; 0 means none
 
 	mu               sync.Mutex
-	readDeadline     time.Time // of reads, or zero
-	readTimer        time.Time // when the runtime ends them, or zero
-	reading          bool      // Invariant: then the timer is not set to later than the deadline
-	hasWriteDeadline bool      // writes have a deadline
-	writeTimer       time.Time // if not, when the runtime ends them; or zero
+	readDeadline     time.Time // as set by net/http, or zero
+	readTimer        time.Time // as set on the socket, or zero
+	reading          bool      // Invariant: while true, readTimer is not after readDeadline.
+	hasWriteDeadline bool      // SetWriteDeadline is in effect
+	writeTimer       time.Time // otherwise, the deadline that limitWrite has set, or zero
 }
 
-// Lengths is for httpserver, which refuses requests that tell their length twice.
+// Lengths implements httpserver.Conn.
 func (c *bufferedConn) Lengths() *httpserver.LengthCounter { return &c.lengths }
 
+// Read implements net.Conn. It takes the first one-byte read after any other call for net/http's
+// background read and returns (0, nil), which ends that goroutine. Any other caller, such as a
+// bufio.Reader with one free byte, tries again and then really reads.
 func (c *bufferedConn) Read(p []byte) (int, error) {
 	if len(p) == 1 {
 		if !c.skippedRead.Swap(true) || !c.readAhead.TryLock() {
@@ -67,6 +68,7 @@ func (c *bufferedConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// readSocket reads from the socket, under the recorded deadline.
 func (c *bufferedConn) readSocket(p []byte) (int, error) {
 	for {
 		if err := c.beginRead(); err != nil {
@@ -86,7 +88,7 @@ func (c *bufferedConn) beginRead() error {
 	return c.setTimerLocked()
 }
 
-// endRead reports whether the timer has run out before the deadline has come.
+// endRead reports whether the read must be retried because the timer expired before the deadline.
 func (c *bufferedConn) endRead(timedOut bool) (again bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,7 +100,7 @@ func (c *bufferedConn) endRead(timedOut bool) (again bool) {
 	return c.Conn.SetReadDeadline(c.readDeadline) == nil
 }
 
-// setTimerLocked sees to it that a read ends at the deadline, or before.
+// setTimerLocked ensures that the timer expires no later than the read deadline.
 func (c *bufferedConn) setTimerLocked() error {
 	if c.readDeadline.IsZero() || !c.readTimer.IsZero() && !c.readDeadline.Before(c.readTimer) {
 		return nil
@@ -124,14 +126,14 @@ func (c *bufferedConn) Write(p []byte) (int, error) {
 	return c.direct.write(c.Conn, p)
 }
 
-// limitWrite gives a write at least writeTimeout, so that a client that asks and
-// never reads is cut off. The timer is set an eighth later and so moved seldom.
+// limitWrite gives a write without a deadline at least writeTimeout, so that a client that never
+// reads is disconnected. The timer is set an eighth later than needed, so it rarely has to move.
 func (c *bufferedConn) limitWrite() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.hasWriteDeadline && c.writeTimeout > 0 && time.Until(c.writeTimer) < c.writeTimeout {
 		c.writeTimer = time.Now().Add(c.writeTimeout + c.writeTimeout/8)
-		_ = c.Conn.SetWriteDeadline(c.writeTimer) // the write meets the same error
+		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
 	}
 }
 
@@ -146,7 +148,8 @@ func (c *bufferedConn) SetWriteDeadline(t time.Time) error {
 	return c.Conn.SetWriteDeadline(t)
 }
 
-// SetDeadline implements net.Conn. Who takes the connection over sets it first.
+// SetDeadline implements net.Conn. It sets the socket's deadlines at once: Hijack calls it, and the
+// pool then uses the socket directly.
 func (c *bufferedConn) SetDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,7 +157,8 @@ func (c *bufferedConn) SetDeadline(t time.Time) error {
 	return c.Conn.SetDeadline(t)
 }
 
-// CloseWrite lets net/http say all it has to say to a client that still sends.
+// CloseWrite half-closes the connection. net/http uses it so that a client that is still sending
+// can read the response.
 func (c *bufferedConn) CloseWrite() error {
 	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return half.CloseWrite()

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// serveBufferedConn serves one connection, of which the other end is returned. What
-// is written there is taken when it is read and not before.
+// serveBufferedConn serves one unbuffered in-memory connection and returns its client end. A write
+// there blocks until the server reads.
 func serveBufferedConn(t *testing.T, h http.HandlerFunc) net.Conn {
 	t.Helper()
 	client, server := net.Pipe()
@@ -41,7 +41,7 @@ func mustWrite(t *testing.T, c net.Conn, text string) {
 	}
 }
 
-// A buffer of net/http's that has room for one byte more gets that byte.
+// A one-byte read that fills net/http's buffer is not mistaken for the background read.
 func TestBufferedConnLongHeader(t *testing.T) {
 	c := serveBufferedConn(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Header.Get("X-Long")) })
 	answers := bufio.NewReader(c)
@@ -62,7 +62,7 @@ func TestBufferedConnLongHeader(t *testing.T) {
 	}
 }
 
-// Nobody reads while a request is served, and what came meanwhile is the next one.
+// The connection is not read while a handler runs.
 func TestBufferedConnSkipsBackgroundRead(t *testing.T) {
 	begun, end := make(chan bool), make(chan bool)
 	c := serveBufferedConn(t, func(http.ResponseWriter, *http.Request) {
@@ -144,7 +144,7 @@ func TestBufferedConnDeadlines(t *testing.T) {
 	}
 }
 
-// A deadline that is set while somebody reads ends that read.
+// A deadline that is set during a read interrupts it.
 func TestBufferedConnDeadlineWhileReading(t *testing.T) {
 	client, server := net.Pipe()
 	defer client.Close()

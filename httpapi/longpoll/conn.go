@@ -13,40 +13,40 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// conn is a connection in the lot. Either a watch is served on it, and what it
-// says is for its watcher to decide, or it is the client's turn to ask.
-//
-// As long as it is in the lot and no request of it is being served, one goroutine
-// listens to the client (listen.go).
+// conn is a connection in the pool. It either serves a watch or is idle, waiting for the next
+// request. In both states one goroutine runs readLoop, except while a worker handles a request.
 type conn struct {
 	pool      *Pool
 	net       net.Conn
 	raw       syscall.RawConn // nil if net has none
-	tls       *tlsconn.Conn   // net, if it is encrypted; with neither raw nor tls everything is written slowly
-	remote    string          // its address, once it is known
+	tls       *tlsconn.Conn   // net, if it is encrypted; without raw and tls, every write blocks
+	remote    string          // the client's address; set at the first request
 	chunked   bool            // HTTP/1.1; otherwise the end of the connection ends the body
 	keepAlive bool            // another request may follow
 
-	// Owned by the goroutine that listens.
+	// Owned by readLoop: the results of readNow.
 	in       *buffer
 	inErr    error
-	readable func(fd uintptr) bool // c.readNow, made once
+	readable func(fd uintptr) bool // c.readNow, bound once to save an allocation
 
-	// mu is held while something is written, but not by writeSlowly. It is
-	// taken before a hub's lock.
+	// mu guards the fields below. It is held during non-blocking writes, but not during
+	// those of writeBlocking.
+	//
+	// Lock order: conn.mu, then the locks of package watch, then sendQueue.mu. Pool.mu is also
+	// taken after conn.mu.
 	mu           sync.Mutex
-	watcher      *watch.Watcher // nil when it is the client's turn
+	watcher      *watch.Watcher // nil while the connection is idle
 	stream       bool
-	blocked      bool   // writeSlowly is at work and nobody else may write
-	disconnected bool   // the client has left, and nobody listens any more
-	pipelined    []byte // what came before the answer to the last request was complete
+	blocked      bool   // writeBlocking is running and is the only writer
+	disconnected bool   // the client has left and readLoop has ended
+	pipelined    []byte // bytes received before the current response was complete
 
-	// Guarded by lot.queue.mu.
+	// Guarded by pool.queue.mu.
 	queued bool
 	next   *conn
 }
 
-// newConn puts nc, which has been counted, into the lot.
+// newConn adds nc to the pool. The caller must have called reserve.
 func (p *Pool) newConn(nc net.Conn) *conn {
 	c := &conn{pool: p, net: nc}
 	c.readable = c.readNow
@@ -60,7 +60,7 @@ func (p *Pool) newConn(nc net.Conn) *conn {
 	return c
 }
 
-// hijack takes r's connection from net/http when the head is written.
+// hijack sends the response header and moves r's connection from net/http to the pool.
 func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	client := http.NewResponseController(w)
 	if r.ContentLength != 0 {
@@ -72,13 +72,13 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	}
 	nc, rw, err := client.Hijack()
 	if err != nil {
-		p.config.Logger.Error().Err(err).Msg("a watch cannot wait")
+		p.config.Logger.Error().Err(err).Msg("cannot take over the connection of a watch")
 		return nil, err
 	}
 	var pipelined []byte
 	if n := rw.Reader.Buffered(); n > 0 {
 		pipelined, _ = rw.Peek(n)
-		pipelined = bytes.Clone(pipelined) // and not all of the buffer
+		pipelined = bytes.Clone(pipelined) // do not keep net/http's buffer alive
 	}
 	if bc := bufferedConnOf(nc); bc != nil {
 		nc, pipelined = bc.Conn, append(pipelined, bc.buffered...)
@@ -93,7 +93,7 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 	return c, nil
 }
 
-// park begins a watch. What is in head goes before its events.
+// park starts serving a watch. head, if not nil, is sent before the events and then released.
 func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +103,7 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	defer head.release()
 	c.watcher, c.stream = watcher, stream
 	c.pool.watches.Add(1)
-	if c.pool.closing.Load() { // end may have been here before
+	if c.pool.closing.Load() { // Close may already have passed this connection
 		watcher.Close()
 	}
 	c.pool.running.Add(1)
@@ -111,7 +111,7 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	c.deliverLocked(head)
 }
 
-// end ends the watch or, if there is none, makes whoever listens give up.
+// end ends the watch or, on an idle connection, interrupts readLoop.
 func (c *conn) end() {
 	c.mu.Lock()
 	w := c.watcher
@@ -120,17 +120,17 @@ func (c *conn) end() {
 	}
 	c.mu.Unlock()
 	if w != nil {
-		w.Close() // which wakes c: a sender ends the answer
+		w.Close() // wakes c, and a sender finishes the response
 	}
 }
 
-// close ends the connection. It may be called more than once.
+// close closes the connection and removes it from the pool. It may be called more than once.
 func (c *conn) close() {
 	_ = c.net.Close()
 	c.pool.remove(c)
 }
 
-// finishLocked is called when the answer is complete: it is the client's turn.
+// finishLocked is called when the response is complete. It closes the connection or makes it idle.
 func (c *conn) finishLocked() {
 	c.watcher = nil
 	c.pool.watches.Add(-1)
@@ -138,13 +138,13 @@ func (c *conn) finishLocked() {
 	case !c.keepAlive || c.disconnected || c.pool.closing.Load():
 		c.close()
 	case c.pipelined != nil:
-		_ = c.net.SetReadDeadline(time.Unix(1, 0)) // who listens has the next request already
+		_ = c.net.SetReadDeadline(time.Unix(1, 0)) // interrupt readLoop: the next request is here
 	default:
 		_ = c.net.SetReadDeadline(time.Now().Add(c.pool.config.IdleTimeout))
 	}
 }
 
-// abortLocked gives up a client that cannot be written to.
+// abortLocked ends the watch and closes the connection, without finishing the response.
 func (c *conn) abortLocked() {
 	if c.watcher != nil {
 		c.watcher.Close()
@@ -154,7 +154,7 @@ func (c *conn) abortLocked() {
 	c.close()
 }
 
-// recoverLocked keeps a panic to the connection it came from.
+// recoverLocked recovers from a panic and aborts only this connection. It must be deferred.
 func (c *conn) recoverLocked() {
 	cause := recover()
 	if cause == nil {

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// batchBytes is about how much is written at once.
+// batchBytes is the approximate size of one write.
 const batchBytes = 64 << 10
 
-// maxCopiedBytes is the longest event that is copied, so that a small one is
-// written together with what stands around it.
+// maxCopiedBytes is the largest event that is copied into the buffer, so that it is sent in one
+// write with its framing.
 const maxCopiedBytes = 16 << 10
 
-// watchState is how a watch goes on after what has been gathered is written.
+// watchState is the state of a watch once the gathered events are written.
 type watchState uint8
 
 const (
-	stateWaiting watchState = iota // for its watcher to wake it
-	stateMore                      // there may be more at once
-	stateDone                      // the answer is complete
+	stateWaiting watchState = iota // the watcher will call Wake
+	stateMore                      // more events may be available now
+	stateDone                      // the response is complete
 )
 
-// deliver sends what the watcher has, using b.
+// deliver sends the available events, with b as scratch space.
 func (c *conn) deliver(b *buffer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -32,8 +32,8 @@ func (c *conn) deliver(b *buffer) {
 	}
 }
 
-// deliverLocked sends b and then what the watcher has. It does not wait for
-// the client.
+// deliverLocked sends the content of b and then the available events. It never waits for the
+// client: if the socket is full, writeBlocking takes over.
 func (c *conn) deliverLocked(b *buffer) {
 	defer c.recoverLocked()
 	next := c.gatherLocked(b)
@@ -51,18 +51,18 @@ func (c *conn) deliverLocked(b *buffer) {
 	}
 }
 
-// continueLocked is called when what was gathered is written.
+// continueLocked acts on the state of the watch after a complete write.
 func (c *conn) continueLocked(next watchState) {
 	switch next {
 	case stateWaiting:
 	case stateMore:
-		c.Wake() // after the others
+		c.Wake() // requeue behind the other connections
 	case stateDone:
 		c.finishLocked()
 	}
 }
 
-// gatherLocked adds the events that are there to b.
+// gatherLocked appends available events to b, up to about batchBytes.
 func (c *conn) gatherLocked(b *buffer) watchState {
 	for len(b.b) < batchBytes {
 		e, err := c.watcher.Poll(c)
@@ -89,11 +89,11 @@ func (c *conn) gatherLocked(b *buffer) watchState {
 
 var (
 	lastChunk           = []byte("0\r\n\r\n")
-	lineEndAndLastChunk = []byte("\r\n0\r\n\r\n") // both
+	lineEndAndLastChunk = []byte("\r\n0\r\n\r\n")
 )
 
-// addEvent adds an event to b, as a chunk unless the client is too old for
-// those, and the end of the answer if that is next.
+// addEvent appends an event to b, as a chunk unless the client uses HTTP/1.0. If next is stateDone,
+// it appends the last chunk too.
 func (c *conn) addEvent(b *buffer, event []byte, next watchState) {
 	var tail []byte
 	if c.chunked {
@@ -112,13 +112,14 @@ func (c *conn) addEvent(b *buffer, event []byte, next watchState) {
 	b.b = append(b.b, tail...)
 }
 
-// writeBlocking writes rest, some of which may be the end of event, to a client that does not read
-// fast enough, and goes on until it has caught up. The client has some time for
-// each batch, but once the hub has given it up no more than for one, and less when
-// too much is kept for such clients. Nothing but the batch is kept for it.
+// writeBlocking serves a slow client on a goroutine of its own, until the client has caught up. It
+// first writes rest, which may point into the shared slice event.
+//
+// Only the current batch is held in memory. Each batch gets WriteTimeout, but the deadline is no
+// longer extended once the hub has dropped the watcher, and stalledWrites may shorten it.
 func (c *conn) writeBlocking(rest net.Buffers, event []byte, next watchState) {
 	defer c.pool.running.Done()
-	ended := c.watcher.Ended() // nobody changes c.watcher while c.slow
+	ended := c.watcher.Ended() // c.watcher does not change while c.blocked
 	var b buffer
 	for dropped := false; ; dropped = isClosed(ended) {
 		if !dropped {
@@ -136,8 +137,8 @@ func (c *conn) writeBlocking(rest net.Buffers, event []byte, next watchState) {
 	}
 }
 
-// nextBatch is called by writeSlowly when it has written what it had. If b is
-// still empty then, writeSlowly has done its work.
+// nextBatch handles the result of a blocking write and gathers more events into b. If b stays
+// empty, writeBlocking must return.
 func (c *conn) nextBatch(b *buffer, next watchState, err error) watchState {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -62,7 +62,7 @@ func (t *transfer) run(poll func(func(uintptr) bool) error, p []byte) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.p, t.n = p, 0
-	_ = poll(t.try) // the connection's own method meets the same error
+	_ = poll(t.try) // the caller falls back to net.Conn, which reports the error
 	t.p = nil
 	return max(t.n, 0)
 }

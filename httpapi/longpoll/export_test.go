@@ -1,4 +1,4 @@
 package longpoll
 
-// Connections returns how many connections are in the lot.
+// Connections returns the number of connections in the pool.
 func (p *Pool) Connections() int { return len(p.all()) }

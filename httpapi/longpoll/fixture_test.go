@@ -27,8 +27,7 @@ import (
 // testTimeout bounds every wait.
 const testTimeout = time.Minute
 
-// fixture is a server whose watches park: a real store, a real hub, and a
-// handler that answers everything else with what it was asked.
+// fixture is a server with a pool, a real store and a real hub.
 type fixture struct {
 	t       *testing.T
 	hub     *watch.Hub
@@ -43,14 +42,14 @@ type fixture struct {
 	index uint64
 }
 
-// transport is how connections come to the lot.
+// transport is how connections reach the pool.
 type transport string
 
 const (
-	intercepted transport = "intercepted" // at once
+	intercepted transport = "intercepted" // through Intercept
 	hijacked    transport = "hijacked"    // from net/http
-	bare        transport = "bare"        // at once, and it cannot see what they are made of
-	encrypted   transport = "encrypted"   // at once, over TLS
+	bare        transport = "bare"        // through Intercept, without access to the socket
+	encrypted   transport = "encrypted"   // through Intercept, over TLS
 )
 
 var transports = []transport{intercepted, hijacked, bare, encrypted}
@@ -116,7 +115,7 @@ func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	return s
 }
 
-// close ends the server and sees to it that nothing is left.
+// close stops the server and checks for leaks.
 func (s *fixture) close(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
@@ -158,8 +157,8 @@ func (l bareListener) Accept() (net.Conn, error) {
 	return struct{ net.Conn }{c}, nil
 }
 
-// handle watches the path if wait=true, panics at /panic, reads no body at
-// /refused, and otherwise says what it was asked.
+// handle watches the path if wait=true, panics at /panic, reads no body at /refused, and otherwise
+// echoes the request.
 func (s *fixture) handle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Date", "now")
 	q := r.URL.Query()
@@ -216,7 +215,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// client is one connection to a stand.
+// client is one connection to a fixture.
 type client struct {
 	t *testing.T
 	net.Conn
@@ -246,7 +245,7 @@ func (c *client) send(text string) {
 	}
 }
 
-// expect reads as much as want is long, which it must be.
+// expect reads len(want) bytes and compares them with want.
 func (c *client) expect(want string) {
 	c.t.Helper()
 	got := make([]byte, len(want))
@@ -256,7 +255,7 @@ func (c *client) expect(want string) {
 	}
 }
 
-// expectEnd reads the connection's end.
+// expectEnd expects EOF.
 func (c *client) expectEnd() {
 	c.t.Helper()
 	if rest, err := io.ReadAll(c.r); err != nil || len(rest) > 0 {
@@ -282,7 +281,7 @@ func get(target string, headers ...string) string {
 
 func chunk(text string) string { return fmt.Sprintf("%x\r\n%s\r\n", len(text), text) }
 
-// echoResponse is the answer to a request that is no watch.
+// echoResponse returns the expected response to a request that is not a watch.
 func echoResponse(method, path, body string) string {
 	text := fmt.Sprintf("%s %s %s\n", method, path, body)
 	return fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\nDate: now\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n%s", len(text), text)

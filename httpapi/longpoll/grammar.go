@@ -2,17 +2,16 @@ package longpoll
 
 import "bytes"
 
-// The grammar of the requests that are served here. It is closed: whatever it does not
-// name is for net/http to take or to refuse.
+// This file recognizes the requests that the pool may serve itself. Anything outside this grammar
+// is left to net/http.
 //
 //	request = "GET /" target "wait=true" target " HTTP/1.1" CRLF *( name ": " value CRLF ) CRLF
-//	target  = printable ASCII but for blanks and "#"
-//	name    = letters, digits and "-", and no name that says how long the
-//	          request is, or asks for more than an answer
-//	value   = printable ASCII that neither begins nor ends with a blank
+//	target  = printable ASCII except space and "#"
+//	name    = letters, digits and "-"; none of specialHeaders
+//	value   = printable ASCII without leading or trailing space
 //
-// with one Host, whose value is a name or an address, perhaps with a port.
-// net/http understands all of these, and in one way only (FuzzPlainWatch).
+// There must be exactly one Host, a name or an address with an optional port, and Connection may
+// only be keep-alive. FuzzPlainWatch checks that net/http's server parses these requests alike.
 var (
 	get     = []byte("GET /")
 	wait    = []byte("wait=true")
@@ -22,14 +21,14 @@ var (
 	host      = []byte("host")
 	keepAlive = []byte("keep-alive")
 
-	// specialHeaders are headers that make net/http do something.
+	// specialHeaders change how net/http frames or handles a request.
 	specialHeaders = [...][]byte{
 		[]byte("content-length"), []byte("transfer-encoding"), []byte("te"), []byte("trailer"),
 		[]byte("expect"), []byte("upgrade"), []byte("http2-settings"), []byte("proxy-connection"),
 	}
 )
 
-// isPlainWatch reports whether text is the head of such a request, and nothing else.
+// isPlainWatch reports whether text is exactly one request of the grammar above.
 func isPlainWatch(text []byte) bool {
 	line, rest, ok := bytes.Cut(text, lineEnd)
 	target, isGet := bytes.CutPrefix(line, get)
@@ -74,7 +73,7 @@ func isPlainHeader(name, value []byte) bool {
 	return true
 }
 
-// What a byte may be part of.
+// Character classes: the parts of a request in which a byte is allowed.
 const (
 	inTarget uint8 = 1 << iota
 	inName

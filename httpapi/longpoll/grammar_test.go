@@ -15,11 +15,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// referenceServer is net/http's server, asked what it makes of some bytes.
+// referenceServer shows how net/http's server parses a sequence of bytes.
 type referenceServer struct {
 	listener *handoffListener
-	served   []*http.Request // of the connection at hand
-	closed   chan struct{}   // a connection is done with
+	served   []*http.Request // on the current connection
+	closed   chan struct{}   // signals the end of a connection
 }
 
 func newReferenceServer(tb testing.TB) *referenceServer {
@@ -55,7 +55,7 @@ func (ref *referenceServer) requests(text []byte) []*http.Request {
 	return ref.served
 }
 
-// scriptedConn is a connection on which text comes and then the end.
+// scriptedConn is a connection that returns text and then EOF.
 type scriptedConn struct{ text *bytes.Reader }
 
 func (s *scriptedConn) Read(p []byte) (int, error)       { return s.text.Read(p) }
@@ -67,7 +67,7 @@ func (s *scriptedConn) SetDeadline(time.Time) error      { return nil }
 func (s *scriptedConn) SetReadDeadline(time.Time) error  { return nil }
 func (s *scriptedConn) SetWriteDeadline(time.Time) error { return nil }
 
-// parsedRequest is what a handler can know of a request.
+// parsedRequest is the part of a request that a handler can see.
 type parsedRequest struct {
 	Method, URI, Proto, Host, Path, Query string
 	Header, Trailer                       http.Header
@@ -85,8 +85,8 @@ func parsedRequestOf(r *http.Request) parsedRequest {
 	}
 }
 
-// compare fails if text is served here and net/http would not serve it, or
-// find anything else in it. It reports whether text is served here.
+// compare reports whether the pool accepts text. If so, it fails the test unless net/http parses
+// text as the same single request.
 func (ref *referenceServer) compare(t *testing.T, text []byte) (here bool) {
 	t.Helper()
 	l := &Pool{config: Config{Context: context.Background()}}
@@ -106,7 +106,7 @@ func (ref *referenceServer) compare(t *testing.T, text []byte) (here bool) {
 
 const plain = "GET /v2/keys/a?wait=true&waitIndex=7 HTTP/1.1\r\nHost: localhost:2379\r\nUser-Agent: curl/8.5.0\r\nAccept: */*\r\n\r\n"
 
-// fragments are what trouble is made of.
+// fragments are strings that tend to confuse HTTP parsers.
 var fragments = []string{
 	"\r\n", "\n", "\r", " ", "\t", ":", ": ", " :", "\x00", "\x7f", "\x80", "é", "%", "%zz", "%0a", "#", "?", "//", "&", ";", "0", "44", ",", "\"", "\\", "_",
 	"Host: y\r\n", "Host:\r\n", "host: x y\r\n", "Content-Length: 44\r\n", "Content-Length : 44\r\n", "Content-Length: 0\r\n", "Content-Length:\r\n",
@@ -125,9 +125,9 @@ func mutate(r *rand.Rand, text []byte) []byte {
 		}
 		piece := []byte(fragments[r.IntN(len(fragments))])
 		switch r.IntN(4) {
-		case 0: // instead of what is there
+		case 0: // overwrite
 			text = slices.Replace(text, i, min(len(text), i+len(piece)), piece...)
-		case 1: // less
+		case 1: // delete
 			text = slices.Delete(text, i, min(len(text), i+1+r.IntN(3)))
 		default:
 			text = slices.Insert(text, i, piece...)
@@ -136,8 +136,8 @@ func mutate(r *rand.Rand, text []byte) []byte {
 	return text
 }
 
-// A request is served here only if net/http understands it in the same way. These are the same
-// requests each time; FuzzPlainWatch looks for others.
+// The pool accepts a request only if net/http parses it identically. The seed is fixed;
+// FuzzPlainWatch tries other inputs.
 func TestPlainWatchMeansTheSame(t *testing.T) {
 	ref := newReferenceServer(t)
 	r := rand.New(rand.NewPCG(1, 2))

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// handoffListener is a net.Listener of connections whose next request is not for the lot.
+// handoffListener is the net.Listener through which connections pass from the pool to net/http.
 type handoffListener struct {
 	conns  chan net.Conn
 	done   chan struct{} // closed by Close
@@ -35,10 +35,10 @@ func (h *handoffListener) Close() error {
 
 func (h *handoffListener) Addr() net.Addr { return &net.UnixAddr{Name: "parked", Net: "unix"} }
 
-// handOff gives the connection away, with what has been read of its next request.
+// handOff passes the connection to net/http, with the bytes already read from it.
 func (c *conn) handOff(read []byte) {
 	c.pool.remove(c)
-	_ = c.net.SetReadDeadline(time.Time{}) // a replay begins without
+	_ = c.net.SetReadDeadline(time.Time{}) // a new bufferedConn assumes no deadline
 	bc := &bufferedConn{Conn: c.net, buffered: append([]byte(nil), read...), writeTimeout: c.pool.config.WriteTimeout}
 	bc.direct.use(c.raw)
 	select {
@@ -48,7 +48,7 @@ func (c *conn) handOff(read []byte) {
 	}
 }
 
-// bufferedConnOf returns the replay that handOver gave to net/http as nc, nil if it did not.
+// bufferedConnOf unwraps nc to the bufferedConn that handOff made, or returns nil.
 func bufferedConnOf(nc net.Conn) *bufferedConn {
 	if wrapper, ok := nc.(interface{ Unwrap() net.Conn }); ok {
 		nc = wrapper.Unwrap()

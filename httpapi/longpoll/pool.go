@@ -18,47 +18,45 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Config is what a Lot needs to know. All of it must be set.
+// Config configures a Pool. All fields are required.
 type Config struct {
-	// Handler serves the requests that come on parked connections. It must be
-	// free of effects for a GET that it does not park, which is served twice.
+	// Handler serves the requests that look like watches, as trials; see IsTrial. A GET that it
+	// does not park is served twice, and so must have no side effects.
 	Handler http.Handler
 
 	// Context is the parent of those requests' contexts.
 	Context context.Context
 
-	// Encode returns an event as it is sent.
+	// Encode returns the wire form of an event.
 	Encode func(*store.Event) []byte
 
-	// WriteTimeout is how long a client may take over one event or, if they
-	// are small, over 64 KiB of them. On the connections of Listener it
-	// limits every write that has no deadline.
+	// WriteTimeout is how long a client may take to read one large event, or 64 KiB of small ones.
+	// On the connections of Listener it limits every write that has no deadline.
 	WriteTimeout time.Duration
 
-	// MaxStalled is how many bytes may be kept for clients that do not take what
-	// is sent to them. Those beyond it do not have all of WriteTimeout.
+	// MaxStalled is how many bytes may be buffered for all clients that do not read. Above it,
+	// those that have stalled longest are disconnected before WriteTimeout.
 	MaxStalled int64
 
-	// HeaderTimeout is how long a new connection may stay without a request,
-	// IdleTimeout how long one that has had its answer.
+	// HeaderTimeout is how long a connection may wait for its first request, and
+	// IdleTimeout for each later one.
 	HeaderTimeout, IdleTimeout time.Duration
 
 	Logger zerolog.Logger
 }
 
-// Pool keeps the connections of watches that wait. Its methods may be called
-// from many goroutines at once.
+// Pool holds the connections of waiting watches. It is safe for concurrent use.
 type Pool struct {
 	config  Config
 	handoff *handoffListener
 	closing atomic.Bool  // set under mu
 	watches atomic.Int64 // connections that have a watcher
 
-	// running counts the connections and the goroutines that serve them. Only
-	// who is counted already adds to it, but for enter.
+	// running counts the connections and the goroutines that serve them. Except in reserve, Add is
+	// called only on behalf of something already counted, so it cannot race with Wait.
 	running sync.WaitGroup
 
-	mu    sync.Mutex // taken after conn.mu where both are held
+	mu    sync.Mutex // guards conns; taken after conn.mu
 	conns map[*conn]struct{}
 
 	queue   sendQueue
@@ -66,8 +64,8 @@ type Pool struct {
 	workers *workers
 }
 
-// New returns an empty Lot. An http.Server has to serve its Listener and, to
-// be of most use, what it listens on through Admit.
+// New returns an empty Pool. The caller must serve its Listener with an http.Server, and should
+// wrap that server's other listeners with Intercept.
 func New(c Config) *Pool {
 	return &Pool{
 		config:  c,
@@ -79,15 +77,15 @@ func New(c Config) *Pool {
 	}
 }
 
-// Watches returns how many watches are open in the lot.
+// Watches returns the number of parked watches.
 func (p *Pool) Watches() int { return int(p.watches.Load()) }
 
-// Listener returns the connections whose next request is not for the lot.
+// Listener returns the listener of the connections that the pool hands off to net/http.
 func (p *Pool) Listener() net.Listener { return p.handoff }
 
-// Intercept returns a listener that lets the connections of from into the lot,
-// and returns none but its errors. Those who begin with a watch, thousands of
-// them perhaps at once after a restart, so never cost what net/http needs.
+// Intercept returns a listener that moves every connection of from into the pool; its Accept
+// returns only errors. A connection that starts with a watch then never needs net/http's memory,
+// which matters when thousands reconnect after a restart.
 func (p *Pool) Intercept(from net.Listener) net.Listener { return &interceptListener{from, p} }
 
 type interceptListener struct {
@@ -105,18 +103,17 @@ func (l *interceptListener) Accept() (net.Conn, error) {
 			_ = nc.Close()
 			continue
 		}
-		_ = nc.SetReadDeadline(time.Now().Add(l.pool.config.HeaderTimeout)) // before Close may shorten it
+		_ = nc.SetReadDeadline(time.Now().Add(l.pool.config.HeaderTimeout)) // before newConn: Close may shorten it
 		c := l.pool.newConn(nc)
-		c.chunked, c.keepAlive = true, true // as far as requests are served here
+		c.chunked, c.keepAlive = true, true // true of every plain watch
 		l.pool.running.Add(1)
 		go c.readLoop()
 	}
 }
 
-// Park answers r with status 200, the headers that w has, and the events of
-// watcher: with one event or, if stream is set, with all until the client goes
-// or the watcher is ended. It closes the watcher. It returns at once, usually
-// before any event has come; the handler must return then, too.
+// Park responds to r with status 200, the headers of w, and the events of watcher: the first event
+// or, if stream is set, all events until the client leaves or the watcher ends. It takes ownership
+// of watcher. It does not wait for events, and the handler must return right after it.
 func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watcher, stream bool) {
 	if trial := trialWriterOf(w); trial != nil {
 		trial.park(watcher, stream)
@@ -146,10 +143,9 @@ func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watch
 
 var chunkedEncoding = []string{"chunked"}
 
-// respondNow answers with e, or with nothing if it is nil, and leaves the
-// connection where it is.
+// respondNow responds through net/http with e, or with an empty body if e is nil.
 func (p *Pool) respondNow(w http.ResponseWriter, e *store.Event) {
-	w.Header()["Transfer-Encoding"] = chunkedEncoding // or net/http would count
+	w.Header()["Transfer-Encoding"] = chunkedEncoding // otherwise net/http sets Content-Length
 	w.WriteHeader(http.StatusOK)
 	if e == nil {
 		return
@@ -158,18 +154,18 @@ func (p *Pool) respondNow(w http.ResponseWriter, e *store.Event) {
 	if len(body) > batchBytes {
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(p.config.WriteTimeout))
 	}
-	_, _ = w.Write(body) // a client that is gone is of no interest
+	_, _ = w.Write(body) // fails only if the client is gone
 }
 
-// logFailure says why a watch ends, unless that is to be expected.
+// logFailure logs an unexpected error of a watcher.
 func (p *Pool) logFailure(err error) {
 	if err != nil && !errors.Is(err, watch.ErrEnded) {
 		p.config.Logger.Warn().Err(err).Msg("a watch failed")
 	}
 }
 
-// Close ends all watches, closes their connections and waits until that is
-// done. When ctx ends first, what is left is cut off and the error is ctx's.
+// Close ends all watches, closes all connections and waits for their goroutines. If ctx ends first,
+// it aborts the pending writes and returns ctx's error.
 func (p *Pool) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.closing.Store(true)
@@ -202,7 +198,7 @@ func (p *Pool) all() []*conn {
 	return slices.Collect(maps.Keys(p.conns))
 }
 
-// reserve counts one more connection, if the lot is still open.
+// reserve counts a new connection in p.running. It reports false if the pool is closing.
 func (p *Pool) reserve() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,7 +209,7 @@ func (p *Pool) reserve() bool {
 	return true
 }
 
-// remove takes c off the lot. Nothing happens the second time.
+// remove takes c out of the pool. It may be called more than once.
 func (p *Pool) remove(c *conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

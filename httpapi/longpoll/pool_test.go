@@ -14,10 +14,9 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// A conversation is what a client sends (> …) and gets (< …) to the byte, and
-// what happens in between: "set" writes the next value to /a, "wait n" waits
-// until n watchers are there, "half" ends what the client has to say, and "end"
-// is the connection's end.
+// conversations are scripts for one connection. "> …" sends bytes and "< …" expects them. "set"
+// writes the next value to /a, "wait n" waits for n watchers, "half" half-closes the connection,
+// and "end" expects EOF.
 var conversations = map[string][]string{
 	"a long poll and another": {
 		"> " + get("/a?wait=true"), "< " + chunkedHead, "set", "< " + chunk("4 v4\n") + lastChunk, "wait 0",
@@ -146,8 +145,8 @@ func TestConversations(t *testing.T) {
 	}
 }
 
-// A client that is refused while it still sends gets to read why, whatever its
-// connection has been before.
+// A client that is refused while it still sends can read the response, also on a connection that
+// was parked before.
 func TestRefusedWhileSending(t *testing.T) {
 	for _, by := range []transport{intercepted, hijacked} {
 		t.Run(string(by), func(t *testing.T) {
@@ -166,8 +165,8 @@ func TestRefusedWhileSending(t *testing.T) {
 	}
 }
 
-// One connection for hundreds of watches and other requests misses nothing
-// and gets nothing twice while somebody writes.
+// Hundreds of watches on one connection, mixed with other requests and concurrent writes, neither
+// miss nor repeat an event.
 func TestOneConnection(t *testing.T) {
 	const writes = 500
 	s := newFixture(t, longpoll.Config{}, intercepted)
@@ -203,7 +202,7 @@ func TestEventWhileParking(t *testing.T) {
 	}
 }
 
-// Thousands wait, get their event, and leave nothing behind.
+// Many parked watches get their events and leak no goroutines.
 func TestManyWatches(t *testing.T) {
 	const clients = 2000
 	s := newFixture(t, longpoll.Config{}, intercepted)
@@ -241,7 +240,7 @@ func stacks() string {
 	return string(text[:runtime.Stack(text, true)])
 }
 
-// A connection without a request ends, and one that waits does not.
+// The idle timeout closes an idle connection, but not one with a watch.
 func TestIdleTimeout(t *testing.T) {
 	const limit = time.Second // in which the next request has to come, on a busy machine too
 	s := newFixture(t, longpoll.Config{IdleTimeout: limit}, intercepted)
@@ -263,7 +262,7 @@ func TestIdleTimeout(t *testing.T) {
 	patient.expectEnd()
 }
 
-// A connection that never asks for anything ends as soon as net/http's would.
+// A connection that sends nothing is closed after the header timeout.
 func TestNoRequest(t *testing.T) {
 	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {
@@ -272,7 +271,7 @@ func TestNoRequest(t *testing.T) {
 	}
 }
 
-// Half a request after a watch has as much time as half a first request.
+// An incomplete request after a watch times out like an incomplete first request.
 func TestHalfARequest(t *testing.T) {
 	s := newFixture(t, longpoll.Config{HeaderTimeout: time.Second}, intercepted)
 	c := s.dial(t)
@@ -297,7 +296,7 @@ func TestHalfARequest(t *testing.T) {
 	}
 }
 
-// Close ends what waits with an empty body and cuts what is idle.
+// Close ends watches with an empty body, and closes idle connections.
 func TestClose(t *testing.T) {
 	s := newFixture(t, longpoll.Config{}, intercepted)
 	var waiting []*client
@@ -325,7 +324,7 @@ func TestClose(t *testing.T) {
 	s.awaitWatchers(t, 0)
 }
 
-// Close comes while clients park and come back: everybody gets an end.
+// Close ends all connections while clients are busy watching again and again.
 func TestCloseUnderLoad(t *testing.T) {
 	for range 20 {
 		s := newFixture(t, longpoll.Config{}, intercepted)
@@ -365,7 +364,7 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// A panic of a sender costs its connection and nothing else.
+// A panic in a sender closes only the affected connection.
 func TestPanicWhileSending(t *testing.T) {
 	s := newFixture(t, longpoll.Config{Encode: func(e *store.Event) []byte {
 		if e.Node.Value == "bad" {
@@ -385,7 +384,7 @@ func TestPanicWhileSending(t *testing.T) {
 	s.awaitWatchers(t, 0)
 }
 
-// A watcher that has to look back again, because a snapshot came, does so.
+// A parked watcher catches up from the history after a snapshot.
 func TestCatchUpWhileParked(t *testing.T) {
 	s := newFixture(t, longpoll.Config{}, intercepted)
 	c := s.dial(t)

@@ -6,13 +6,11 @@ import (
 	"syscall"
 )
 
-// maxPipelined is how much a client may send before the answer to its watch is
-// complete: some next requests. All of it is read, because the end of a
-// connection is only seen behind what came before it.
+// maxPipelined is how many bytes a client may send while its watch waits. They must be read and
+// buffered, because a disconnect is only visible after them.
 const maxPipelined = 16 << 10
 
-// readLoop waits for the client to leave or to say something, until there is a
-// request to serve.
+// readLoop reads from the client until it disconnects or there is a request to serve.
 func (c *conn) readLoop() {
 	defer c.pool.running.Done()
 	for {
@@ -23,8 +21,7 @@ func (c *conn) readLoop() {
 	}
 }
 
-// handleRead deals with what the client said, or with the end of the connection or
-// of the time it had, and reports whether there is more to listen for.
+// handleRead processes the result of one read, and reports whether readLoop should continue.
 func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -37,13 +34,13 @@ func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 		c.pipelined = append(c.pipelined, in.b...)
 		in.release()
 	default:
-		in.release() // nobody will answer
+		in.release() // the connection closes after this response
 	}
 	switch {
 	case c.watcher != nil && (err != nil || len(c.pipelined) > maxPipelined):
-		// What it asked for behind a watch that it did not wait for is not done.
+		// Requests pipelined behind an abandoned watch are dropped.
 		c.disconnected, c.pipelined = true, nil
-		c.watcher.Close() // which wakes c: a sender ends the answer
+		c.watcher.Close() // wakes c, and a sender finishes the response
 		return false
 	case c.watcher != nil:
 		return true
@@ -56,8 +53,7 @@ func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 	return false
 }
 
-// read waits until there is something to read and returns it. While it waits
-// there is no buffer.
+// read waits for data and returns it. It holds no buffer while it waits.
 func (c *conn) read() (*buffer, error) {
 	if c.tls != nil {
 		return c.readTLS()
@@ -76,8 +72,8 @@ func (c *conn) read() (*buffer, error) {
 	return in, err
 }
 
-// readNow reads what there is. It reports false if that is nothing, and the
-// end of the connection as io.EOF.
+// readNow is the callback for syscall.RawConn.Read. It reports false if no data is available, and
+// otherwise sets c.in or c.inErr.
 func (c *conn) readNow(fd uintptr) bool {
 	b := takeBuffer()
 	n, err := ignoringInterrupts(receive, fd, b.b[:cap(b.b)])

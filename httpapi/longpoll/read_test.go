@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/longpoll"
 )
 
-// A client that leaves is noticed, whatever it has sent after its request and
-// however it leaves: neither its watcher nor its connection stays.
+// A disconnect frees the watcher and the connection, whatever the client has sent after its request
+// and however it disconnects.
 func TestClientLeaves(t *testing.T) {
 	said := map[string]string{
 		"nothing":           "",
@@ -34,7 +34,7 @@ func TestClientLeaves(t *testing.T) {
 					c.send(get("/a?wait=true"))
 					c.expect(chunkedHead)
 					s.awaitWatchers(t, 1)
-					_, _ = c.Write([]byte(text)) // fails when the server has had enough
+					_, _ = c.Write([]byte(text)) // fails if the server has closed the connection
 					leave(c.tcp)
 					eventually(t, fmt.Sprintf("nobody is there after %s and a %s", what, how), func() bool {
 						return s.hub.Watchers() == 0 && s.pool.Connections() == 0
@@ -45,7 +45,7 @@ func TestClientLeaves(t *testing.T) {
 	}
 }
 
-// What comes in pieces while a watch waits is answered after it, in order.
+// Requests that arrive in pieces during a watch are served after it, in order.
 func TestPipelinedRequestInPieces(t *testing.T) {
 	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) {

@@ -2,14 +2,15 @@ package longpoll
 
 import "sync"
 
-// sendQueue holds the connections that may have something to send, each once.
+// sendQueue is a FIFO of the connections that may have events to send. A connection is in it at
+// most once. Its lock is the last in the lock order; see conn.mu.
 type sendQueue struct {
 	mu         sync.Mutex
 	head, tail *conn // linked by conn.next
-	idle       int   // senders that are not running
+	idle       int   // how many more senders may start
 }
 
-// Wake queues c for a sender.
+// Wake implements watch.Waker. It queues c, and starts a sender unless all are running.
 func (c *conn) Wake() {
 	q := &c.pool.queue
 	q.mu.Lock()
@@ -33,8 +34,8 @@ func (c *conn) Wake() {
 // sendBatch is how many connections a sender takes from the queue at once.
 const sendBatch = 16
 
-// take moves up to len(batch) connections from the queue into it. If there
-// are none, a sender has to end.
+// take moves up to len(batch) connections from the queue into batch. If the caller is a sender and
+// gets none, it counts as stopped.
 func (q *sendQueue) take(batch []*conn, sender bool) (n int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -50,8 +51,8 @@ func (q *sendQueue) take(batch []*conn, sender bool) (n int) {
 	return n
 }
 
-// send writes what there is for a handful of connections from the queue. It
-// reports whether there were any.
+// send delivers the events of up to sendBatch queued connections. It reports whether
+// there were any.
 func (p *Pool) send(sender bool) bool {
 	var batch [sendBatch]*conn
 	n := p.queue.take(batch[:], sender)

@@ -13,10 +13,10 @@ import (
 	"github.com/witan-kv/witan/httpapi/longpoll"
 )
 
-// value is of an event that is not copied.
+// value makes an event larger than maxCopiedBytes.
 var value = strings.Repeat("x", 128<<10)
 
-// stallStream starts a stream that is not read, and writes until that stands still.
+// stallStream opens a stream that is not read, and writes events until sending blocks.
 func stallStream(t *testing.T, s *fixture) (c *client, written int) {
 	t.Helper()
 	c = s.dial(t)
@@ -30,7 +30,7 @@ func stallStream(t *testing.T, s *fixture) (c *client, written int) {
 	return c, written
 }
 
-// One who does not read holds up nobody, and gets everything, or the end.
+// A client that does not read delays no other client. Later it gets all events, or a clean end.
 func TestStalledClientBlocksNoOthers(t *testing.T) {
 	for _, by := range transports {
 		t.Run(string(by), func(t *testing.T) { checkStalledClient(t, newFixture(t, longpoll.Config{}, by)) })
@@ -61,7 +61,7 @@ func checkStalledClient(t *testing.T, s *fixture) {
 		if string(got[:n]) == want {
 			continue
 		}
-		// It was ended for being too far behind, which it is told.
+		// The stream was ended because it fell too far behind.
 		if !strings.HasPrefix(string(got[:n]), lastChunk) && !errors.Is(err, io.EOF) {
 			t.Fatalf("event %d: %.40q, %v", 4+i, got[:n], err)
 		}
@@ -71,7 +71,7 @@ func checkStalledClient(t *testing.T, s *fixture) {
 	slow.expect(chunk(fmt.Sprintf("%d caught up\n", 4+written+3)))
 }
 
-// One who never reads is cut off in time.
+// A client that never reads is disconnected after the write timeout.
 func TestWriteTimeout(t *testing.T) {
 	s := newFixture(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, intercepted)
 	s.dial(t).send(get("/a?wait=true&stream=true"))
@@ -83,7 +83,7 @@ func TestWriteTimeout(t *testing.T) {
 	eventually(t, "nobody writes to it", func() bool { return !strings.Contains(stacks(), "writeBlocking") })
 }
 
-// Those who cannot be told in time are cut off.
+// Close aborts blocked writes when its context ends.
 func TestCloseCutsOff(t *testing.T) {
 	s := newFixture(t, longpoll.Config{}, intercepted)
 	stallStream(t, s)
@@ -95,8 +95,8 @@ func TestCloseCutsOff(t *testing.T) {
 	s.awaitWatchers(t, 0)
 }
 
-// Clients that do not read large events are cut off when they are too many, long
-// before their time is up; others get theirs.
+// Above MaxStalled, clients that do not read are disconnected before the write timeout. A client
+// that reads is not affected.
 func TestMaxStalled(t *testing.T) {
 	const clients, size = 8, 8 << 20 // more than sockets take
 	s := newFixture(t, longpoll.Config{MaxStalled: 2 * size, WriteTimeout: time.Hour}, intercepted)

@@ -7,27 +7,26 @@ import (
 	"time"
 )
 
-// stalledWrites is what is kept for clients that do not take what is sent to them. When
-// it is more than limit bytes, those who have taken nothing for the longest time
-// are cut off, as they would be a little later in any case.
+// stalledWrites accounts for the memory of blocked writes. When it exceeds limit bytes, the writes
+// that have been blocked longest are made to time out early.
 type stalledWrites struct {
 	limit int64
 
 	mu     sync.Mutex
 	bytes  int64
-	order  list.List     // of *batch, the oldest first
-	events map[*byte]int // by how many batches an event is kept; it counts once
+	order  list.List     // of *stalledWrite, the oldest first
+	events map[*byte]int // reference counts of shared events, each charged once
 }
 
-// stalledWrite is what one client has still to take.
+// stalledWrite is one blocked write.
 type stalledWrite struct {
 	client net.Conn
-	own    int64  // bytes that nobody else keeps
-	event  []byte // shared with others, as a whole, however little is still to be sent
+	own    int64  // bytes that only this write holds
+	event  []byte // shared; all of it stays in memory until the write ends
 }
 
-// add notes what client has to take until release is called. The deadline of its
-// writes has been set before.
+// add registers a write until release is called. The caller must set the write deadline first, or
+// it could undo an early timeout.
 func (s *stalledWrites) add(client net.Conn, rest net.Buffers, event []byte) *list.Element {
 	w := &stalledWrite{client: client, event: event}
 	for _, part := range rest {
@@ -62,7 +61,7 @@ func (s *stalledWrites) release(e *list.Element) {
 	s.removeLocked(e)
 }
 
-// removeLocked takes e off the list. Nothing happens the second time.
+// removeLocked unregisters a write. It may be called more than once.
 func (s *stalledWrites) removeLocked(e *list.Element) {
 	w := e.Value.(*stalledWrite)
 	if w.client == nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// cutConn knows whether its writes were cut off.
+// cutConn records whether its write was made to time out.
 type cutConn struct {
 	net.Conn
 	cut bool
@@ -17,8 +17,7 @@ func (c *cutConn) SetWriteDeadline(time.Time) error {
 	return nil
 }
 
-// An event counts once however many wait for it, and as a whole; the one who has
-// taken nothing for the longest time goes first.
+// A shared event is charged once and in full. The oldest write is aborted first.
 func TestStalled(t *testing.T) {
 	s := stalledWrites{limit: 250}
 	clients := make([]cutConn, 6)
@@ -30,7 +29,7 @@ func TestStalled(t *testing.T) {
 		t.Errorf("%d bytes", s.bytes)
 	}
 	s.release(first)
-	first = s.add(&clients[0], net.Buffers{make([]byte, 10)}, nil) // it went on
+	first = s.add(&clients[0], net.Buffers{make([]byte, 10)}, nil) // its next write
 	s.release(second)
 	s.release(second)
 	if s.bytes != 10+100+50 {
@@ -40,7 +39,7 @@ func TestStalled(t *testing.T) {
 	if clients[0].cut || clients[1].cut || !clients[2].cut || clients[3].cut || s.bytes != 110 {
 		t.Errorf("%d bytes, %+v", s.bytes, clients)
 	}
-	last := s.add(&clients[4], net.Buffers{make([]byte, 1000)}, nil) // alone it may be larger
+	last := s.add(&clients[4], net.Buffers{make([]byte, 1000)}, nil) // a single write may exceed the limit
 	if !clients[0].cut || !clients[3].cut || clients[4].cut || s.bytes != 1000 {
 		t.Errorf("%d bytes, %+v", s.bytes, clients)
 	}

@@ -7,9 +7,9 @@ import (
 	"unsafe"
 )
 
-// receive and transmit read and write a socket without ever waiting. So they need
-// not tell the scheduler, which for an ordinary system call wakes its monitor
-// thread and may give the processor to another thread.
+// receive and transmit read and write a socket without blocking, so they can use raw system calls.
+// An ordinary one notifies the Go scheduler, which wakes its monitor thread and may give the
+// processor to another thread.
 func receive(fd int, p []byte) (int, error) { return socketCall(syscall.SYS_RECVFROM, fd, p, 0) }
 
 func transmit(fd int, p []byte) (int, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// serve answers the request that b begins with if it is a watch, and otherwise
-// hands the connection back to net/http.
+// serve runs the request in b as a trial if it looks like a watch. Unless that parks it, the
+// connection is handed off to net/http.
 func (c *conn) serve(b *buffer) {
 	defer b.release()
 	if r := c.pool.parseWatch(b.b); r != nil {
@@ -37,9 +37,8 @@ func (c *conn) tlsState() *tls.ConnectionState {
 	return new(c.tls.ConnectionState())
 }
 
-// parseWatch returns the request in text if text is the head of a plain
-// request that may be a watch, and nothing else. What could be understood in
-// two ways, or is only rarely seen, is left to net/http.
+// parseWatch parses text if it is exactly one plain watch request, and otherwise returns nil.
+// Ambiguous and unusual requests are left to net/http.
 func (p *Pool) parseWatch(text []byte) *http.Request {
 	if len(text) > requestBytes || !isPlainWatch(text) {
 		return nil
@@ -56,7 +55,7 @@ func (p *Pool) parseWatch(text []byte) *http.Request {
 	return r.WithContext(p.config.Context)
 }
 
-// parser is what it takes to read a request from memory.
+// parser holds the reusable readers for http.ReadRequest.
 type parser struct {
 	text bytes.Reader
 	r    *bufio.Reader
@@ -68,8 +67,8 @@ var parsers = sync.Pool{New: func() any {
 	return p
 }}
 
-// trialWriter is the http.ResponseWriter of a request on a connection of the lot.
-// All that can be done with it is to park.
+// trialWriter is the http.ResponseWriter of a trial. It can only be passed to Park; any other
+// response is discarded.
 type trialWriter struct {
 	conn   *conn
 	header http.Header
@@ -82,16 +81,16 @@ func (t *trialWriter) Header() http.Header       { return t.header }
 func (t *trialWriter) WriteHeader(int)           {}
 func (t *trialWriter) Write([]byte) (int, error) { return 0, errTrial }
 
-// IsTrial reports whether w belongs to a request that a Lot only tries to park. A
-// handler that will not call Park should return at once, above all before it
-// waits: it gets the request again from net/http.
+// IsTrial reports whether w belongs to a trial: a request that the pool runs outside net/http in
+// the hope that the handler parks it. A handler that will not call Park should return at once, and
+// must not block. It gets the request again from net/http.
 func IsTrial(w http.ResponseWriter) bool { return trialWriterOf(w) != nil }
 
 // Discarded reports, after the handler, whether the request will be served again
 // by net/http. Middleware that counts or logs requests asks this.
 func (t *trialWriter) Discarded() bool { return !t.parked }
 
-// trialWriterOf returns the answer that w wraps, if there is one.
+// trialWriterOf unwraps w to its trialWriter, or returns nil.
 func trialWriterOf(w http.ResponseWriter) *trialWriter {
 	for {
 		switch t := w.(type) {
@@ -105,28 +104,28 @@ func trialWriterOf(w http.ResponseWriter) *trialWriter {
 	}
 }
 
-// try serves r and reports whether it is parked. If not, nothing has happened.
+// try calls the handler and reports whether it parked the request. If not, nothing was sent.
 func (t *trialWriter) try(h http.Handler, r *http.Request) (parked bool) {
 	defer func() {
-		_ = recover() // what panics here will panic again, in front of net/http
+		_ = recover() // the handler will panic again under net/http
 		parked = t.parked
 	}()
 	h.ServeHTTP(t, r)
 	return t.parked
 }
 
-// park writes the head and begins the watch.
+// park sends the response header and starts the watch.
 func (t *trialWriter) park(watcher *watch.Watcher, stream bool) {
 	t.parked = true
 	head := takeBuffer()
 	head.b = append(head.b, "HTTP/1.1 200 OK\r\n"...)
-	_ = t.header.Write(head) // to memory
+	_ = t.header.Write(head) // a buffer never fails
 	if _, ok := t.header["Date"]; !ok {
 		head.b = append(head.b, "Date: "...)
 		head.b = time.Now().UTC().AppendFormat(head.b, http.TimeFormat)
 		head.b = append(head.b, lineEnd...)
 	}
 	head.b = append(head.b, "Transfer-Encoding: chunked\r\n\r\n"...)
-	_ = t.conn.net.SetReadDeadline(time.Time{}) // the client need not say anything any more
+	_ = t.conn.net.SetReadDeadline(time.Time{}) // a watch has no time limit
 	t.conn.park(head, watcher, stream)
 }

@@ -5,17 +5,16 @@ import (
 	"sync"
 )
 
-// workers are goroutines that serve requests and send events. They are kept
-// for their stacks, which have grown to what that takes: a fifth of the time
-// went into growing new ones.
+// workers is a pool of goroutines that run trials and send events. They are reused for their grown
+// stacks: with new goroutines, stack growth took a fifth of the CPU time.
 type workers struct {
-	jobs chan job      // to those who have nothing to do
-	idle chan struct{} // holds one for each of them
-	done chan struct{} // closed when none is to be kept any more
+	jobs chan job      // unbuffered; idle workers receive from it
+	idle chan struct{} // semaphore: limits the idle workers
+	done chan struct{} // closed by release
 	once sync.Once
 }
 
-// job is a request to serve or, without one, what is in the queue to send.
+// job is a request to serve. The zero job makes the worker a sender, which drains the send queue.
 type job struct {
 	conn *conn
 	in   *buffer
@@ -29,10 +28,11 @@ func newWorkers() *workers {
 	}
 }
 
-// release ends those that have nothing to do. Jobs are done all the same.
+// release stops the idle workers. Later jobs still run, on new goroutines.
 func (w *workers) release() { w.once.Do(func() { close(w.done) }) }
 
-// start has j done by somebody. It does not wait. The caller is counted in l.running.
+// start runs j on an idle worker or a new one, without blocking. The caller must be
+// counted in p.running.
 func (p *Pool) start(j job) {
 	select {
 	case p.workers.jobs <- j:
@@ -42,9 +42,9 @@ func (p *Pool) start(j job) {
 	}
 }
 
-// work does j and then what else there is, if there are not workers enough.
-// Before a request comes a handful of deliveries, or the next requests of those
-// who have had theirs would hold up those who have not.
+// work runs j and then waits for more jobs, unless enough workers are idle. Before each request it
+// sends one batch from the queue. Otherwise the next requests of clients that already have an event
+// would delay the clients that still wait for it.
 func (p *Pool) work(j job) {
 	defer p.running.Done()
 	for {

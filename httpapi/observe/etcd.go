@@ -50,7 +50,7 @@ func etcdMemberMetrics() []derived {
 	return all
 }
 
-// etcdProxyMetrics are the same for a gateway.
+// etcdProxyMetrics are the names that dashboards for etcd's proxy look for.
 func etcdProxyMetrics() []derived {
 	method := []string{"method"}
 	forwarded := func(l map[string]string) bool {

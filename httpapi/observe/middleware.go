@@ -25,7 +25,7 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := recorders.Get().(*recorder)
 		rec.ResponseWriter, rec.route, rec.method = w, routeOf(r.URL.Path), methodOf(r.Method)
-		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // it only asks
+		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // nothing is logged here
 		if rec.logged || r.Header[httpserver.HeaderRequestID] != nil {
 			rec.id = httpserver.RequestID(w, r)
 		}
@@ -83,8 +83,8 @@ func SetMethod(w http.ResponseWriter, m Method) {
 	}
 }
 
-// recorder is a ResponseWriter that remembers what was answered. It is reused,
-// so nothing may keep it after the handler has returned.
+// recorder is a ResponseWriter that records the status and size of a response. It is pooled, and
+// must not be used after the handler returns.
 type recorder struct {
 	http.ResponseWriter
 	route  int

@@ -31,7 +31,7 @@ func TestRequestMetrics(t *testing.T) {
 	for _, status := range []int{200, 201, 412} {
 		serve(o.Wrap(answer(status)), httptest.NewRequest(http.MethodPut, "/v2/keys/a", nil))
 	}
-	for i := range 50 { // what clients invent is one series
+	for i := range 50 { // unknown methods and paths share one series
 		serve(o.Wrap(answer(404)), httptest.NewRequest(fmt.Sprint("M", i), fmt.Sprint("/v2/keys", i), nil))
 	}
 	gone, cancel := context.WithCancel(t.Context())

@@ -16,7 +16,7 @@ import (
 // maxScrapes is how many requests for /metrics are served at once. More get 503.
 const maxScrapes = 8
 
-// Config is how an Observer is set up. The zero Config is valid.
+// Config configures an Observer. The zero Config is valid.
 type Config struct {
 	// Logger is the process's logger. Its level is the initial one.
 	Logger zerolog.Logger

@@ -26,7 +26,7 @@ var (
 const (
 	maxPasswordBytes = 72               // bcrypt ignores the rest
 	maxRemembered    = 1 << 14          // entries in each cache
-	maxQueueTime     = 30 * time.Second // for a turn at bcrypt
+	maxQueueTime     = 30 * time.Second // the longest wait for bcrypt
 )
 
 // Attempt is one presentation of a password.
@@ -37,8 +37,8 @@ type Attempt struct {
 	ForwardedFor   string // the client's address as a proxy tells it, or ""; it may be forged
 }
 
-// digest stands for a user, a hash and a password. Its key is secret, so the
-// time that a comparison takes tells nothing.
+// digest is a keyed hash of a user, a stored hash and a password. The key is secret, so the timing
+// of a comparison reveals nothing.
 type digest [sha256.Size]byte
 
 // Checker verifies passwords. Its methods may be called concurrently.
@@ -48,15 +48,15 @@ type Checker struct {
 	key   [16]byte
 	seed  maphash.Seed
 
-	// bcrypt runs on half of the processors at most. An address waits in one of
-	// the lanes first, so that a flood from it has one place in the queue for them.
+	// Semaphores. bcrypt runs on at most half of the processors. An attempt first acquires the lane
+	// of its address, so a flood from one address has only one waiter for processors.
 	processors chan struct{}
 	lanes      [64]chan struct{}
 
 	mu       sync.RWMutex
-	clients  map[uint64]digest // by clientOf: what it presented last, if that was right
+	clients  map[uint64]digest // by clientOf: the last attempt, if it was right
 	right    map[digest]bool
-	wrong    map[digest]bool // apart from right, which guesses must not evict
+	wrong    map[digest]bool // separate, so that guesses cannot evict from right
 	pending  map[digest]bool // charged to the throttle and not decided yet
 	throttle throttle
 }
@@ -83,8 +83,8 @@ func NewChecker(cost int) *Checker {
 	return c
 }
 
-// usable reports whether bcrypt tells a password from all others. It repeats
-// short ones with a zero byte between, so "a" and "a\x00a" have the same hash.
+// usable reports whether bcrypt can distinguish a password from all others. bcrypt repeats a short
+// password with zero bytes in between, so "a" and "a\x00a" have the same hash.
 func usable(password string) bool {
 	return len(password) <= maxPasswordBytes && strings.IndexByte(password, 0) < 0
 }
@@ -118,7 +118,7 @@ func (c *Checker) Check(ctx context.Context, a Attempt) error {
 	switch {
 	case proven:
 		return nil
-	case wrong: // no new guess: a client with an old password slows nobody down
+	case wrong: // a repeat is not charged, so an outdated client does not throttle others
 		return ErrWrong
 	}
 	return c.checkThrottled(ctx, &a, d, client)
@@ -161,7 +161,7 @@ func (c *Checker) checkThrottled(ctx context.Context, a *Attempt, d digest, clie
 	return err
 }
 
-// verify decides from the caches or, when it is the address's turn, by bcrypt.
+// verify checks the caches, and otherwise queues for bcrypt.
 func (c *Checker) verify(ctx context.Context, a *Attempt, d digest, network string) error {
 	if known, err := c.recall(d); known {
 		return err

@@ -17,7 +17,7 @@ type Conn struct {
 	socket *socket
 	owner  *Credentials
 
-	mu   sync.Mutex // held while writing
+	mu   sync.Mutex // held while writing; taken before socket.mu
 	held int        // bytes that TryWrite has encrypted but reported as not written
 }
 
@@ -72,5 +72,5 @@ func (c *Conn) Close() error {
 	if err := c.Conn.Close(); errors.Is(err, net.ErrClosed) {
 		return err
 	}
-	return nil // it is closed, even if the other side could not be told
+	return nil // the socket is closed even if close_notify was not sent
 }

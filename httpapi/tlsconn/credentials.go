@@ -50,8 +50,8 @@ type Config struct {
 	Logger zerolog.Logger
 }
 
-// Credentials are the certificates of a Config. The methods may be called from
-// many goroutines at once, except for Reload.
+// Credentials are the loaded certificates of a Config. All methods are safe for concurrent use, but
+// calls of Reload must not overlap.
 type Credentials struct {
 	config   Config
 	failures zerolog.Logger // for lines that every connection could cause
@@ -60,10 +60,10 @@ type Credentials struct {
 
 	// Owned by Reload.
 	sources  []*source
-	warnedAt time.Time // of expiry
+	warnedAt time.Time // time of the last expiry warning
 }
 
-// material is what the files held at one time. It is not changed once it is in use.
+// material is a snapshot of the parsed files. It is immutable once in use.
 type material struct {
 	server, client *tls.Certificate // nil if not configured
 	authorities    []*x509.Certificate

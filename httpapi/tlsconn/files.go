@@ -75,11 +75,11 @@ func (c *Config) loadClient(m *material, now time.Time) (err error) {
 	return err
 }
 
-// readPair reads a certificate and its key to replace old, which is nil at the
-// start. Then an expired one is taken: the member can still vote, and takes up a new file later.
+// readPair reads a certificate and its key to replace old. At startup old is nil, and an expired
+// certificate is accepted: the member can still vote, and loads a new file later.
 func (c *Config) readPair(certFile, keyFile string, old *tls.Certificate, now time.Time) (*tls.Certificate, error) {
 	if _, err := readBlocks(certFile, "CERTIFICATE"); err != nil {
-		return nil, err // crypto/tls would take a chain that is cut off
+		return nil, err // crypto/tls would accept a truncated chain
 	}
 	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
 	if err != nil {

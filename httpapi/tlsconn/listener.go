@@ -15,12 +15,12 @@ const (
 	// handshakeRecord is the first byte of a TLS connection. No HTTP method begins with it.
 	handshakeRecord = 0x16
 
-	// clientGrace is how long the handshake of a client keeps its place. Without
-	// it, many clients that reconnect together would push each other out for ever.
-	// Peers are few, and must get through at once however many strangers wait.
+	// clientGrace is how long a client's handshake is protected from eviction. Without it, many
+	// clients that reconnect together would evict each other forever. Peer ports have no grace:
+	// peers are few, and must get through however many other connections wait.
 	clientGrace = time.Second
 
-	// A refused connection is read for so long and so far before it is closed.
+	// A refused connection is drained within these limits before it is closed.
 	lingerTime  = time.Second
 	lingerBytes = 64 << 10
 

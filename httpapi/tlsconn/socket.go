@@ -57,7 +57,7 @@ func (s *socket) Write(p []byte) (int, error) {
 	n := 0
 	if len(s.pending) == 0 {
 		err := s.raw.Control(func(fd uintptr) { // no deadline applies, since nothing waits
-			n, _ = syscall.Write(int(fd), p) // flush meets a lasting error again
+			n, _ = syscall.Write(int(fd), p) // flush reports a persistent error
 		})
 		if err != nil {
 			return 0, err
