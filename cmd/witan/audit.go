@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 )
 
-// openAudit opens the audit log, or returns nil if there is to be none. SIGHUP
-// opens its file again until stop is called.
+// openAudit opens the audit log, or returns nil if path is empty. SIGHUP reopens the file until
+// stop is called.
 func openAudit(path string, log zerolog.Logger) (l *audit.Log, stop func(), err error) {
 	if path == "" {
 		return nil, func() {}, nil
@@ -22,7 +22,7 @@ func openAudit(path string, log zerolog.Logger) (l *audit.Log, stop func(), err 
 		return nil, nil, fmt.Errorf("--audit-log: %w", err)
 	}
 	if path == "-" {
-		signal.Ignore(syscall.SIGPIPE) // a reader that goes away must not end the member
+		signal.Ignore(syscall.SIGPIPE) // a closed pipe must not kill the member
 	}
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)

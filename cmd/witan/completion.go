@@ -17,9 +17,9 @@ usage: witan completion bash|zsh|fish
 To try it in bash: source <(witan completion bash)
 `
 
-// shellScripts has a completion script for each shell. The script is a format
-// for the branches of the commands and the words without a command; a branch is
-// a format for a command's name and its flags. Other words complete as files.
+// shellScripts has a completion script for each shell. Both fields are format strings: branch takes
+// a subcommand and its flags; script takes all branches and the words to offer without a
+// subcommand. Other arguments are completed as file names.
 var shellScripts = map[string]struct{ script, branch string }{
 	"bash": {`_witan() {
   local words current=${COMP_WORDS[COMP_CWORD]}

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/cluster/discovery"
 )
 
-// discover finds the members of the initial cluster for settings that say where
-// to look instead of naming them. A member that has data needs none of it.
+// discover finds the initial cluster by --discovery or --discovery-srv and stores it in
+// s.cfg.Peers. It does nothing for a member that already has data.
 func (s *service) discover(ctx context.Context) error {
 	if s.cfg.Discovery == "" && s.cfg.DiscoverySRV == "" {
 		return nil
@@ -31,13 +31,13 @@ func (s *service) discover(ctx context.Context) error {
 	if s.cfg.ClusterState == string(cluster.JoinExisting) {
 		return errors.New("--discovery finds the members of a new cluster; to join a running one, list its members in --initial-cluster")
 	}
-	s.cfg.Token = s.cfg.Discovery // members of etcd make their ids of it, too
+	s.cfg.Token = s.cfg.Discovery // etcd also derives member IDs from the discovery URL
 	s.cfg.Peers, err = discovery.Join(ctx, s.discoveryService(), self)
 	return err
 }
 
-// findMembers returns members that a gateway may begin with. It leaves no trace
-// where it looks.
+// findMembers returns the members that a gateway contacts first. It does not register with the
+// discovery service.
 func (s *service) findMembers(ctx context.Context) ([]cluster.Peer, error) {
 	switch {
 	case s.cfg.Discovery != "":

@@ -7,41 +7,37 @@ import (
 	"time"
 )
 
-// fakeClock is a clock that can be set wrong. At a rate other than 1 it begins
-// to part from the right time when it is set; a strobe takes the offset off
-// and puts it on in turns of that length.
+// fakeClock is a clock with adjustable errors: an offset, a rate (it drifts unless that is 1), and
+// a strobe period at which the offset is switched off and on.
 type fakeClock struct {
 	mu     sync.Mutex
-	since  time.Time // Invariant: at since the clock showed shown, the strobe aside
-	shown  time.Time
+	since  time.Time // real time of the last call of set
 	offset time.Duration
 	rate   float64
 	strobe time.Duration
 }
 
 func newFakeClock() *fakeClock {
-	now := time.Now()
-	return &fakeClock{since: now, shown: now, rate: 1}
+	return &fakeClock{since: time.Now(), rate: 1}
 }
 
-// set makes the clock wrong in another way: from what is right by offset, at that rate.
+// set replaces the clock's errors. The drift starts again from zero.
 func (c *fakeClock) set(offset time.Duration, rate float64, strobe time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := time.Now()
-	c.since, c.shown, c.offset, c.rate, c.strobe = now, now, offset, rate, strobe
+	c.since, c.offset, c.rate, c.strobe = time.Now(), offset, rate, strobe
 }
 
 func (c *fakeClock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	passed := time.Since(c.since)
-	t := c.shown.Add(time.Duration(float64(passed) * c.rate))
+	t := c.since.Add(time.Duration(float64(passed) * c.rate))
 	if c.strobe > 0 && int64(passed/c.strobe)%2 == 1 {
 		return t
 	}
 	return t.Add(c.offset)
 }
 
-// off is how far the clock is from the right time.
+// off returns the difference between the clock and the real time.
 func (c *fakeClock) off() time.Duration { return time.Until(c.now()) }

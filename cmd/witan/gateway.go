@@ -14,13 +14,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 )
 
-// runGateway forwards what clients ask to the members of a cluster until ctx
-// ends, which is no error (contract §5.8).
+// runGateway forwards client requests to the members of a cluster (contract §5.8). It returns nil
+// when ctx ends.
 func (s *service) runGateway(ctx context.Context) error {
 	if s.cfg.Proxy == "off" {
 		s.log.Warn().Msgf("%s belongs to a gateway, so this starts as one; to start a member choose another --data-dir", s.cfg.DataDir)
 	}
-	// Not in doubts: the data directory or discovery can also make this a gateway.
+	// config.Parse cannot warn of these: the data directory or discovery can also make this a
+	// gateway.
 	for name, given := range map[string]bool{"audit-log": s.cfg.AuditLog != "", "enable-pprof": s.cfg.EnablePprof} {
 		if given {
 			s.log.Warn().Msgf("flag --%s has no effect on a gateway, which verifies no users; give it to the members", name)
@@ -44,7 +45,7 @@ func (s *service) runGateway(ctx context.Context) error {
 	g := gateway.Open(s.gatewayConfig(memory))
 	stopChecks, err := s.serveMetricsURLs(ctx, g.Checks())
 	defer stopChecks()
-	// Clients are answered from the beginning, if only that no member is known.
+	// Serve at once. Until a member is known, clients get an error that says so.
 	var serving sync.WaitGroup
 	ended := make(chan error, len(clients))
 	slots := s.clientSlots((files-fdlimit.Reserved)/2, clients) // every client may need a connection to a member
@@ -60,13 +61,13 @@ func (s *service) runGateway(ctx context.Context) error {
 	if e := g.Close(drain); e != nil {
 		err = errors.Join(err, fmt.Errorf("closing the gateway: %w", e))
 	}
-	closeAll(clients) // a broken one is not the server's any more
+	closeAll(clients) // the server does not close a listener that has failed
 	serving.Wait()
 	return err
 }
 
-// followMembers finds the members and lets the gateway follow them until ctx
-// ends, which is no error, or a listener breaks.
+// followMembers finds the members and passes them to the gateway. It returns nil when ctx ends, or
+// an error when a listener fails.
 func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients []port, ended <-chan error) error {
 	peers, err := s.gatewayPeers(ctx)
 	if err != nil {
@@ -80,8 +81,7 @@ func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients
 	for _, l := range clients {
 		l.announce(s.log)
 	}
-	// Whether there are members yet is /readyz's to say: a gateway may well
-	// start before them.
+	// A gateway may start before its members, so it does not wait for them. /readyz reports them.
 	if err := systemd.Notify("READY=1"); err != nil {
 		s.log.Warn().Err(err).Msg("systemd was not told that the gateway is ready")
 	}
@@ -96,8 +96,8 @@ func (s *service) followMembers(ctx context.Context, g *gateway.Gateway, clients
 	}
 }
 
-// gatewayPeers returns the peer URLs to begin with: what the last run has left
-// in the data directory, or what the flags say or lead to.
+// gatewayPeers returns the initial peer URLs: those saved by the last run, or else those from the
+// flags or from discovery.
 func (s *service) gatewayPeers(ctx context.Context) ([]string, error) {
 	urls, err := gateway.SavedPeers(s.gatewayFile())
 	if err != nil {

@@ -53,7 +53,7 @@ type healthOptions struct {
 	live                      bool
 	timeout, wait             time.Duration
 	caFile, certFile, keyFile string
-	serverName                string // to verify, "" = the endpoint's host
+	serverName                string // expected in the certificate; "" = the endpoint's host
 }
 
 // runHealth is `witan health`.
@@ -91,7 +91,7 @@ func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer
 func parseHealthOptions(args, env []string) (*healthOptions, error) {
 	o := &healthOptions{}
 	s := flag.NewFlagSet("health", flag.ContinueOnError)
-	s.SetOutput(io.Discard) // complain prints the error
+	s.SetOutput(io.Discard) // reportError prints the error
 	s.Var(&o.endpoints, "endpoints", "")
 	s.BoolVar(&o.live, "live", false, "")
 	s.DurationVar(&o.timeout, "timeout", 3*time.Second, "")
@@ -146,7 +146,7 @@ func localEndpoint(env []string) (string, error) {
 	return u.String(), nil
 }
 
-// client returns a client that ignores HTTP_PROXY: a proxy's health is not the question.
+// client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
 func (o *healthOptions) client() (*http.Client, error) {
 	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
 	if o.caFile != "" {
@@ -209,9 +209,9 @@ func askHealth(ctx context.Context, client *http.Client, target string) error {
 	return errors.New(strings.Join(answer.Reasons, "; "))
 }
 
-// useLocalTLS fills in what the flags leave open from the settings of the local
-// member. It trusts exactly that member's certificate, under a name from it:
-// the certificate is seldom valid for the loopback address.
+// useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
+// trusts only that member's certificate, and expects a name taken from it, because the certificate
+// is rarely valid for the loopback address.
 func (o *healthOptions) useLocalTLS(env []string) error {
 	c, _, err := config.Parse(nil, env)
 	if err != nil {

@@ -10,15 +10,15 @@ import (
 
 const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
 
-// claimedVersion is the etcd whose v2 API we speak. Clients and test harnesses
-// choose what to try by it (contract §4.4).
+// The version of etcd whose v2 API witan implements. Clients and test harnesses choose features by
+// it (contract §4.4).
 const (
 	etcdVersion    = "2.3.8"
 	clusterVersion = "2.3"
 )
 
-// writeVersion prints what etcd prints, since harnesses parse the first line,
-// and our own version after it.
+// writeVersion prints the same lines as etcd, because harnesses parse the first one, and then
+// witan's own version.
 func writeVersion(w io.Writer) {
 	fmt.Fprintf(w, "etcd Version: %s\n", etcdVersion)
 	fmt.Fprintf(w, "Git SHA: %s\n", commit)
@@ -27,7 +27,7 @@ func writeVersion(w io.Writer) {
 	fmt.Fprintf(w, "Witan Version: %s\n", version)
 }
 
-// writeHelp prints every flag that does something, by section.
+// writeHelp prints --help.
 func writeHelp(w io.Writer) {
 	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 API.
 

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
 )
 
-// checkHost reports what makes it impossible to run here.
+// checkHost returns an error if the limit of open files or the working directory is unsuitable.
 func checkHost() error {
 	limit, err := fdlimit.Max()
 	if err == nil && limit <= fdlimit.Reserved {
@@ -17,8 +17,8 @@ func checkHost() error {
 	return errors.Join(err, checkDirectory())
 }
 
-// checkDirectory refuses a current directory with settings files of Dragonboat:
-// it reads them before main starts and then behaves as nobody here has tested.
+// checkDirectory refuses a working directory that has settings files of Dragonboat. Dragonboat
+// reads them before main starts, and witan is tested only with the default settings.
 func checkDirectory() error {
 	var errs []error
 	for _, name := range []string{"dragonboat-soft-settings.json", "dragonboat-hard-settings.json"} {

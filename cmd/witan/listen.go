@@ -64,15 +64,14 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 
 func closeAll(listeners []port) {
 	for _, l := range listeners {
-		_ = l.Close() // those that were served are closed already
+		_ = l.Close() // the server may have closed it already
 	}
 }
 
-// maxMetricsConnections is how many connections of monitors and supervisors are open at once at each address.
+// maxMetricsConnections limits the open connections at each of --listen-metrics-urls.
 const maxMetricsConnections = 16
 
-// serveMetricsURLs answers /health and its like with h at the URLs of
-// --listen-metrics-urls until it is stopped.
+// serveMetricsURLs serves h at --listen-metrics-urls until stop is called. stop is never nil.
 func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop func(), err error) {
 	listeners, err := listen(ctx, "listen-metrics-urls", s.cfg.ListenMetrics)
 	if err != nil {
@@ -80,10 +79,10 @@ func (s *service) serveMetricsURLs(ctx context.Context, h http.Handler) (stop fu
 	}
 	server := &http.Server{
 		Handler: h, ReadHeaderTimeout: 5 * time.Second, WriteTimeout: 10 * time.Second, IdleTimeout: time.Minute,
-		ErrorLog: log.New(s.log, "", 0), // or it would write plain lines between those in JSON
+		ErrorLog: log.New(s.log, "", 0), // keeps plain text out of the JSON log
 	}
 	for _, l := range listeners {
-		// It ends when it is closed; a listener that breaks is not worth the member.
+		// A failed metrics listener is no reason to stop the member.
 		go func() {
 			_ = server.Serve(l.withTLS(make(fdlimit.Slots, maxMetricsConnections).Listen(l), s.credentials))
 		}()

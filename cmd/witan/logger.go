@@ -11,9 +11,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 )
 
-// newLogger returns the logger of the whole process: plain lines if w is a
-// terminal, one JSON object a line otherwise, with its priority for the
-// journal if it goes there. level is one that validate accepts.
+// newLogger returns the logger of the process. It writes plain lines to a terminal and JSON lines
+// elsewhere, with a priority prefix for the journal. level must be a valid --log-level.
 func newLogger(w io.Writer, level string) zerolog.Logger {
 	if f, ok := w.(*os.File); ok && isatty.IsTerminal(f.Fd()) {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "2006-01-02 15:04:05.000"}
@@ -30,8 +29,8 @@ func newLogger(w io.Writer, level string) zerolog.Logger {
 	return zerolog.New(w).Level(l).Hook(stamp{})
 }
 
-// stamp adds the time in milliseconds. zerolog's own is in seconds unless a
-// global variable says otherwise.
+// stamp adds a timestamp with milliseconds. zerolog's own can be configured only by a global
+// variable.
 type stamp struct{}
 
 // Run implements zerolog.Hook.

@@ -14,10 +14,10 @@ const manHelp = `witan man prints the manual page witan(1).
 usage: witan man | man -l -
 `
 
-// subcommand is what the manual page and the completions know of `witan NAME`.
+// subcommand describes `witan NAME` for the manual page and shell completion.
 type subcommand struct {
 	name     string
-	help     string // what --help prints; each flag begins an indented line
+	help     string // output of --help; each flag begins an indented line
 	settings bool   // it also takes the flags of a member
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// member is a member that serves: its parts in the order they are opened.
+// member holds the parts of a running member.
 type member struct {
 	*service
 	clients []port
@@ -25,19 +25,18 @@ type member struct {
 	server  *httpapi.Server
 
 	serving     sync.WaitGroup
-	serveErrors chan error    // why a listener is served no longer
-	closing     chan struct{} // closed when no more clients are served; nil before they are
+	serveErrors chan error    // receives the result of each Serve
+	closing     chan struct{} // closed after the listeners; nil before serveClients
 	seam        *seam
 
-	stopBackups     context.CancelFunc // nil when there are none to make
+	stopBackups     context.CancelFunc // nil without scheduled backups
 	stopMetricsURLs func()             // nil before they are served
 	stopAudit       func()             // nil before the audit log is opened
-	stopHeapLimit   func()             // ends what keeps the limit of the heap
+	stopHeapLimit   func()
 }
 
-// openMember starts a member and returns when it has joined its cluster and serves
-// clients, or when ctx ends. Until then clients are told why they have to wait. c must be valid
-// and have its observer.
+// openMember starts a member. It returns when the member has joined its cluster and serves clients,
+// or when ctx ends. s.observer must be set.
 func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	m = &member{service: s}
 	defer func() {
@@ -56,7 +55,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if err != nil {
 		return m, err
 	}
-	// Addresses first: one in use should be found before the data is touched.
+	// Listen first, so that an address in use is reported before the data is touched.
 	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
 		return m, err
 	}
@@ -71,7 +70,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if api.Audit, m.stopAudit, err = openAudit(s.cfg.AuditLog, s.log); err != nil {
 		return m, err
 	}
-	// Until the member has joined, clients hear what it waits for.
+	// Until the member has joined, clients get an error that says what it is waiting for.
 	m.server = httpapi.NewStartingServer(api)
 	m.serveClients(fdlimit.NewBudget(s.clientSlots(files-fdlimit.Reserved, m.clients), s.cfg.Groups, s.log))
 	if m.stopMetricsURLs, err = s.serveMetricsURLs(ctx, m.server.Checks()); err != nil {
@@ -138,14 +137,14 @@ func (m *member) wait(ctx context.Context) error {
 	}
 }
 
-// logRemoved says that the member is not one of the cluster any more. That is
-// the end somebody asked for and no failure: a supervisor should not start it again.
+// logRemoved logs that the member was removed from the cluster. That is not a failure: the process
+// exits with status 0, so that a supervisor does not restart it.
 func (s *service) logRemoved() {
 	s.log.Warn().Msgf("etcdserver: the member has been permanently removed from the cluster; its data directory %s is of no use any more", s.cfg.DataDir)
 }
 
-// close stops what open has started. Clients go first, so that nothing is
-// asked of a node that is going down, and what they have asked is answered.
+// close stops all parts that openMember has started. The server is drained before the node closes,
+// so that requests in progress are answered and no new ones reach the node.
 func (m *member) close() error {
 	var errs []error
 	if m.stopBackups != nil {
@@ -181,8 +180,8 @@ func (m *member) close() error {
 	return errors.Join(errs...)
 }
 
-// announce says that the member is ready, in the words that other projects'
-// test suites wait for (contract §5.9), and to systemd.
+// announce notifies systemd that the member is ready, and logs the lines of etcd that other
+// projects' test suites wait for (contract §5.9).
 func (m *member) announce() {
 	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
 		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())

@@ -113,14 +113,14 @@ func describeChanges(c cluster.Changes) string {
 	return text
 }
 
-// adviseRecovery says what to do, given the directory that lacks least.
+// adviseRecovery prints the next steps. best is the directory that lacks the fewest changes.
 func adviseRecovery(w io.Writer, best *cluster.Survivor, all []cluster.Survivor) {
 	var absent []string
 	present := 0
 	for _, m := range best.Members {
 		if slices.ContainsFunc(all, func(s cluster.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
 			present++
-		} else if m.Name != "" { // one that has never started counts for no quorum
+		} else if m.Name != "" { // a member that has never started does not count for the quorum
 			absent = append(absent, m.Name)
 		}
 	}

@@ -88,7 +88,7 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Conf
 	return nil
 }
 
-// otherMembers names the members of the new cluster beside this one.
+// otherMembers returns the names of the other members of the new cluster.
 func otherMembers(c *cluster.Config) string {
 	var names []string
 	for _, p := range c.InitialCluster {
@@ -99,7 +99,7 @@ func otherMembers(c *cluster.Config) string {
 	return strings.Join(names, ", ")
 }
 
-// restoreFlags takes the flags of restore itself out of the arguments.
+// restoreFlags separates the flags of `witan restore` from the member's settings in rest.
 func restoreFlags(args []string) (from string, bump uint64, rest []string, err error) {
 	bump = cluster.DefaultIndexBump
 	for len(args) > 0 {

@@ -17,10 +17,8 @@ const (
 	exitUsage  = 2
 )
 
-// run is the whole command: it starts a member with the given arguments and
-// environment, serves until ctx ends or something breaks, stops in order and
-// returns the exit status. Nothing in it belongs to the process, so tests call
-// it too.
+// run runs a subcommand, or serves until ctx ends or an error occurs, and returns the exit status.
+// Tests call it in place of main.
 func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 {
 		switch args[0] {
@@ -70,15 +68,14 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 	return exitOK
 }
 
-// printWarnings prints what is odd about the settings where there is no log yet.
+// printWarnings prints warnings about the settings when there is no logger.
 func printWarnings(stderr io.Writer, warnings []string) {
 	for _, warning := range warnings {
 		fmt.Fprintf(stderr, "witan: warning: %s\n", warning)
 	}
 }
 
-// reportError prints what is wrong, one fault a line, and returns the status to
-// exit with.
+// reportError prints each of the joined errors on its own line and returns the exit status.
 func reportError(stderr io.Writer, err error) int {
 	if systemd.IsJournal(stderr) {
 		stderr = systemd.ErrorWriter{Writer: stderr}
@@ -94,7 +91,7 @@ func reportError(stderr io.Writer, err error) int {
 	return exitFailed
 }
 
-// splitErrors takes apart what errors.Join put together.
+// splitErrors undoes errors.Join, recursively.
 func splitErrors(err error) []error {
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
@@ -107,9 +104,8 @@ func splitErrors(err error) []error {
 	return all
 }
 
-// printConfig shows the settings in effect and what is wrong with them, and
-// starts nothing. The settings come first even if they are wrong: seeing where
-// each comes from is how to find out why.
+// printConfig implements --print-config. It prints the settings even if they are invalid, because
+// their sources help to explain the errors.
 func printConfig(c *config.Config, warnings []string, stdout, stderr io.Writer) int {
 	if err := c.WriteYAML(stdout); err != nil {
 		return reportError(stderr, fmt.Errorf("--print-config: %w", err))

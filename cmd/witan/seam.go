@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// seam is where the torture suite takes hold of a member. In a release there
-// is nothing to take hold of (design §9).
+// seam is the fault-injection interface of the torture suite (seam_torture.go). In a release build
+// it does nothing (design §9).
 type seam struct{}
 
 func openSeam() (*seam, error)                        { return nil, nil }

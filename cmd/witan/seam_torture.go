@@ -22,25 +22,25 @@ import (
 // seamVariable names the loopback address the seam listens on.
 const seamVariable = "TORTURE_LISTEN"
 
-// seamTimeout bounds what the seam asks of the member.
+// seamTimeout limits each operation on the member.
 const seamTimeout = 2 * time.Second
 
-// seam is where the torture suite takes hold of a member: its clocks, its
-// leaderships, its snapshots, and figures of the runtime. It listens from
-// before the member joins, so that clocks can be wrong from the start.
+// seam is the fault-injection interface of the torture suite: an HTTP server that controls a
+// member's clocks, leadership and snapshots. It starts before the member joins, so that clocks can
+// be wrong from the beginning.
 //
-//	POST /clock?which=wall|stopwatch&offset=1h&rate=1.05&strobe=100ms   sets a clock; what is left out is as in a clock that is right
-//	GET  /clock                   what both show, and what time it is
+//	POST /clock?which=wall|stopwatch&offset=1h&rate=1.05&strobe=100ms   sets a clock; omitted errors are zero
+//	GET  /clock                   the errors of both clocks
 //	POST /lead?group=0            the member takes the lead of a group
 //	POST /snapshot?group=0        a snapshot, without the log before it
 //	GET  /runtime                 goroutines, and the heap after a collection
-//	GET  /profile?seconds=8       where the processor's time goes, for scripts/profile.sh
+//	GET  /profile?seconds=8       a CPU profile, for scripts/profile.sh
 type seam struct {
-	wall, stopwatch *fakeClock // of expirations shown, and of group clocks
+	wall, stopwatch *fakeClock // for expiration times in responses, and for group clocks
 
 	http *http.Server
 	mux  *http.ServeMux
-	done chan struct{} // closed when nothing is served any more
+	done chan struct{} // closed when the server has stopped
 }
 
 func openSeam() (*seam, error) {
@@ -80,7 +80,7 @@ func (s *seam) api(c httpapi.Config) httpapi.Config {
 	return c
 }
 
-// serve adds what needs a member that runs.
+// serve adds the routes that need a running node.
 func (s *seam) serve(n *cluster.Node) {
 	s.mux.HandleFunc("POST /lead", onGroup(n, func(ctx context.Context, group int) (any, error) {
 		return struct{}{}, n.Lead(ctx, group)
@@ -91,7 +91,7 @@ func (s *seam) serve(n *cluster.Node) {
 	}))
 }
 
-// close lets what was asked for end first: it uses the member.
+// close waits for requests in progress, because they use the node.
 func (s *seam) close() {
 	if s == nil || s.http == nil {
 		return
@@ -104,7 +104,7 @@ func (s *seam) close() {
 	<-s.done
 }
 
-// onGroup serves what is done to one group.
+// onGroup returns a handler that calls do for the group named in the request.
 func onGroup(n *cluster.Node, do func(context.Context, int) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		group, err := strconv.Atoi(r.FormValue("group"))
@@ -147,7 +147,7 @@ func optional[T any](text string, without T, parse func(string) (T, error)) (T, 
 	return parse(text)
 }
 
-// showClock answers with how far each clock is from what is right.
+// showClock responds with the error of each clock, in seconds.
 func (s *seam) showClock(w http.ResponseWriter, _ *http.Request) {
 	reply(w, map[string]float64{"wall": s.wall.off().Seconds(), "stopwatch": s.stopwatch.off().Seconds()})
 }
@@ -161,5 +161,5 @@ func showRuntime(w http.ResponseWriter, _ *http.Request) {
 
 func reply(w http.ResponseWriter, answer any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(answer) // the suite misses an answer that broke off
+	_ = json.NewEncoder(w).Encode(answer) // the suite notices a truncated response
 }

@@ -18,19 +18,19 @@ import (
 	"github.com/witan-kv/witan/httpapi/tracing"
 )
 
-// drainTime is how long requests under way may take when the member stops.
+// drainTime is how long requests in progress may take during shutdown.
 const drainTime = 5 * time.Second
 
 // service holds the state that a member and a gateway both need.
 type service struct {
-	cfg         *config.Config // valid
+	cfg         *config.Config // validated
 	log         zerolog.Logger
 	observer    *observe.Observer // set by startObserver
 	credentials *credentials      // set by openTLS
 	resolver    *net.Resolver     // for --discovery-srv; nil except in tests
 }
 
-// serve runs a member or a gateway until ctx ends, which is no error.
+// serve runs a member or a gateway. It returns nil when ctx ends.
 func (s *service) serve(ctx context.Context) error {
 	s.log.Info().Str("version", version).Str("commit", commit).Str("data-dir", s.cfg.DataDir).Msg("witan starts")
 	stopObserver, err := s.startObserver()
@@ -50,7 +50,7 @@ func (s *service) serve(ctx context.Context) error {
 	if err != nil {
 		if ctx.Err() != nil {
 			s.log.Info().Err(err).AnErr("reason", context.Cause(ctx)).Msg("stopped before the member had started")
-			return nil // to stop is what was asked for
+			return nil // a requested stop is not a failure
 		}
 		if errors.Is(err, cluster.ErrExpelled) {
 			s.logRemoved()
@@ -66,8 +66,8 @@ func (s *service) serve(ctx context.Context) error {
 	return errors.Join(err, m.close())
 }
 
-// startObserver sets c.observer, whose logger is to be used from then on. stop
-// sends the last traces.
+// startObserver sets s.observer and replaces s.log with the observer's logger. stop sends the last
+// traces.
 func (s *service) startObserver() (stop func(), err error) {
 	settings := observe.Config{Logger: s.log, AccessLog: s.cfg.AccessLog, Version: version, Commit: commit}
 	stop = func() {}

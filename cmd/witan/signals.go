@@ -13,7 +13,7 @@ import (
 // signalled is the cause of a context that a signal ended.
 type signalled struct {
 	syscall.Signal
-	ignored bool // by this process when it started
+	ignored bool // the process inherited the signal as ignored
 }
 
 func (s signalled) Error() string { return fmt.Sprintf("received %v", s.Signal) }
@@ -56,6 +56,6 @@ func endAsSignalled(ctx context.Context) {
 	if err := syscall.Kill(os.Getpid(), s.Signal); err != nil {
 		os.Exit(1)
 	}
-	time.Sleep(5 * time.Second) // the signal is on its way
+	time.Sleep(5 * time.Second) // wait for the signal to be delivered
 	os.Exit(1)
 }

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// reloadEvery is how often the times and sizes of the TLS files are looked at.
+	// reloadEvery is how often the modification times and sizes of the TLS files are checked.
 	reloadEvery = time.Second
 
-	// memoryPerHandshake is how much of the process's memory allows one more
-	// unfinished handshake of a client. One takes about an eighth of that.
+	// One concurrent client handshake is allowed per memoryPerHandshake bytes of the memory limit. A
+	// handshake uses about an eighth of that.
 	memoryPerHandshake = 256 << 10
 	maxHandshakes      = 16_384
 )
@@ -26,15 +26,16 @@ const (
 // credentials are the certificates of a running member or gateway.
 type credentials struct {
 	clients, peers *tlsconn.Credentials
-	// outgoing is the one of them for the client ports of others: of members, if
-	// this is a gateway, and of a discovery service.
+	// outgoing is either clients or peers. It is used to connect to a discovery service and, in a
+	// gateway, to the client ports of members.
 	outgoing *tlsconn.Credentials
 
 	stop      context.CancelFunc
 	reloading sync.WaitGroup
 }
 
-// openTLS loads the certificates into c.credentials, which follow their files until they are closed.
+// openTLS loads the certificates into s.credentials. They are reloaded on change until they are
+// closed.
 func (s *service) openTLS(memory memlimit.Limit) (err error) {
 	f := &s.cfg.TLS
 	clients := s.cfg.ClientTLS(s.log)
@@ -89,7 +90,8 @@ func (cr *credentials) close() {
 	}
 }
 
-// warnOfUnprotectedPeerPort warns, unless the operator has said that this is intended.
+// warnOfUnprotectedPeerPort warns if the peer port requires no certificate, unless --peer-insecure
+// is set.
 func (s *service) warnOfUnprotectedPeerPort() {
 	if urls := s.cfg.UnprotectedPeerURLs(); len(urls) > 0 && !s.cfg.TLS.PeerInsecure {
 		s.log.Warn().Strs("urls", urls).

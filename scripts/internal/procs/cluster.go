@@ -10,18 +10,19 @@ import (
 	"syscall"
 )
 
-// Cluster is the members of one cluster. Its methods, and those of its members, are for one goroutine.
+// Cluster is a set of member processes. Neither it nor its members are safe for concurrent use,
+// except where noted.
 type Cluster struct {
 	Members []*Member
 
 	config       Config
-	made         int // members so far; their numbers are not used twice
+	added        int // number of members ever added; IDs are not reused
 	releasePorts []func()
-	former       []*Member // dropped ones, whose logs still count
+	dropped      []*Member // removed by Drop
 	launch       launcher
 }
 
-// New chooses ports and directories and starts nothing.
+// New reserves ports and chooses directories, but starts no process. The caller must call Close.
 func New(c Config) (*Cluster, error) {
 	cl := &Cluster{config: c, launch: newLauncher()}
 	for range c.Members {
@@ -39,7 +40,7 @@ func New(c Config) (*Cluster, error) {
 // Add creates another member with its own ports and directories, but does not start it. The caller
 // sets its Initial and State.
 func (c *Cluster) Add() (*Member, error) {
-	m := &Member{ID: c.made, Name: fmt.Sprintf("m%d", c.made), State: "new", config: &c.config, launch: c.launch}
+	m := &Member{ID: c.added, Name: fmt.Sprintf("m%d", c.added), State: "new", config: &c.config, launch: c.launch}
 	m.DataDir = filepath.Join(c.config.Dir, m.Name+".data")
 	if m.ID < len(c.config.DataDirs) {
 		m.DataDir = c.config.DataDirs[m.ID]
@@ -48,12 +49,12 @@ func (c *Cluster) Add() (*Member, error) {
 	if err := c.assignURLs(m); err != nil {
 		return nil, err
 	}
-	c.made++
+	c.added++
 	c.Members = append(c.Members, m)
 	return m, nil
 }
 
-// Move gives a member that does not run another address for its peers.
+// Move gives a stopped member a new peer URL.
 func (c *Cluster) Move(m *Member) error {
 	if m.Running() {
 		return fmt.Errorf("procs: %s is running and cannot move", m.Name)
@@ -61,15 +62,15 @@ func (c *Cluster) Move(m *Member) error {
 	return c.assignPeerURL(m)
 }
 
-// Drop takes a member off the list. Its log still counts, and its process, if any, ends with the cluster.
+// Drop removes a member from Members. Its log is still checked, and Close still kills its process.
 func (c *Cluster) Drop(m *Member) {
 	if i := slices.Index(c.Members, m); i >= 0 {
 		c.Members = slices.Delete(c.Members, i, i+1)
-		c.former = append(c.former, m)
+		c.dropped = append(c.dropped, m)
 	}
 }
 
-// Initial is what --initial-cluster says of the members there are.
+// Initial returns the value of --initial-cluster for the current members.
 func (c *Cluster) Initial() string {
 	var peers []string
 	for _, m := range c.Members {
@@ -78,8 +79,8 @@ func (c *Cluster) Initial() string {
 	return strings.Join(peers, ",")
 }
 
-// Everyone is the members and those that were dropped.
-func (c *Cluster) Everyone() []*Member { return slices.Concat(c.Members, c.former) }
+// Everyone returns the current and the dropped members.
+func (c *Cluster) Everyone() []*Member { return slices.Concat(c.Members, c.dropped) }
 
 // Start starts every member. It does not wait until they serve.
 func (c *Cluster) Start() error {
@@ -101,11 +102,11 @@ func (c *Cluster) StartContext(ctx context.Context) error {
 	return nil
 }
 
-// Kill kills every member with SIGKILL and waits for their ends.
+// Kill sends SIGKILL to all members at once and waits until they have exited.
 func (c *Cluster) Kill() error {
 	var errs []error
 	for _, m := range c.Members {
-		errs = append(errs, m.signal(syscall.SIGKILL))
+		errs = append(errs, m.terminate(syscall.SIGKILL))
 	}
 	for _, m := range c.Members {
 		errs = append(errs, m.wait())
@@ -113,7 +114,8 @@ func (c *Cluster) Kill() error {
 	return errors.Join(errs...)
 }
 
-// Close kills what still runs, and nothing else. It can be called at any time and more than once.
+// Close kills all processes and releases the ports. It keeps the data and logs. It may be called at
+// any time and more than once.
 func (c *Cluster) Close() {
 	for _, m := range c.Everyone() {
 		m.destroy()

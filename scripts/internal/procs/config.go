@@ -11,13 +11,13 @@ import (
 // Kind is the server under test.
 type Kind string
 
-// The servers the suite knows how to start.
+// The servers that this package can start.
 const (
 	Witan Kind = "witan"
 	Etcd  Kind = "etcd"
 )
 
-// Config says what to start.
+// Config describes a cluster.
 type Config struct {
 	Kind          Kind
 	Binary        string
@@ -25,10 +25,10 @@ type Config struct {
 	Members       int
 	Groups        int        // key groups; etcd has one
 	Dir           string     // logs, and the data unless DataDirs is given
-	DataDirs      []string   // one a member, or empty
+	DataDirs      []string   // indexed by member ID; may be empty
 	SnapshotCount int        // 0 is the server's default
-	Extra         []string   // further flags for every member
-	Links         *links.Net // between the members' peer ports, nil for none
+	Extra         []string   // more flags for every member; they override the built-in ones
+	Links         *links.Net // proxies in front of the peer ports; may be nil
 	HTTPS         bool       // for clients and peers; Extra has the certificates
 
 	// Args, if not nil, returns the whole command line of a server that is neither witan nor etcd.

@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// Wipe removes what the member has stored, as a lost disk does.
+// Wipe deletes the data directory of a stopped member, to simulate a lost disk.
 func (m *Member) Wipe() error {
 	if m.Running() {
 		return fmt.Errorf("procs: %s is running and cannot lose its disk", m.Name)
@@ -16,10 +16,10 @@ func (m *Member) Wipe() error {
 	return nil
 }
 
-// Save copies the data directory of a member that does not run to another place.
+// Save copies the data directory of a stopped member.
 func (m *Member) Save(to string) error { return copyTree(m, m.DataDir, to) }
 
-// Restore puts a copy of the data directory in the place of what is there.
+// Restore replaces the data directory with a copy made by Save.
 func (m *Member) Restore(from string) error {
 	if err := m.Wipe(); err != nil {
 		return err

@@ -1,4 +1,6 @@
-// Package procs runs the members of a cluster as real processes.
+// Package procs runs the members of a witan or etcd cluster as child processes, for bench,
+// conformance and torture.
 //
-// It starts them, kills, pauses and restarts them by pid, keeps a log file for each, and leaves none behind.
+// It reserves their ports, starts them, waits until they serve, and kills, pauses or restarts them.
+// Each member has a log file. On Linux no member outlives the program, even if that is killed.
 package procs

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// launcher starts processes from one thread that lives as long as they do. The kernel kills them when
-// that thread ends (Pdeathsig), so they do not outlive us even when we are killed ourselves.
+// launcher starts processes from one OS thread that lives until close. Linux sends Pdeathsig when
+// the parent thread exits, not the parent process, so that thread must not exit early.
 type launcher struct {
 	jobs chan job
 	once *sync.Once
@@ -39,7 +39,7 @@ func (l launcher) start(cmd *exec.Cmd) error {
 
 func (l launcher) close() { l.once.Do(func() { close(l.jobs) }) }
 
-// cleanEnvironment drops what would change how a server behaves.
+// cleanEnvironment removes the variables that would configure a server.
 func cleanEnvironment(env []string) []string {
 	var clean []string
 	for _, v := range env {

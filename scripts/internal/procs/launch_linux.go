@@ -2,8 +2,7 @@ package procs
 
 import "syscall"
 
-// childAttributes makes the kernel end a server when this program is killed
-// and can no longer do it itself.
+// childAttributes makes the kernel kill a server when this program dies.
 func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }

@@ -4,6 +4,5 @@ package procs
 
 import "syscall"
 
-// childAttributes returns nothing special: only Linux ends the children of a
-// process that was killed.
+// childAttributes returns nil: only Linux can kill a child when its parent dies.
 func childAttributes() *syscall.SysProcAttr { return nil }

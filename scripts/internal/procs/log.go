@@ -9,16 +9,16 @@ import (
 	"strings"
 )
 
-// Tail reads what a member's log gains. It is for one goroutine.
+// Tail reads the new lines of a member's log. It is not safe for concurrent use.
 type Tail struct {
 	Member *Member
 
 	path string
 	at   int64
-	rest []byte // begin of a line whose end is not written yet
+	rest []byte // incomplete last line
 }
 
-// Tail returns a reader of what the member logs from now on.
+// Tail returns a reader that starts at the current end of the log.
 func (m *Member) Tail() (*Tail, error) {
 	info, err := os.Stat(m.Log)
 	if os.IsNotExist(err) {
@@ -30,10 +30,10 @@ func (m *Member) Tail() (*Tail, error) {
 	return &Tail{Member: m, path: m.Log, at: info.Size()}, nil
 }
 
-// Lines are all that the member has logged.
+// Lines returns all complete lines of the member's log.
 func (m *Member) Lines() ([]string, error) { return (&Tail{Member: m, path: m.Log}).Lines() }
 
-// Lines are the whole lines written since the last call.
+// Lines returns the complete lines written since the last call.
 func (t *Tail) Lines() ([]string, error) {
 	f, err := os.Open(t.path)
 	if os.IsNotExist(err) {
@@ -68,15 +68,16 @@ func (m *Member) WithLog(err error) error {
 	return fmt.Errorf("%w; the log of %s ends with:\n%s", err, m.Name, text[max(0, len(text)-2000):])
 }
 
-// Complaints are lines of the members' logs that a healthy server never writes, and ends nobody asked for.
+// Complaints returns the unexpected exits of all members, and the log lines that show a crash or a
+// data race.
 func (c *Cluster) Complaints() ([]string, error) {
 	var out []string
 	for _, m := range c.Everyone() {
-		m.Running() // notes an end
-		if m.unasked != "" {
-			out = append(out, m.Name+" ended by itself: "+m.unasked)
+		m.Running() // records an exit
+		if m.unexpectedExit != "" {
+			out = append(out, m.Name+" ended by itself: "+m.unexpectedExit)
 		}
-		lines, err := complaints(m.Log)
+		lines, err := crashLines(m.Log)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +88,7 @@ func (c *Cluster) Complaints() ([]string, error) {
 	return out, nil
 }
 
-func complaints(path string) ([]string, error) {
+func crashLines(path string) ([]string, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil

@@ -11,28 +11,28 @@ import (
 	"time"
 )
 
-// Member is one server process and where it lives.
+// Member is one server, with the URLs and files that it keeps across restarts.
 type Member struct {
 	ID      int
 	Name    string
 	Client  string // URL
 	Peer    string // URL
-	Listen  string // URL behind Peer when there are links, else empty
-	Seam    Seam   // "" unless it was built for this suite
+	Listen  string // URL behind the proxy at Peer; "" without Config.Links
+	Seam    Seam   // "" unless the binary was built with -tags torture
 	DataDir string
 	Log     string // file, appended to by every start
 
 	Initial string   // --initial-cluster of the next start
 	State   string   // --initial-cluster-state of the next start
-	Flags   []string // of this member alone
+	Flags   []string // more flags for this member
 
 	config *Config
 	launch launcher
 
-	process *process
-	asked   bool   // the end of the running process was asked for
-	unasked string // how a process ended that nobody had asked to
-	status  int    // and its exit status
+	process        *process
+	exitExpected   bool   // the running process was told to exit
+	unexpectedExit string // describes the last unexpected exit, if any
+	status         int    // exit status of that exit
 }
 
 // process is one run of a member. done is closed when it has ended, after err was set.
@@ -53,7 +53,7 @@ func (p *process) killWhen(cancelled <-chan struct{}) {
 // signalTimeout limits the wait for a signal to take effect.
 const signalTimeout = 30 * time.Second
 
-// Start starts the member's process, on what its data directory holds.
+// Start starts the member's process. It does not wait until the member serves.
 func (m *Member) Start() error {
 	if m.Running() {
 		return fmt.Errorf("procs: %s is running already", m.Name)
@@ -77,32 +77,32 @@ func (m *Member) Start() error {
 		p.err = cmd.Wait()
 		close(p.done)
 	}()
-	m.process, m.asked = p, false
+	m.process, m.exitExpected = p, false
 	return nil
 }
 
-// Running says whether the process is there; a paused one is. An end nobody asked for is noted.
+// Running reports whether the process exists, even if it is paused. It records an unexpected exit.
 func (m *Member) Running() bool {
 	if m.process == nil {
 		return false
 	}
 	select {
 	case <-m.process.done:
-		m.note()
+		m.recordExit()
 		return false
 	default:
 		return true
 	}
 }
 
-func (m *Member) note() {
-	if !m.asked {
-		m.unasked, m.status = fmt.Sprint(m.process.err), m.process.cmd.ProcessState.ExitCode()
+func (m *Member) recordExit() {
+	if !m.exitExpected {
+		m.unexpectedExit, m.status = fmt.Sprint(m.process.err), m.process.cmd.ProcessState.ExitCode()
 	}
 	m.process = nil
 }
 
-// Pid is the process id, 0 when nothing runs.
+// Pid returns the process ID, or 0 if the member is not running.
 func (m *Member) Pid() int {
 	if !m.Running() {
 		return 0
@@ -110,17 +110,17 @@ func (m *Member) Pid() int {
 	return m.process.cmd.Process.Pid
 }
 
-// Kill ends the process with SIGKILL and waits until it is gone. Afterwards nothing of it runs: the fault took effect.
+// Kill sends SIGKILL and waits until the process has exited. It fails if the member is not running.
 func (m *Member) Kill() error {
-	if err := m.signal(syscall.SIGKILL); err != nil {
+	if err := m.terminate(syscall.SIGKILL); err != nil {
 		return err
 	}
 	return m.wait()
 }
 
-// Stop asks the process to end with SIGTERM and waits until it has.
+// Stop is like Kill, with SIGTERM.
 func (m *Member) Stop() error {
-	if err := m.signal(syscall.SIGTERM); err != nil {
+	if err := m.terminate(syscall.SIGTERM); err != nil {
 		return err
 	}
 	return m.wait()
@@ -128,7 +128,7 @@ func (m *Member) Stop() error {
 
 // Pause stops the process with SIGSTOP and verifies that the kernel has stopped it.
 func (m *Member) Pause() error {
-	if err := m.kill(syscall.SIGSTOP); err != nil {
+	if err := m.sendSignal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	for end := time.Now().Add(signalTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
@@ -143,19 +143,19 @@ func (m *Member) Pause() error {
 	return fmt.Errorf("procs: %s was not stopped by SIGSTOP", m.Name)
 }
 
-// Resume lets a paused process go on.
-func (m *Member) Resume() error { return m.kill(syscall.SIGCONT) }
+// Resume continues a paused process.
+func (m *Member) Resume() error { return m.sendSignal(syscall.SIGCONT) }
 
-// signal sends a signal that ends the process.
-func (m *Member) signal(s syscall.Signal) error {
-	if err := m.kill(s); err != nil {
+// terminate sends a signal that ends the process.
+func (m *Member) terminate(s syscall.Signal) error {
+	if err := m.sendSignal(s); err != nil {
 		return err
 	}
-	m.asked = true
+	m.exitExpected = true
 	return nil
 }
 
-func (m *Member) kill(s syscall.Signal) error {
+func (m *Member) sendSignal(s syscall.Signal) error {
 	if !m.Running() {
 		return fmt.Errorf("procs: %s: %w", m.Name, errNotRunning)
 	}
@@ -181,12 +181,12 @@ func (m *Member) wait() error {
 	}
 }
 
-// Ended waits until the process has ended by itself and returns its exit status, -1 if a signal ended it.
-// It is no unasked end: the caller judges it.
+// Ended waits until the process exits by itself and returns its exit status, or -1 for a signal.
+// This exit then no longer counts as unexpected.
 func (m *Member) Ended(ctx context.Context) (int, error) {
 	p := m.process
-	if p == nil && m.unasked != "" { // it was noticed before
-		m.unasked = ""
+	if p == nil && m.unexpectedExit != "" { // Running has already seen the exit
+		m.unexpectedExit = ""
 		return m.status, nil
 	}
 	if p == nil {
@@ -201,12 +201,12 @@ func (m *Member) Ended(ctx context.Context) (int, error) {
 	}
 }
 
-// destroy ends the process if there is one, whatever state it is in.
+// destroy kills the process, if there is one, and waits for it.
 func (m *Member) destroy() {
 	if !m.Running() {
 		return
 	}
-	m.asked = true
+	m.exitExpected = true
 	_ = m.process.cmd.Process.Kill()
 	<-m.process.done
 	m.process = nil

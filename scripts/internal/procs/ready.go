@@ -16,7 +16,7 @@ import (
 func (m *Member) Await(ctx context.Context, pause time.Duration, probe func(context.Context) error) error {
 	p := m.process
 	if p == nil {
-		return fmt.Errorf("procs: %s ended while it started: %s", m.Name, m.unasked)
+		return fmt.Errorf("procs: %s ended while it started: %s", m.Name, m.unexpectedExit)
 	}
 	var last error
 	for {
@@ -71,15 +71,16 @@ func (m *Member) quorumRead(ctx context.Context) error {
 	return nil
 }
 
-// Answers says whether the member soon serves a client it has not seen, with or without a quorum.
-func (m *Member) Answers(ctx context.Context, soon time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, soon)
+// Answers returns nil if the member answers on a new connection within the timeout. It needs no
+// quorum.
+func (m *Member) Answers(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.Client+"/version", nil)
 	if err != nil {
 		return fmt.Errorf("procs: %w", err)
 	}
-	resp, err := strangers().Do(req)
+	resp, err := oneShotClient().Do(req)
 	if err != nil {
 		return fmt.Errorf("procs: ask %s: %w", m.Name, err)
 	}

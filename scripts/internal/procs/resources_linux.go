@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Descriptors is how many files the member's process has open.
+// Descriptors returns the number of files that the process has open.
 func (m *Member) Descriptors() (int, error) {
 	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", m.Pid()))
 	if err != nil {
@@ -17,7 +17,8 @@ func (m *Member) Descriptors() (int, error) {
 	return len(entries), nil
 }
 
-// LimitDescriptors sets how many files the process may have open from now on, and returns how many they were.
+// LimitDescriptors sets the soft limit of open files of the running process, and returns the
+// previous limit.
 func (m *Member) LimitDescriptors(n int) (before int, err error) {
 	var old unix.Rlimit
 	pid := m.Pid()
@@ -33,13 +34,13 @@ func (m *Member) LimitDescriptors(n int) (before int, err error) {
 	return int(old.Cur), nil //nolint:gosec // a count
 }
 
-// Usage is what a process takes of its machine.
+// Usage holds the resources that a process uses.
 type Usage struct {
 	Descriptors, Threads int
 	RSS                  int // bytes
 }
 
-// Usage is what the member's process takes now.
+// Usage returns the current resource usage of the process.
 func (m *Member) Usage() (Usage, error) {
 	var u Usage
 	var err error

@@ -15,10 +15,10 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
-// seamVariable tells a member that was built for this suite where to listen for it.
+// seamVariable tells a member the address on which to serve its Seam.
 const seamVariable = "TORTURE_LISTEN"
 
-// HasSeam says whether a server was built with -tags torture.
+// HasSeam reports whether a binary was built with -tags torture.
 func HasSeam(binary string) bool {
 	info, err := buildinfo.ReadFile(binary)
 	if err != nil {
@@ -36,18 +36,19 @@ func HasSeam(binary string) bool {
 	return false
 }
 
-// Seam is the URL of what a member can be asked to do to itself, "" for a release. It is safe for concurrent use.
+// Seam is the URL of a member's fault-injection interface (cmd/witan/seam_torture.go), or "" for a
+// release build. It is safe for concurrent use.
 type Seam string
 
-// Clock is how wrong one of a member's clocks is. The zero Clock is right.
+// Clock describes the error of a member's clock. The zero value is a correct clock.
 type Clock struct {
 	Offset time.Duration
 	Drift  float64       // 0.05 is 5 % fast
-	Strobe time.Duration // the offset is taken off and put on in turns of that length, when not 0
+	Strobe time.Duration // if not 0, the offset is switched off and on at this interval
 }
 
-// SetClock makes the wall clock or the stopwatch of a member wrong, or right again.
-// It returns how far the two are off right after, in seconds.
+// SetClock sets the error of the clock named by which, "wall" or "stopwatch". It returns the same
+// as Off.
 func (s Seam) SetClock(ctx context.Context, which string, c Clock) (wall, stopwatch float64, err error) {
 	var off struct{ Wall, Stopwatch float64 }
 	err = s.call(ctx, http.MethodPost, "/clock", url.Values{
@@ -56,46 +57,47 @@ func (s Seam) SetClock(ctx context.Context, which string, c Clock) (wall, stopwa
 	return off.Wall, off.Stopwatch, err
 }
 
-// Off is how far the wall clock and the stopwatch are off, in seconds.
+// Off returns the current errors of the wall clock and the stopwatch, in seconds.
 func (s Seam) Off(ctx context.Context) (wall, stopwatch float64, err error) {
 	var off struct{ Wall, Stopwatch float64 }
 	err = s.call(ctx, http.MethodGet, "/clock", nil, &off)
 	return off.Wall, off.Stopwatch, err
 }
 
-// Lead makes the member the leader of a group. It returns when it is.
+// Lead makes the member the leader of a group, and waits until it is.
 func (s Seam) Lead(ctx context.Context, group int) error {
 	return s.call(ctx, http.MethodPost, "/lead", url.Values{"group": {fmt.Sprint(group)}}, nil)
 }
 
-// Snapshot takes a snapshot of a group without the log before it, and returns its raft index, 0 if nothing had changed.
+// Snapshot takes a snapshot of a group and discards the log before it. It returns the raft index of
+// the snapshot, or 0 if nothing had changed.
 func (s Seam) Snapshot(ctx context.Context, group int) (uint64, error) {
 	var taken struct{ Index uint64 }
 	err := s.call(ctx, http.MethodPost, "/snapshot", url.Values{"group": {fmt.Sprint(group)}}, &taken)
 	return taken.Index, err
 }
 
-// Runtime tells how many goroutines there are, and the bytes of the heap after a collection.
+// Runtime returns the number of goroutines, and the heap size in bytes after a garbage collection.
 func (s Seam) Runtime(ctx context.Context) (goroutines, heap int, err error) {
 	var r struct{ Goroutines, Heap int }
 	err = s.call(ctx, http.MethodGet, "/runtime", nil, &r)
 	return r.Goroutines, r.Heap, err
 }
 
-// seamPatience bounds a call: strikes must return soon.
-const seamPatience = time.Second
+// seamTimeout limits a call, because injecting a fault must be quick.
+const seamTimeout = time.Second
 
 func (s Seam) call(ctx context.Context, method, path string, query url.Values, into any) error {
 	if s == "" {
 		return errNoSeam
 	}
-	ctx, cancel := context.WithTimeout(ctx, seamPatience)
+	ctx, cancel := context.WithTimeout(ctx, seamTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, string(s)+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return fmt.Errorf("procs: %w", err)
 	}
-	resp, err := strangers().Do(req)
+	resp, err := oneShotClient().Do(req)
 	if err != nil {
 		return fmt.Errorf("procs: %w", err)
 	}
@@ -116,8 +118,9 @@ func (s Seam) call(ctx context.Context, method, path string, query url.Values, i
 	return nil
 }
 
-// strangers makes a connection for each request and keeps none: members' descriptors are counted.
-func strangers() *http.Client {
+// oneShotClient returns a client that keeps no idle connections, which would distort the count of a
+// member's file descriptors.
+func oneShotClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: secure.ClientTLS()}}
 }
 

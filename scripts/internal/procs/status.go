@@ -13,10 +13,11 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
-// ErrNoLeader says no member could name a leader that is one of ours.
+// ErrNoLeader means that no member named a running member as its leader.
 var ErrNoLeader = errors.New("procs: no leader known")
 
-// Leader is the member that leads, as the running members see it: group 0 of witan, the cluster of etcd.
+// Leader waits until some member names a running leader, and returns that leader. For witan it is
+// the leader of group 0. If ctx ends first, the error is ErrNoLeader.
 func (c *Cluster) Leader(ctx context.Context, kind Kind) (*Member, error) {
 	for ctx.Err() == nil {
 		for _, m := range c.Members {
@@ -51,13 +52,13 @@ func (m *Member) Groups(ctx context.Context) ([]GroupStatus, error) {
 	return answer.Groups, err
 }
 
-// Replicas is which members hold a group, as one of them knows it. The group is "meta" or a number.
+// Replicas lists the voters of a group as one member sees them. Group is "meta" or a number.
 type Replicas struct {
 	Group  string
 	Voters []string
 }
 
-// Replicas asks a witan member who holds the groups.
+// Replicas asks a witan member for the voters of each group.
 func (m *Member) Replicas(ctx context.Context) ([]Replicas, error) {
 	type held struct {
 		Group  int      `json:"group"`
@@ -143,7 +144,7 @@ func (m *Member) GetJSON(ctx context.Context, path string, into any) error {
 	return nil
 }
 
-// IDs are the names of our members by their ids, as the first of them says that answers.
+// IDs maps member IDs to names, according to the first member that answers.
 func (c *Cluster) IDs(ctx context.Context) (map[string]string, error) {
 	last := errNotRunning
 	for _, asked := range c.Members {
@@ -168,21 +169,21 @@ func (c *Cluster) IDs(ctx context.Context) (map[string]string, error) {
 	return nil, fmt.Errorf("procs: no member tells the ids: %w", last)
 }
 
-// listed is an entry of /v2/members.
-type listed struct {
+// memberEntry is an entry of /v2/members.
+type memberEntry struct {
 	ID       string   `json:"id"`
 	PeerURLs []string `json:"peerURLs"`
 }
 
-func (m *Member) list(ctx context.Context) ([]listed, error) {
+func (m *Member) list(ctx context.Context) ([]memberEntry, error) {
 	var list struct {
-		Members []listed `json:"members"`
+		Members []memberEntry `json:"members"`
 	}
 	err := m.GetJSON(ctx, "/v2/members", &list)
 	return list.Members, err
 }
 
-// Terms are the raft terms of a member's groups, of etcd's one.
+// Terms returns the raft term of each of the member's groups. etcd has one.
 func (m *Member) Terms(ctx context.Context) ([]uint64, error) {
 	if m.config.Kind == Witan {
 		groups, err := m.Groups(ctx)

@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// The load is sent with this password. The suite's own requests are root's, by its certificate.
+// The credentials of the workload. The harness itself authenticates as root, by certificate.
 const (
 	User     = "worker"
 	Password = "torture"
@@ -32,7 +32,7 @@ var (
 	peerPEM   = sync.OnceValue(func() []byte { return selfSigned("peer") })
 )
 
-// HTTPClient returns the client that the suite's own requests share.
+// HTTPClient returns the shared client for the requests of the harness.
 var HTTPClient = sync.OnceValue(func() *http.Client {
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: ClientTLS(), IdleConnTimeout: time.Minute}}
 })
@@ -100,7 +100,7 @@ func selfSigned(name string) []byte {
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})...)
 }
 
-// must is for calls whose input is made here.
+// must panics on an error. It is for calls whose input this package has generated.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

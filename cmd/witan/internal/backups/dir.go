@@ -11,16 +11,13 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 )
 
-const (
-	// durable.TempSuffix is added to the name of a backup until it is complete and on the disk.
-	// checkSpaceEvery is after how many bytes to look whether the disk has room left.
-	checkSpaceEvery = 16 << 20
-)
+// checkSpaceEvery is the number of bytes written between two checks of the free disk space.
+const checkSpaceEvery = 16 << 20
 
-// Dir is the backupTarget of --backup-dir.
+// Dir is a Target in a local directory (--backup-dir).
 type Dir struct {
 	Root       string
-	CheckSpace func(dir string) error
+	CheckSpace func(dir string) error // fails if the disk is almost full
 }
 
 // Path implements Target.
@@ -33,7 +30,7 @@ func (d Dir) Remove(_ context.Context, name string) error { return os.Remove(d.P
 func (d Dir) List(_ context.Context, prefix string) (names []string, err error) {
 	entries, err := os.ReadDir(d.Root)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil // Save makes it
+		return nil, nil // Save creates the directory
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
@@ -78,7 +75,7 @@ func (d Dir) Save(_ context.Context, name string, write func(io.Writer) error) e
 type spaceCheckingWriter struct {
 	w     io.Writer
 	check func() error
-	since int // bytes written since the last look
+	since int // bytes written since the last check
 }
 
 func (c *spaceCheckingWriter) Write(p []byte) (int, error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
-// backupMetrics says how scheduled backups go. It is safe for concurrent use.
+// backupMetrics holds the metrics of a Scheduler. It is safe for concurrent use.
 type backupMetrics struct {
 	newest   atomic.Int64 // Unix time of the newest good backup; 0 if none is known
 	failures atomic.Uint64

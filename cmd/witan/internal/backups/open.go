@@ -13,10 +13,10 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 )
 
-// suggestedBackups is how many backups are named to somebody who gave only their prefix.
+// suggestedBackups is how many backups the error lists when an S3 URL names only a prefix.
 const suggestedBackups = 10
 
-// Open opens a file, an object in S3, or with "-" the standard input.
+// Open opens a backup for reading. from is a path, an S3 URL, or "-" for standard input.
 func Open(ctx context.Context, from string) (io.ReadCloser, error) {
 	if from == "-" {
 		return io.NopCloser(os.Stdin), nil
@@ -32,8 +32,8 @@ func Open(ctx context.Context, from string) (io.ReadCloser, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return r, err
 	}
-	// The newest one is not taken unasked: all members must be restored from the
-	// same backup, and it may be one made after the damage.
+	// Do not pick the newest backup: all members must be restored from the same one, and the newest
+	// may already contain the damage.
 	urls, listErr := newestBackups(ctx, location)
 	if len(urls) == 0 {
 		return nil, errors.Join(err, listErr)

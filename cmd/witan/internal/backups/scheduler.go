@@ -17,31 +17,29 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
-// Scheduled backups are files in --backup-dir or objects at --backup-to, called
-// after the member, the cluster, the index and the time:
+// The name of a backup consists of the member's name, the cluster ID, the index and the time:
 //
 //	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
 //
-// A backup gets its name when it is complete, so whatever has this form is whole.
+// A backup gets this name only when it is complete.
 const (
 	suffix     = ".wbk"
 	timeLayout = "20060102T150405Z"
 
-	// retryInterval is how long to wait after a backup that failed, or less if
-	// they are to come more often.
+	// retryInterval is the longest wait after a failed backup.
 	retryInterval = time.Minute
 )
 
-// Target is where scheduled backups are kept: a backupDir or an s3.Location.
+// Target stores backups by name. Dir and s3.Location implement it.
 type Target interface {
-	// Save stores what write writes. The name exists only once all of it is durable.
+	// Save stores the output of write. The name appears only when all data is durable.
 	Save(ctx context.Context, name string, write func(io.Writer) error) error
 	// List returns the names that begin with prefix.
 	List(ctx context.Context, prefix string) ([]string, error)
 	Remove(ctx context.Context, name string) error
-	// RemoveUnfinished removes what a killed process has left of names that begin with prefix.
+	// RemoveUnfinished removes the partial data of interrupted saves whose names begin with prefix.
 	RemoveUnfinished(ctx context.Context, prefix string) error
-	// Path returns what witan restore takes for the backup with that name.
+	// Path returns the path or URL that Open takes for the named backup.
 	Path(name string) string
 }
 
@@ -77,8 +75,8 @@ func NewScheduler(node *cluster.Node, c Config) *Scheduler {
 	return s
 }
 
-// Run makes a backup whenever the newest one is old enough, also if that was
-// made before this start: a member that is restarted often is not left without.
+// Run makes a backup whenever the newest one is older than the interval, until ctx ends. Backups of
+// earlier runs count, so frequent restarts do not prevent backups. Failures are logged and retried.
 func (s *Scheduler) Run(ctx context.Context) {
 	wait := s.due(ctx, time.Now())
 	for {
@@ -116,7 +114,7 @@ func (s *Scheduler) due(ctx context.Context, now time.Time) time.Duration {
 	}
 	last := own[len(own)-1].created
 	s.metrics.newest.Store(last.Unix())
-	return min(max(last.Add(s.interval).Sub(now), 0), s.interval) // a clock may have been ahead
+	return min(max(last.Add(s.interval).Sub(now), 0), s.interval) // last may be in the future
 }
 
 // stored is a complete backup of this member.
@@ -125,7 +123,7 @@ type stored struct {
 	created time.Time
 }
 
-// list lists the complete backups of this member, the oldest first.
+// list returns the complete backups of this member, oldest first.
 func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 	names, err := s.target.List(ctx, s.prefix)
 	if err != nil {
@@ -151,7 +149,7 @@ func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 	return all, nil
 }
 
-// prune removes backups beyond those that are to be kept.
+// prune removes all but the newest s.keep backups.
 func (s *Scheduler) prune(ctx context.Context) error {
 	own, err := s.list(ctx)
 	if err != nil {
@@ -165,7 +163,7 @@ func (s *Scheduler) prune(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// save makes a backup and returns where it is.
+// save makes a backup and returns its path or URL.
 func (s *Scheduler) save(ctx context.Context) (path string, err error) {
 	if err := s.target.RemoveUnfinished(ctx, s.prefix); err != nil {
 		return "", err

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// fromFlag is where a flag comes from that was set on the command line.
+// fromFlag is the source of a flag that was set on the command line.
 const fromFlag = "flag"
 
-// applyArgs reads the command line and returns what is left of it.
+// applyArgs sets flags from the command line and returns the arguments that follow them.
 func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 	args, warnings, err = p.prepare(args)
 	if err != nil {
@@ -26,9 +26,9 @@ func (p *parser) applyArgs(args []string) (rest, warnings []string, err error) {
 	return p.set.Args(), warnings, nil
 }
 
-// prepare makes every flag among args known to the flag package, whose way of
-// reading them it follows, and takes remarks off their values: units pass
-// variables on as flags, --name="${ETCD_NAME}".
+// prepare scans args by the rules of package flag, before that package parses them. It registers
+// the ignored flags that occur. It also applies cleanValue, because systemd units pass variables on
+// as flags: --name="${ETCD_NAME}".
 func (p *parser) prepare(args []string) (prepared, warnings []string, err error) {
 	prepared = slices.Clone(args)
 	for i := 0; i < len(prepared); i++ {
@@ -38,7 +38,7 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 		}
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(arg[1:], "-"), "=")
 		if name == "" || name[0] == '-' || name == "h" {
-			break // the flag package knows what to say
+			break // package flag handles these
 		}
 		f := p.set.Lookup(name)
 		if f == nil {
@@ -62,7 +62,7 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 	return prepared, warnings, nil
 }
 
-// names returns the names of the flags that do something, with a prefix.
+// names returns the names of all flags that are not ignored, each with the prefix.
 func (p *parser) names(prefix string) []string {
 	var names []string
 	for _, spec := range p.known {

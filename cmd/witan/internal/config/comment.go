@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// cleanValue takes off what files of variables leave around a value of the
-// named setting: a remark behind it, and quotes that nothing on the way has
-// read. what names the setting for the notes about it.
+// cleanValue removes a trailing comment and surrounding quotes from the value of a setting. Both
+// come from environment files that were written as if a shell read them. what names the flag or
+// variable in the warnings.
 func cleanValue(what, setting, raw string) (value string, warnings []string) {
 	value, comment := cutComment(raw, holdsPath(setting))
 	if comment != "" {
@@ -26,46 +26,44 @@ func cleanValue(what, setting, raw string) (value string, warnings []string) {
 	return value, warnings
 }
 
-// holdsPath reports whether a setting may have two slashes or a # in the
-// middle of a word. Names, numbers and URLs without a path may not.
+// holdsPath reports whether a valid value of the setting can contain "//" or "#" inside a word.
+// Names, numbers and URLs without a path cannot.
 func holdsPath(setting string) bool {
 	return strings.HasSuffix(setting, "-dir") || strings.HasSuffix(setting, "-file") ||
 		setting == "discovery" || setting == "discovery-proxy"
 }
 
-// commentMarkers begin remarks in published files of variables.
+// commentMarkers start the comments in published examples of environment files.
 var commentMarkers = []string{"//", "#"}
 
-// cutComment takes the remark off a value. It goes by what reaches a process
-// and not by how the file looks: systemd drops the blanks between a closing
-// quote and what follows, so that "new"  // remark arrives as new// remark.
+// cutComment splits a trailing comment from a value. There may be no space before it: systemd drops
+// spaces after a closing quote, so `"new" // comment` arrives as `new// comment`.
 func cutComment(value string, path bool) (rest, comment string) {
 	for i := range value {
-		sign := slices.IndexFunc(commentMarkers, func(s string) bool { return strings.HasPrefix(value[i:], s) })
-		if sign >= 0 && beginsComment(value[:i], value[i:], commentMarkers[sign], path) {
+		marker := slices.IndexFunc(commentMarkers, func(s string) bool { return strings.HasPrefix(value[i:], s) })
+		if marker >= 0 && beginsComment(value[:i], value[i:], commentMarkers[marker], path) {
 			return strings.TrimSpace(value[:i]), value[i:]
 		}
 	}
 	return value, ""
 }
 
-// beginsComment reports whether the sign at the start of text begins a remark.
-func beginsComment(before, text, sign string, path bool) bool {
+// beginsComment reports whether the marker at the start of text begins a comment.
+func beginsComment(before, text, marker string, path bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
-	next, _ := utf8.DecodeRuneInString(text[len(sign):])
+	next, _ := utf8.DecodeRuneInString(text[len(marker):])
 	switch {
 	case before != "" && unicode.IsSpace(last):
 		return true
-	case last == ':' && sign == "//": // http://
+	case last == ':' && marker == "//": // http://
 		return false
-	case len(text) > len(sign) && unicode.IsSpace(next):
+	case len(text) > len(marker) && unicode.IsSpace(next):
 		return true
 	}
-	return !path && (before != "" || sign == "#")
+	return !path && (before != "" || marker == "#")
 }
 
-// cutQuotes takes off a pair of quotes around the whole value, which
-// `docker run --env-file` passes on.
+// cutQuotes removes a pair of quotes around the whole value. `docker run --env-file` keeps them.
 func cutQuotes(value string) (bare string, quoted bool) {
 	if len(value) < 2 || value[0] != value[len(value)-1] || value[0] != '"' && value[0] != '\'' {
 		return value, false

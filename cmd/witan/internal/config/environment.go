@@ -8,9 +8,8 @@ import (
 	"strings"
 )
 
-// applyEnvironment sets the flags not given yet from their variables. It
-// returns what to say about variables that look like ours and are not, and
-// about values that are not taken as they are.
+// applyEnvironment sets the flags that are not yet set from their variables. It warns of unknown
+// ETCD_* and WITAN_* variables, and of values that cleanValue has changed.
 func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 	values := ownVariables(env)
 	for _, variable := range slices.Sorted(maps.Keys(values)) {
@@ -47,8 +46,8 @@ func (p *parser) hasVariable(variable string) bool {
 	return slices.ContainsFunc(p.known, func(spec flagSpec) bool { return slices.Contains(spec.variables(), variable) })
 }
 
-// nearestVariable returns the variable that an unknown one may stand for: of
-// the same family, if the flag has one there. "" if none is near.
+// nearestVariable returns the variable of which unknown is probably a misspelling, or "". It
+// prefers a variable with the same prefix.
 func (p *parser) nearestVariable(unknown string) string {
 	prefix, rest, _ := strings.Cut(unknown, "_")
 	var names []string
@@ -71,7 +70,7 @@ func (p *parser) nearestVariable(unknown string) string {
 	return ""
 }
 
-// ownVariables returns the non-empty variables whose names start as ours do.
+// ownVariables returns the non-empty ETCD_* and WITAN_* variables.
 func ownVariables(env []string) map[string]string {
 	values := map[string]string{}
 	for _, assignment := range env {

@@ -14,19 +14,18 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// configFile is a configuration file as it is read: YAML, or JSON, which is
-// YAML, with the names of flags for keys. Null stands for a setting that is
-// left alone, as in the sample file of etcd.
+// configFile reads a configuration file: YAML or JSON, with flag names as keys. A null value leaves
+// the setting unchanged, as in etcd's sample file.
 type configFile struct {
 	parser   *parser
 	path     string
-	lines    map[string]int // where each flag is set
+	lines    map[string]int // line number by flag name
 	warnings []string
 	errs     []error
 }
 
-// applyFile sets the flags not given yet from the file. Every fault of it is
-// reported, with its line. The notes are about what a variable keeps it from setting.
+// applyFile sets the flags that are not yet set from the file. It reports all errors with their
+// line numbers, and warns of settings that a variable overrides.
 func (p *parser) applyFile(path string) (warnings []string, err error) {
 	f := &configFile{parser: p, path: path, lines: map[string]int{}}
 	root, err := f.parse()
@@ -39,7 +38,7 @@ func (p *parser) applyFile(path string) (warnings []string, err error) {
 	return f.warnings, errors.Join(f.errs...)
 }
 
-// parse returns the file's mapping, nil if the file says nothing.
+// parse returns the top-level mapping of the file, or nil if the file is empty.
 func (f *configFile) parse() (*yaml.Node, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil {
@@ -48,7 +47,7 @@ func (f *configFile) parse() (*yaml.Node, error) {
 	var document, second yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(b))
 	if err := dec.Decode(&document); errors.Is(err, io.EOF) {
-		return nil, nil //nolint:nilnil // nothing is said
+		return nil, nil //nolint:nilnil // the file is empty
 	} else if err != nil {
 		return nil, f.syntaxError(err)
 	}
@@ -59,7 +58,7 @@ func (f *configFile) parse() (*yaml.Node, error) {
 	}
 	root := document.Content[0]
 	if isNull(root) {
-		return nil, nil //nolint:nilnil // nothing is said
+		return nil, nil //nolint:nilnil // the file is empty
 	}
 	if root.Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("%s:%d: there are no settings; write NAME: VALUE, one a line", f.path, root.Line)
@@ -67,7 +66,7 @@ func (f *configFile) parse() (*yaml.Node, error) {
 	return root, nil
 }
 
-// syntaxError says where the file stops being YAML.
+// syntaxError adds the path and line number to an error of the YAML parser.
 func (f *configFile) syntaxError(err error) error {
 	var at *yaml.LoadError
 	if errors.As(err, &at) {
@@ -76,7 +75,7 @@ func (f *configFile) syntaxError(err error) error {
 	return fmt.Errorf("%s: %w", f.path, err)
 }
 
-// origin names what the file was named by.
+// origin returns the flag or variable that named the file.
 func (f *configFile) origin() string {
 	if by := f.parser.sources["config-file"]; by != fromFlag {
 		return by
@@ -84,7 +83,7 @@ func (f *configFile) origin() string {
 	return "--config-file"
 }
 
-// settings applies the keys at the top of the file.
+// settings applies the top-level keys.
 func (f *configFile) settings(root *yaml.Node) {
 	blocks := f.parser.blocks()
 	known := slices.Sorted(maps.Keys(blocks))
@@ -107,8 +106,7 @@ func (f *configFile) settings(root *yaml.Node) {
 	}
 }
 
-// block applies the keys of a block of etcd's for certificates, each of which
-// stands for a flag.
+// block applies a nested block of TLS settings. flags maps its keys to flag names.
 func (f *configFile) block(name string, flags map[string]string, block *yaml.Node) {
 	if isNull(block) {
 		return
@@ -150,8 +148,8 @@ func (f *configFile) setting(spec flagSpec, key, value *yaml.Node) {
 	}
 }
 
-// warnIfOverridden notes a variable that wins over the file with another value. With
-// etcd the file wins: the variable may be a remnant of an older set-up.
+// warnIfOverridden warns if a variable overrides the file with a different value. In etcd the file
+// wins, so the variable may be left over from an older setup.
 func (f *configFile) warnIfOverridden(name, text, at string) {
 	by := f.parser.sources[name]
 	if by == "" || by == fromFlag {
@@ -168,7 +166,7 @@ func (f *configFile) warnIfOverridden(name, text, at string) {
 	}
 }
 
-// text returns a value as a flag would have it.
+// text returns a value in the syntax of the command line.
 func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
 	switch {
 	case value.Kind == yaml.ScalarNode:
@@ -204,7 +202,7 @@ func entries(mapping *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
 	}
 }
 
-// resolveAlias follows an alias to what it stands for.
+// resolveAlias returns the node that a YAML alias refers to, or n if it is not an alias.
 func resolveAlias(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias

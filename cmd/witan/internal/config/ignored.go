@@ -5,17 +5,16 @@ import (
 	"strings"
 )
 
-// ignoredGroup is flags of etcd that are accepted and do nothing, known by how their
-// names begin: each release of etcd has new ones, and a configuration that
-// worked there should start here. Names are separated by spaces. The reason, if
-// there is one, is for the log.
+// ignoredGroup is a group of etcd's flags that are accepted and have no effect. They are matched by
+// pattern, because each release of etcd adds flags and its configurations should still work here.
+// names holds the patterns, separated by spaces. reason is optional and goes to the log.
 type ignoredGroup struct {
 	names  string
 	reason string
 }
 
-// ignoredGroupOf returns what a name belongs to. What was an experiment in one
-// release of etcd has the same name without the word in the next.
+// ignoredGroupOf returns the group that matches a flag name. It first tries without
+// "experimental-", because etcd drops that prefix when a flag becomes stable.
 func ignoredGroupOf(name string) (ignoredGroup, bool) {
 	for _, n := range []string{strings.TrimPrefix(name, "experimental-"), name} {
 		for _, f := range ignoredFlags() {
@@ -27,18 +26,17 @@ func ignoredGroupOf(name string) (ignoredGroup, bool) {
 	return ignoredGroup{}, false
 }
 
-// matchesPattern reports whether a flag is the known one, one of those that begin so,
-// or its plural.
+// matchesPattern reports whether name is known or its plural. If known ends in "-", it matches as a
+// prefix.
 func matchesPattern(name, known string) bool {
 	return name == known || strings.HasSuffix(known, "-") && strings.HasPrefix(name, known) || name == known+"s"
 }
 
-// acceptIgnored registers a flag of etcd that has no feature here. It reports false
-// if no rule knows the name, or if it is more likely a slip of a flag that does
-// something. bare says that no value follows.
+// acceptIgnored registers an ignored flag of etcd. It returns false if no group matches the name,
+// or if the name is probably a misspelling of a real flag. bare means that no value follows.
 func (p *parser) acceptIgnored(name string, bare bool) (flagSpec, bool) {
 	f, ok := ignoredGroupOf(name)
-	if !ok || p.isTypo(name) || strings.Contains(name, "=") { // a key in a file may have one; package flag panics for it
+	if !ok || p.isTypo(name) || strings.Contains(name, "=") { // a key in a file may contain "=", for which package flag panics
 		return flagSpec{}, false
 	}
 	warning := "flag --" + name + " is accepted but has no effect"
@@ -51,8 +49,7 @@ func (p *parser) acceptIgnored(name string, bare bool) (flagSpec, bool) {
 	return spec, true
 }
 
-// isTypo reports whether a name is that of a flag that does something, but for
-// a slip or two.
+// isTypo reports whether name is one or two edits away from a flag in --help.
 func (p *parser) isTypo(name string) bool {
 	most := 1
 	if len(name) >= 12 {
@@ -63,9 +60,8 @@ func (p *parser) isTypo(name string) bool {
 	})
 }
 
-// etcdDefaults are the defaults that flags without a feature have had in
-// releases of etcd, where they are not empty, 0 or false. Files that list every
-// setting have many of them.
+// etcdDefaults returns the defaults that ignored flags have had in releases of etcd, separated by
+// spaces. Empty, 0 and false are left out. Files that list every setting contain many of these.
 func etcdDefaults() map[string]string {
 	return map[string]string{
 		"auth-token":                        "simple",
@@ -114,8 +110,8 @@ func etcdDefaults() map[string]string {
 	}
 }
 
-// isEtcdDefault reports whether a value is what etcd does without the flag, so
-// that nobody needs to hear that it has no effect.
+// isEtcdDefault reports whether value is etcd's default for an ignored flag, which needs no
+// warning.
 func isEtcdDefault(name, value string) bool {
 	value = strings.ReplaceAll(value, " ", "")
 	if slices.Contains([]string{"", "0", "0s", "false"}, value) {
@@ -142,7 +138,7 @@ func (v *ignoredValue) Set(s string) error {
 // IsBoolFlag tells the flag package whether a value follows.
 func (v *ignoredValue) IsBoolFlag() bool { return v.bare }
 
-// ignoredWarnings returns what to say about the flags that are set and do nothing.
+// ignoredWarnings returns a warning for each ignored flag that differs from etcd's default.
 func (p *parser) ignoredWarnings() []string {
 	var warnings []string
 	for _, spec := range p.known {

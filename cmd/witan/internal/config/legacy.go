@@ -6,8 +6,7 @@ import (
 	"reflect"
 )
 
-// addressFlag is an address in the form of before etcd 2.0 and the setting that
-// it stands for.
+// addressFlag is a HOST:PORT flag from before etcd 2.0, with the URL setting that replaced it.
 type addressFlag struct {
 	name, address string
 	setting       string
@@ -23,9 +22,8 @@ func (c *Config) addressFlags() []addressFlag {
 	}
 }
 
-// applyLegacy makes the settings of today of the older flags. A member that has
-// an address but is not told where to listen does so on all addresses, at the
-// same port, as etcd 2.3 does.
+// applyLegacy translates legacy flags into current settings. As in etcd 2.3, a member with an
+// advertised address but no listen address listens on the same port of all interfaces.
 func (c *Config) applyLegacy() {
 	if c.Legacy.Addr != "" && c.Legacy.BindAddr == "" && !c.IsSet("listen-client-urls") {
 		c.Legacy.BindAddr = allAddresses(c.Legacy.Addr)
@@ -46,11 +44,11 @@ func (c *Config) applyLegacy() {
 	c.ListenClient = append(c.ListenClient, c.Legacy.ListenClientHTTP...)
 }
 
-// allAddresses returns the port of an address, on every address of this machine.
+// allAddresses turns HOST:PORT into :PORT.
 func allAddresses(address string) string {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return address // validate says what is wrong with it
+		return address // Validate reports the error
 	}
 	return ":" + port
 }

@@ -8,19 +8,19 @@ import (
 	"slices"
 )
 
-// UsageError is a command line that cannot be understood: the usage line is
-// shown and the status is 2.
+// UsageError is a malformed command line. The command prints its usage line and exits with status
+// 2.
 type UsageError struct{ Err error }
 
 func (e *UsageError) Error() string { return e.Err.Error() }
 func (e *UsageError) Unwrap() error { return e.Err }
 
-// Parse reads the settings: a flag wins over a WITAN_* variable, that
-// over an ETCD_* variable, that over the configuration file, that over the
-// default. (With etcd a file makes all else ignored, which people kept falling
-// over.) The notes are for the log: what was given but does nothing, or not
-// what it seems to. They come with an error, too, since they may explain it.
-// Only the form is checked here, see validate.
+// Parse reads the settings. The order of precedence is: flag, WITAN_* variable, ETCD_* variable,
+// configuration file, default. (etcd ignores all other sources when there is a file, which
+// surprises its users.) Parse checks only the syntax; see Validate.
+//
+// The warnings name settings that have no effect or a surprising one. They are also returned with
+// an error, because they may explain it.
 func Parse(args, env []string) (c Config, warnings []string, err error) {
 	c = defaults()
 	p := newParser(&c)
@@ -94,7 +94,7 @@ func newParser(c *Config) *parser {
 	return p
 }
 
-// lookup returns what is known of the flag with the name.
+// lookup returns the named flag.
 func (p *parser) lookup(name string) (flagSpec, bool) {
 	i := slices.IndexFunc(p.known, func(spec flagSpec) bool { return spec.name == name })
 	if i < 0 {
@@ -103,7 +103,7 @@ func (p *parser) lookup(name string) (flagSpec, bool) {
 	return p.known[i], true
 }
 
-// lookupOrAccept is lookup that also knows etcd's flags without a feature here.
+// lookupOrAccept is like lookup, but also registers an ignored flag of etcd.
 func (p *parser) lookupOrAccept(name string) (flagSpec, bool) {
 	if spec, ok := p.lookup(name); ok {
 		return spec, true
@@ -111,8 +111,7 @@ func (p *parser) lookupOrAccept(name string) (flagSpec, bool) {
 	return p.acceptIgnored(name, false)
 }
 
-// apply sets a flag to a value from elsewhere than the command line, unless
-// something stronger has set it before.
+// apply sets a flag from a variable or the file, unless a source of higher precedence has set it.
 func (p *parser) apply(name, value, from string) error {
 	if p.sources[name] != "" {
 		return nil
@@ -124,7 +123,7 @@ func (p *parser) apply(name, value, from string) error {
 	return nil
 }
 
-// takesList reports whether several values make sense for the flag.
+// takesList reports whether the flag's value may be a YAML sequence.
 func (p *parser) takesList(spec flagSpec) bool {
 	_, isList := p.set.Lookup(spec.name).Value.(*List)
 	return isList || spec.warning != ""

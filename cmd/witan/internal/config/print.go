@@ -10,9 +10,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// WriteYAML writes the settings as a configuration file, each with a comment
-// that says where it comes from. It leaves out what does nothing and what has
-// no value.
+// WriteYAML writes the settings as a configuration file, each with its source in a comment. It
+// omits hidden and ignored flags, and flags without a value.
 func (c *Config) WriteYAML(w io.Writer) error {
 	p := newParser(c)
 	file := yaml.Node{Kind: yaml.MappingNode}
@@ -38,7 +37,7 @@ func (c *Config) WriteYAML(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	// Only comments begin at the start of a line; give the sections air.
+	// Put an empty line before each heading. No other comment starts a line.
 	_, err = w.Write(bytes.ReplaceAll(b, []byte("\n# "), []byte("\n\n# ")))
 	return err
 }
@@ -62,7 +61,7 @@ func yamlValue(v flag.Value) (*yaml.Node, error) {
 	return &node, node.Encode(value)
 }
 
-// source says where the value of a flag comes from.
+// source describes where the value of a flag comes from.
 func (c *Config) source(name string) string {
 	switch by := c.sources[name]; {
 	case name == "log-level" && c.Debug:

@@ -10,9 +10,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// ValidateStart reports faults that depend on what is in the data directory. A
-// member that has data starts from it whatever the flags for a first start say
-// (contract §5.3).
+// ValidateStart reports the errors that depend on the content of the data directory. Call it after
+// Validate. A member that has data ignores the flags for a first start (contract §5.3).
 func (c *Config) ValidateStart() error {
 	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
 		return fmt.Errorf("--data-dir: %s is not a directory", c.DataDir)
@@ -41,7 +40,7 @@ func (c *Config) ValidateStart() error {
 	return errors.Join(errs...)
 }
 
-// checkMemberDir reports what keeps a member from starting from its data.
+// checkMemberDir returns an error if a directory with a member's data is also used for a gateway.
 func (c *Config) checkMemberDir() error {
 	switch {
 	case c.hasProxyData():
@@ -52,8 +51,8 @@ func (c *Config) checkMemberDir() error {
 	return nil
 }
 
-// IsGateway reports whether to start as a gateway: because --proxy says so or
-// because this directory has been one's before (contract §5.3).
+// IsGateway reports whether to start as a gateway: --proxy is set, or a gateway has used the data
+// directory before (contract §5.3).
 func (c *Config) IsGateway() bool { return c.Proxy != "off" || c.hasProxyData() }
 
 func (c *Config) hasProxyData() bool {
@@ -61,7 +60,7 @@ func (c *Config) hasProxyData() bool {
 	return err == nil
 }
 
-// initialClusterErrors reports what is wrong with the list of first members.
+// initialClusterErrors checks the URLs of --initial-cluster, and that it lists this member.
 func (c *Config) initialClusterErrors() []error {
 	all, errs := PeerURLs(c.Peers)
 	var own []string
@@ -85,7 +84,7 @@ func (c *Config) initialClusterErrors() []error {
 	return errs
 }
 
-// ownEntries is what the initial cluster should say about this member.
+// ownEntries returns the entries that --initial-cluster must have for this member.
 func (c *Config) ownEntries() string {
 	entries := make([]string, len(c.AdvertisePeer))
 	for i, u := range c.AdvertisePeer {
@@ -94,9 +93,8 @@ func (c *Config) ownEntries() string {
 	return strings.Join(entries, ",")
 }
 
-// etcdData returns the path of etcd's own data in the data directory, "" if
-// there is none. Starting beside it would look like an upgrade that lost
-// everything.
+// etcdData returns the path of etcd's data in the data directory, or "". An empty member next to it
+// would look like an upgrade that lost all keys.
 func (c *Config) etcdData() string {
 	for _, name := range []string{"member/wal", "member/snap"} {
 		path := filepath.Join(c.DataDir, name)

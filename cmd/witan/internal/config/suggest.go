@@ -2,15 +2,14 @@ package config
 
 import "strings"
 
-// nearest returns the candidate that word is most likely a slip of: one of
-// every three letters may be wrong, missing, too many or in its neighbour's
-// place. It returns "" if none is that near.
+// nearest returns the candidate with the smallest edit distance to word. It returns "" if all need
+// more than one edit per three letters.
 func nearest(word string, candidates []string) string {
 	word = normalize(word)
 	best, most := "", max(1, len(word)/3)
 	for _, c := range candidates {
 		if d := distance(word, normalize(c)); d <= most {
-			best, most = c, d-1 // from here on only what is nearer
+			best, most = c, d-1 // a later candidate must be closer
 		}
 	}
 	return best
@@ -19,7 +18,7 @@ func nearest(word string, candidates []string) string {
 // normalize makes "Listen_Peer_URLs" and "listen-peer-urls" the same.
 func normalize(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", "-") }
 
-// didYouMean returns the end of a message about something unknown.
+// didYouMean returns a suggestion to append to a message, or "" if name is empty.
 func didYouMean(name string) string {
 	if name == "" {
 		return ""
@@ -27,11 +26,10 @@ func didYouMean(name string) string {
 	return "; did you mean " + name + "?"
 }
 
-// distance counts the slips that make b of a: letters changed, left out, put in
-// or swapped with their neighbours.
+// distance returns the edit distance of a and b. An edit replaces, deletes or inserts a byte, or
+// swaps two adjacent ones.
 func distance(a, b string) int {
-	// Rows of the usual table: what the first i bytes of a cost to become the
-	// first j of b, for this i and the two before.
+	// row[j] is the distance of a[:i] and b[:j]. last and before are the rows for i-1 and i-2.
 	var before, last []int
 	row := make([]int, len(b)+1)
 	for j := range row {

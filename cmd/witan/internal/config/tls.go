@@ -77,7 +77,8 @@ func (d *TLSSide) applyLegacy() {
 	d.CertAuth = d.CertAuth || d.LegacyCAFile != ""
 }
 
-// SelfSigned reports whether a certificate is to be made. Files win, as in etcd.
+// SelfSigned reports whether to generate a certificate. As in etcd, a certificate file wins over
+// Auto.
 func (d *TLSSide) SelfSigned() bool { return d.Auto && d.CertFile == "" }
 
 // IsSet reports whether TLS is configured for this side.
@@ -85,7 +86,7 @@ func (d *TLSSide) IsSet() bool {
 	return d.Auto || d.CertAuth || cmp.Or(d.CertFile, d.ClientCertFile, d.CAFile, d.CRLFile) != ""
 }
 
-// check checks one side, which listens on urls.
+// check returns the errors of a side that listens on urls. prefix is "" or "peer-".
 func (d *TLSSide) check(prefix string, urls []string) []error {
 	var errs []error
 	failIf := func(wrong bool, text string) {
@@ -122,7 +123,7 @@ func (c *Config) tlsErrors() []error {
 	return errs
 }
 
-// tlsWarnings returns the TLS settings that protect less than they seem to.
+// tlsWarnings warns of TLS settings that protect less than they seem to.
 func (c *Config) tlsWarnings() []string {
 	var warnings []string
 	if c.TLS.Client.IsSet() && c.Proxy == "off" && !hasHTTPS(c.ListenClient) && !hasHTTPS(c.ListenMetrics) {

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// urlUse says what a URL is for, which decides what it may look like.
+// urlUse is the purpose of a URL, which decides the rules for it.
 type urlUse int
 
 const (
@@ -19,8 +19,7 @@ const (
 	toAdvertise               // others connect to it
 )
 
-// checkURL says what is wrong with raw as one of a member's URLs, nil if
-// nothing is: http://HOST:PORT and not a byte more (contract §4.1).
+// checkURL checks that raw is exactly http://HOST:PORT or https://HOST:PORT (contract §4.1).
 func checkURL(raw string, what urlUse) error {
 	u, err := url.Parse(raw)
 	if err != nil {
@@ -44,13 +43,13 @@ func checkURL(raw string, what urlUse) error {
 	return nil
 }
 
-// checkReachable says why others cannot use a URL to connect to this member.
+// checkReachable returns an error if other machines cannot connect to the URL.
 func checkReachable(u *url.URL, raw string) error {
 	switch port, _ := net.LookupPort("tcp", u.Port()); {
 	case u.Hostname() == "":
 		return fmt.Errorf("%s: others need to know the host; write http://HOST:PORT", raw)
 	case strings.Contains(u.Hostname(), "%"):
-		// A zone is the name of a network interface, and that of this machine.
+		// An IPv6 zone names a network interface of this machine.
 		return fmt.Errorf("%s: the zone of an address means nothing on other machines; use an address without one", raw)
 	case port == 0:
 		return fmt.Errorf("%s: others cannot connect to port 0; write the port this member listens on", raw)
@@ -89,7 +88,7 @@ func firstDuplicate(urls []string) string {
 	return ""
 }
 
-// unique returns each item once, in its first place; nil stays nil.
+// unique returns the first occurrence of each item, in order. It returns nil for no items.
 func unique(items []string) []string {
 	var once []string
 	for _, item := range items {

@@ -15,8 +15,8 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 )
 
-// Validate reports every fault of the settings that shows without looking at
-// the machine, joined by errors.Join. It parses the initial cluster on the way.
+// Validate checks the settings without reading any file, and returns all errors, joined. It sets
+// Peers, BackupS3 and MemoryBytes.
 func (c *Config) Validate() error {
 	errs := c.invalidFields()
 	if c.Heartbeat*5 > c.Election {
@@ -51,7 +51,7 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// warnings returns what may be meant but is more likely a mistake.
+// warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
 	warnings := c.tlsWarnings()
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
@@ -70,7 +70,7 @@ func (c *Config) warnings() []string {
 	return warnings
 }
 
-// invalidFields applies the validate tags of config.
+// invalidFields applies the validate tags of Config.
 func (c *Config) invalidFields() []error {
 	v := validator.New(validator.WithRequiredStructEnabled())
 	v.RegisterTagNameFunc(func(f reflect.StructField) string { return f.Tag.Get("flag") })
@@ -85,7 +85,7 @@ func (c *Config) invalidFields() []error {
 	return errs
 }
 
-// ruleText says in words what a validate tag asks for.
+// ruleText describes a failed validate rule for the user.
 func ruleText(f validator.FieldError) string {
 	switch f.Tag() {
 	case "required":
@@ -111,7 +111,7 @@ func quoted(value any) any {
 	return value
 }
 
-// parseBackupTo checks --backup-to and keeps the location that it names.
+// parseBackupTo checks --backup-to and sets BackupS3.
 func (c *Config) parseBackupTo() (err error) {
 	if c.BackupTo == "" {
 		return nil

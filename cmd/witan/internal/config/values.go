@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// List is a flag with values separated by commas. Giving it again
-// replaces it, as with any other flag.
+// List is a flag value of comma-separated items. Repeating the flag replaces the list.
 type List []string
 
 // String implements flag.Value.
@@ -44,7 +43,7 @@ func parseSize(s string) (int64, error) {
 	return 0, fmt.Errorf("%q is not a size; write a number of bytes, or one with a unit, such as 512MiB", s)
 }
 
-// describeType says what values a flag takes.
+// describeType describes the valid values of a flag, for error messages.
 func describeType(v flag.Value) string {
 	g, ok := v.(flag.Getter)
 	if !ok {
@@ -63,7 +62,7 @@ func describeType(v flag.Value) string {
 	return "a valid value"
 }
 
-// takesNoValue reports whether a flag may stand alone.
+// takesNoValue reports whether f is a boolean flag.
 func takesNoValue(f *flag.Flag) bool {
 	b, ok := f.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()

@@ -17,19 +17,20 @@ const (
 	idleInterval = 2 * time.Second
 )
 
-// Budget shares out the file descriptors of the process. The member takes what it needs, which grows with
-// its tables; clients have the rest. When that becomes less, the newest connections are ended.
+// Budget divides the file descriptors of the process between the member and its clients. The
+// member's need grows with its tables, and clients get the rest. When the rest shrinks, the newest
+// connections are evicted. It is safe for concurrent use.
 type Budget struct {
 	limit  func() (int, error) // how many files may be open
-	open   func() (int, error) // how many are, those of clients too
+	open   func() (int, error) // how many are open, including client connections
 	groups int
 	slots  Slots
 	log    zerolog.Logger
 
-	reserve atomic.Int64 // kept from clients
+	reserve atomic.Int64 // descriptors that clients may not use
 
 	mu       sync.Mutex
-	clients  map[*limitedConn]uint64 // those connected, by when they came
+	clients  map[*limitedConn]uint64 // open connections, with their sequence numbers
 	accepted uint64
 }
 
@@ -45,7 +46,7 @@ func NewBudget(slots Slots, groups int, log zerolog.Logger) *Budget {
 	return b
 }
 
-// Listen returns l with its connections counted and, if need be, ended.
+// Listen returns a listener whose connections count against the budget and may be evicted.
 func (b *Budget) Listen(l net.Listener) net.Listener {
 	limited := b.slots.wrap(l)
 	limited.reserved = func() int { return int(b.reserve.Load()) }
@@ -74,7 +75,7 @@ func (b *Budget) connected() int {
 	return len(b.clients)
 }
 
-// Run looks again and again, until done is closed.
+// Run keeps the budget up to date until done is closed.
 func (b *Budget) Run(done <-chan struct{}) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -88,18 +89,18 @@ func (b *Budget) Run(done <-chan struct{}) {
 	}
 }
 
-// rebalance reckons what is left for clients, ends those who are too many, and returns when to look again.
+// rebalance recomputes the reserve, evicts excess clients and returns the time until the next call.
 func (b *Budget) rebalance() time.Duration {
 	limit, err := b.limit()
 	open, openErr := b.open()
 	if err != nil || openErr != nil {
-		return idleInterval // as before
+		return idleInterval // keep the current reserve
 	}
 	clients := b.connected()
 	reserve := reserveFor(max(open-clients, 0), b.groups)
 	b.reserve.Store(int64(reserve))
-	if ended := b.evict(clients - max(limit-reserve, 0)); ended > 0 {
-		b.log.Warn().Int("limit", limit).Int("needed", reserve).Int("ended", ended).
+	if evicted := b.evict(clients - max(limit-reserve, 0)); evicted > 0 {
+		b.log.Warn().Int("limit", limit).Int("needed", reserve).Int("ended", evicted).
 			Msg("connections of clients are ended, because the member needs their file descriptors; raise the limit (ulimit -n, LimitNOFILE=)")
 	}
 	if open > limit/2 {
@@ -108,9 +109,9 @@ func (b *Budget) rebalance() time.Duration {
 	return idleInterval
 }
 
-// evict ends the newest connections, so many of them, and returns how many it had not ended before. Each looks as if its client
-// had nothing more to say: what was asked is answered, and a watch ends.
-func (b *Budget) evict(n int) (ended int) {
+// evict shuts down reading on the n newest connections, and returns how many of them were not
+// evicted before. The server sees EOF: it answers pending requests and ends watches.
+func (b *Budget) evict(n int) (evicted int) {
 	if n <= 0 {
 		return 0
 	}
@@ -124,9 +125,9 @@ func (b *Budget) evict(n int) (ended int) {
 	for _, c := range newest[:min(n, len(newest))] {
 		if !c.evicted {
 			c.evicted = true
-			ended++
+			evicted++
 			c.closeRead()
 		}
 	}
-	return ended
+	return evicted
 }

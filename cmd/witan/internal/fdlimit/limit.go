@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Reserved is how many file descriptors are kept from clients, for the
-// store, the log and the other members (contract §5.2).
+// Reserved is the minimum number of file descriptors kept for the store, the raft log and peer
+// connections (contract §5.2).
 const Reserved = 150
 
 // Max returns how many files the process may have open. The Go runtime
@@ -33,14 +33,16 @@ const (
 	minClients    = 10
 )
 
-// reserveFor returns how many descriptors are kept from clients by a member that has so many open for itself.
+// reserveFor returns the number of descriptors to reserve for a member that has open files of its
+// own.
 func reserveFor(open, groups int) int {
 	return max(Reserved, open+open/spareShare+spareFiles+sparePerGroup*groups)
 }
 
-// CheckDataDir returns an error if too few files may be open for the data in dir.
+// CheckDataDir returns an error if limit, the number of files that may be open, is too low for a
+// member with the data in dir.
 func CheckDataDir(limit, groups int, dir string) error {
-	found, _ := filepath.Glob(filepath.Join(dir, "group-*")) // the patterns are sound
+	found, _ := filepath.Glob(filepath.Join(dir, "group-*")) // fails only for a malformed pattern
 	tables, _ := filepath.Glob(filepath.Join(dir, "group-*", "db-*", "*.sst"))
 	logs, _ := filepath.Glob(filepath.Join(dir, "raft", "*", "*", "*", "*.sst"))
 	groups = max(groups, len(found))

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Slots bounds how many connections are open at once over several listeners.
-// Whoever comes when all are taken waits in the kernel's queue: running out of
-// file descriptors would hit raft and the store as well.
+// Slots is a semaphore that limits the open connections of several listeners; its capacity is the
+// limit. When all slots are taken, new clients wait in the kernel's accept queue.
 type Slots chan struct{}
 
 // Listen returns a listener in which each open connection, and each waiting Accept, holds a slot.
@@ -29,7 +28,7 @@ type limitedListener struct {
 	slots    Slots
 	files    func() (int, error) // how many may be open now
 	reserved func() int          // how many of them are not for clients
-	onAccept func(*limitedConn)  // told of each connection, and of its end
+	onAccept func(*limitedConn)
 	onClose  func(*limitedConn)
 	done     chan struct{} // closed by Close
 	closed   sync.Once
@@ -60,12 +59,11 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// pollInterval is how often the limit is looked at while too few files may be open.
+// pollInterval is the time between two checks in awaitFiles.
 const pollInterval = 100 * time.Millisecond
 
-// awaitFiles waits while the slots taken are more than the limit leaves for
-// clients: it can be lowered under a running process, and raft and the store
-// must have theirs. It reports false when the listener was closed.
+// awaitFiles waits while more slots are taken than the file limit leaves for clients. The limit can
+// be lowered while the process runs. It returns false if the listener was closed.
 func (l *limitedListener) awaitFiles() bool {
 	for {
 		if files, err := l.files(); err != nil || len(l.slots) <= files-l.reserved() {
@@ -88,10 +86,10 @@ func (l *limitedListener) Close() error {
 type limitedConn struct {
 	net.Conn
 	release func()
-	evicted bool // guarded by descriptors.mu
+	evicted bool // guarded by Budget.mu
 }
 
-// SyscallConn lets a server write without waiting for the client.
+// SyscallConn exposes the socket, which the server needs for non-blocking writes.
 func (c *limitedConn) SyscallConn() (syscall.RawConn, error) {
 	sc, ok := c.Conn.(syscall.Conn)
 	if !ok {
@@ -100,7 +98,8 @@ func (c *limitedConn) SyscallConn() (syscall.RawConn, error) {
 	return sc.SyscallConn()
 }
 
-// CloseWrite lets a server say all it has to say to a client that still sends.
+// CloseWrite half-closes the connection, so that a client that is still sending gets the whole
+// response.
 func (c *limitedConn) CloseWrite() error {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
 		return tcp.CloseWrite()
@@ -108,14 +107,14 @@ func (c *limitedConn) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
-// closeRead makes it look as if the client had nothing more to say.
+// closeRead makes reads return EOF.
 func (c *limitedConn) closeRead() {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		_ = tcp.CloseRead() // or it is closed already
+		_ = tcp.CloseRead() // fails if the connection is closed
 	}
 }
 
-// Close gives the slot back, once.
+// Close closes the connection. The first call releases its slot.
 func (c *limitedConn) Close() error {
 	err := c.Conn.Close()
 	c.release()

@@ -9,17 +9,16 @@ import (
 	"strings"
 )
 
-// cgroupMemory returns the lowest memory limit that holds for the control groups
-// of this process, and the file that says so; math.MaxInt64 if there is none.
-// root is the root of the file system.
+// cgroupMemory returns the lowest memory limit of the cgroups of this process, and the file that
+// contains it. Without a limit it returns math.MaxInt64. root is the root of the file system.
 func cgroupMemory(root fs.FS) (limit int64, file string) {
 	limit = math.MaxInt64
 	for _, dir := range cgroupDirs(root) {
 		for _, name := range []string{
 			"memory.max",            // version 2
-			"memory.high",           // version 2: above it the process is slowed down until it hardly moves
+			"memory.high",           // version 2: the process is heavily throttled above it
 			"memory.limit_in_bytes", // version 1
-			"memory.stat",           // version 1: what parents allow, those too that a container does not show
+			"memory.stat",           // version 1: includes the parents that a container hides
 		} {
 			from := path.Join(dir, name)
 			if n := readLimit(root, from); n < limit {
@@ -30,8 +29,8 @@ func cgroupMemory(root fs.FS) (limit int64, file string) {
 	return limit, file
 }
 
-// readLimit returns the limit in a file of a control group. A file that is not
-// there, "max" and numbers beyond any machine's memory are no limit.
+// readLimit returns the limit in a cgroup file. A missing file, "max" or a huge number gives
+// math.MaxInt64.
 func readLimit(root fs.FS, file string) int64 {
 	content, err := fs.ReadFile(root, file)
 	if err != nil {
@@ -99,14 +98,14 @@ func parseCgroupMount(line string) (cgroupMount, bool) {
 	return m, m.unified || of[0] == "cgroup" && slices.Contains(strings.Split(of[2], ","), "memory")
 }
 
-// unescapeMount turns the four characters back that mountinfo writes in octal.
+// unescapeMount decodes the four characters that mountinfo writes in octal.
 func unescapeMount(s string) string {
 	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }
 
-// dirs returns the directories of a group and of its parents up to the mount
-// point, without the leading slash. A group that is not below the mount point is one whose
-// name is that of another namespace: a container has its own group at the mount point.
+// dirs returns the directories of a group and of its parents up to the mount point, without the
+// leading slash. If the group is not below the mount point, its name is from another namespace:
+// this is a container, whose own group is at the mount point.
 func (m *cgroupMount) dirs(group string) []string {
 	point := strings.TrimPrefix(path.Clean(m.point), "/")
 	below, ok := strings.CutPrefix(path.Clean(group)+"/", strings.TrimSuffix(m.group, "/")+"/")

@@ -7,19 +7,17 @@ import (
 	"time"
 )
 
-// LimitHeap sets the soft limit of the Go heap unless GOMEMLIMIT does: what
-// raft and its log need under full load, or the cache of a large tree, and the two
-// caches of every group's database. Without a limit the heap was measured to
-// grow to four times that.
+// LimitHeap manages the soft limit of the Go heap until stop is called, which leaves the limit as
+// it is. It does nothing if GOMEMLIMIT is set.
 //
-// The limit gives way to a heap that is in use, as far as there is memory. Badger takes hundreds of
-// megabytes to compact large values, and a collector that can only run again
-// and again would take half of the processors: a PUT of 64 KiB costs 4,600 µs of
-// CPU with a fixed limit and 2,800 with this one, in turn.
+// The initial limit covers raft and its log under full load, or the cache of a large tree, plus the
+// two database caches of each group. Without a limit the heap grew to four times that size.
 //
-// What a burst of writes has left goes back to the system half a minute later.
+// The limit rises with the live heap, as far as memory allows. Badger needs hundreds of megabytes
+// to compact large values, and under a fixed limit the garbage collector would take half of the
+// CPU: a PUT of 64 KiB cost 4,600 µs with a fixed limit and 2,800 µs with this one.
 //
-// The function that is returned leaves the limit where it is then.
+// About half a minute after a burst of writes, unused memory is returned to the operating system.
 func (m Limit) LimitHeap(groups int) (stop func()) {
 	if m.heap == 0 {
 		return func() {}
@@ -35,12 +33,12 @@ func (m Limit) LimitHeap(groups int) (stop func()) {
 	}
 }
 
-// heapLimit is the limit of the Go heap, bytes.
+// heapLimit is the soft limit of the Go heap and its bounds, in bytes.
 type heapLimit struct {
 	floor, current, ceiling int64
 }
 
-// adjustInterval is how often the limit is reckoned anew.
+// adjustInterval is how often the limit is recomputed.
 const adjustInterval = 500 * time.Millisecond
 
 func (l *heapLimit) run(done <-chan struct{}) {
@@ -64,9 +62,8 @@ func (l *heapLimit) run(done <-chan struct{}) {
 	}
 }
 
-// limitFor returns the limit for a heap of which so many bytes are in use: an eighth
-// more, in steps, so that it does not change all the time. With a half more a
-// million keys took 507 MiB instead of 300, for no less CPU.
+// limitFor returns the limit for a live heap of the given size: an eighth more, rounded up so that
+// it rarely changes. With half more, a million keys took 507 MiB instead of 300 and saved no CPU.
 func (l *heapLimit) limitFor(live int64) int64 {
 	const step = 16 << 20
 	return min(max(l.floor, (live+live/8+step-1)/step*step), l.ceiling)
@@ -77,17 +74,17 @@ func (l *heapLimit) set(limit int64) {
 	debug.SetMemoryLimit(limit)
 }
 
-// idleDetector tells when little is allocated any more after much was. Badger keeps the
-// buffers of its compactions for so long, and Go collects them when it
-// next needs memory, or after two minutes: a million keys of 1 KB just written
-// were 900 MiB, of which 300 are used.
+// idleDetector detects the end of a burst of allocations. It waits until Badger has released its
+// compaction buffers. Go alone would collect them only when it next needs memory, or after two
+// minutes: after a million writes of 1 KB the process held 900 MiB and used 300.
 type idleDetector struct {
-	reportedAt uint64 // what had been allocated in all when the last lull was told of
-	quietSince uint64 // and when quiet began
+	reportedAt uint64 // total bytes allocated at the last report
+	quietSince uint64 // total bytes allocated when the quiet period began
 	quiet      time.Duration
 }
 
-// becameIdle is told every memoryEvery how much has been allocated in all, bytes.
+// becameIdle returns true once after each burst. Call it every adjustInterval with the total bytes
+// allocated so far.
 func (l *idleDetector) becameIdle(allocated uint64) bool {
 	const burst, little, after = 64 << 20, 8 << 20, 20 * time.Second
 	l.quiet += adjustInterval

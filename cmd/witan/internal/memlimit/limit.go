@@ -10,10 +10,10 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Limit is how much of it the process may use, and who says so.
+// Limit is the amount of memory that the process may use.
 type Limit struct {
-	Bytes  int64  // bytes, of the whole process
-	source string // what has set it
+	Bytes  int64  // for the whole process
+	source string // where Bytes comes from, for the log
 	heap   int64  // highest limit of the Go heap; 0 if GOMEMLIMIT sets it
 }
 
@@ -28,8 +28,8 @@ func Find(given int64) Limit {
 	return choose(given, goMemLimit, os.DirFS("/"))
 }
 
-// choose is findMemory for a limit that was asked for and one that GOMEMLIMIT has
-// set, 0 if there is none. root is the root of the file system.
+// choose implements Find. given and goMemLimit are 0 if not set. root is the root of the file
+// system.
 func choose(given, goMemLimit int64, root fs.FS) Limit {
 	machine := machineMemory(root)
 	m := Limit{Bytes: machine / 2, source: "half of the machine's memory"}
@@ -48,12 +48,12 @@ func choose(given, goMemLimit int64, root fs.FS) Limit {
 	return m
 }
 
-// defaultMachineMemory is the memory of a machine that does not tell.
+// defaultMachineMemory is assumed where /proc/meminfo is not available.
 const defaultMachineMemory = 2 << 30
 
 // machineMemory returns the memory of the machine.
 func machineMemory(root fs.FS) int64 {
-	content, _ := fs.ReadFile(root, "proc/meminfo") // not there unless this is Linux
+	content, _ := fs.ReadFile(root, "proc/meminfo") // exists only on Linux
 	var kib int64
 	if _, err := fmt.Sscanf(string(content), "MemTotal: %d kB", &kib); err != nil || kib <= 0 {
 		return defaultMachineMemory
@@ -61,11 +61,11 @@ func machineMemory(root fs.FS) int64 {
 	return kib << 10
 }
 
-// heapOf returns how much of the memory the Go heap may have. The rest is for what
-// the kernel counts besides: the program itself, files that are mapped, buffers of connections.
+// heapOf returns the Go heap's share of the limit. The kernel also counts the executable, mapped
+// files and socket buffers.
 func heapOf(limit int64) int64 { return limit - min(limit/4, 256<<20) }
 
-// Log logs what was chosen.
+// Log logs the limit and its source.
 func (m Limit) Log(log zerolog.Logger) {
 	heap := m.heap
 	if heap == 0 {
@@ -74,5 +74,5 @@ func (m Limit) Log(log zerolog.Logger) {
 	log.Info().Str("limit", formatSize(m.Bytes)).Str("heap", formatSize(heap)).Str("from", m.source).Msg("memory the process may use")
 }
 
-// formatSize is parseSize's inverse, in whole MiB.
+// formatSize formats a number of bytes in whole MiB.
 func formatSize(n int64) string { return strconv.FormatInt(n>>20, 10) + "MiB" }

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// IsJournal reports whether w is the journal of systemd. stream is $JOURNAL_STREAM: the
-// device and the inode of what systemd has connected, which may have been redirected since.
+// IsJournal reports whether w is connected to the journal. It compares the device and inode with
+// $JOURNAL_STREAM, because the output may have been redirected after systemd set the variable.
 func IsJournal(w io.Writer) bool {
 	stream := os.Getenv("JOURNAL_STREAM")
 	f, ok := w.(*os.File)
@@ -22,8 +22,8 @@ func IsJournal(w io.Writer) bool {
 	return unix.Fstat(int(f.Fd()), &st) == nil && stream == fmt.Sprintf("%d:%d", st.Dev, st.Ino)
 }
 
-// LevelWriter begins each line with its priority, as sd-daemon(3) has it:
-// without, everything is "info" to journalctl -p.
+// LevelWriter prefixes each log line with its priority, as in sd-daemon(3). Otherwise journalctl -p
+// treats all lines as "info".
 type LevelWriter struct{ io.Writer }
 
 // WriteLevel implements zerolog.LevelWriter.
@@ -46,7 +46,7 @@ func priority(level zerolog.Level) []byte {
 	return []byte("<6>")
 }
 
-// ErrorWriter gives lines of plain text the priority of errors.
+// ErrorWriter prefixes each line of plain text with the priority of errors.
 type ErrorWriter struct{ io.Writer }
 
 func (w ErrorWriter) Write(text []byte) (int, error) {

@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// Notify tells a waiting systemd (Type=notify) what state we are in,
-// such as "READY=1". Elsewhere it does nothing.
+// Notify sends a state such as "READY=1" to systemd. It does nothing unless the unit has
+// Type=notify.
 func Notify(state string) error {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
