@@ -1,3 +1,8 @@
+// Torture runs real clusters under load and faults and checks what their clients observed.
+//
+// It is a black-box test: it starts binaries, speaks HTTP, sends signals and imports nothing of the
+// server, so the same scenarios can test witan and etcd 3.4. README.md describes the scenarios, and
+// docs/reliability.md records the results.
 package main
 
 import (
@@ -9,6 +14,9 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/witan-kv/witan/scripts/torture/report"
+	"github.com/witan-kv/witan/scripts/torture/scenario"
 )
 
 func main() {
@@ -18,51 +26,57 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the program: 0 when the promises held, 1 when one was broken or the run proved nothing, 2 for wrong usage.
+// run returns the exit status: 0 if the scenario passed, 1 if it found a violation or was
+// inconclusive, and 2 for wrong usage or an error of the command itself.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) == 0 {
 		usage(stderr)
 		return 2
 	}
 	if args[0] == "ledger" {
-		if err := writeLedger(args[1:], stderr); err != nil {
-			fmt.Fprintln(stderr, "torture:", err)
-			return 2
-		}
-		return 0
+		return exitStatus(updatePage(args[1:], stderr), stderr)
 	}
-	s, ok := find(args[0])
-	if !ok {
+	s := scenario.Find(args[0])
+	if s == nil {
 		usage(stderr)
 		return 2
 	}
-	o, err := s.parse(args[1:], stderr)
-	if errors.Is(err, flag.ErrHelp) {
-		return 0
+	if err := scenario.Parse(s, args[1:], stderr); err != nil {
+		return exitStatus(err, stderr)
 	}
-	if err != nil {
-		fmt.Fprintln(stderr, "torture:", err)
-		return 2
-	}
-	fmt.Fprintf(stdout, "torture %s seed=%d kind=%s members=%d groups=%d\n", s.name, o.seed, o.kind, o.members, o.groups)
-	rep := execute(ctx, s, o, stdout)
-	rep.write(stdout)
-	if o.ledger != "" && len(rep.Parts) == 0 { // parts are entered one by one, those of quick and mustfind not at all
-		if err := rep.enter(o.ledger, o.binary); err != nil {
-			fmt.Fprintln(stderr, "torture:", err)
-			return 2
-		}
-	}
-	if !rep.Pass {
+	passed, err := scenario.Run(ctx, s, stdout)
+	if err == nil && !passed {
 		return 1
 	}
-	return 0
+	return exitStatus(err, stderr)
+}
+
+func exitStatus(err error, stderr io.Writer) int {
+	if err == nil || errors.Is(err, flag.ErrHelp) {
+		return 0
+	}
+	fmt.Fprintln(stderr, "torture:", err)
+	return 2
+}
+
+// updatePage is the command "torture ledger".
+func updatePage(args []string, stderr io.Writer) error {
+	f := flag.NewFlagSet("torture ledger", flag.ContinueOnError)
+	f.SetOutput(stderr)
+	ledger := f.String("in", "docs/reliability.jsonl", "the ledger, as --ledger writes it")
+	page := f.String("page", "docs/reliability.md", "the page whose tables are regenerated")
+	if err := f.Parse(args); err != nil {
+		return err
+	}
+	return report.UpdatePage(*page, *ledger)
 }
 
 func usage(w io.Writer) {
+	const row = "  %-21s %s\n"
 	fmt.Fprintln(w, "usage: torture SCENARIO [flags]   (torture SCENARIO -h lists the flags)")
-	for _, s := range scenarios() {
-		fmt.Fprintf(w, "  %-10s %s\n", s.name, s.about)
+	for _, s := range scenario.All() {
+		name, summary := s.Describe()
+		fmt.Fprintf(w, row, name, summary)
 	}
-	fmt.Fprintln(w, "  ledger     no run: write docs/reliability.md from the runs that were made with --ledger")
+	fmt.Fprintf(w, row, "ledger", "run nothing; regenerate the tables in docs/reliability.md from the ledger")
 }

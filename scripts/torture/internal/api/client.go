@@ -46,11 +46,11 @@ type Answer struct {
 
 // Client talks to one member over at most one connection. It is for one goroutine.
 type Client struct {
-	Base    string
-	Timeout time.Duration // of one request, not of watches
-	Lie     Lie           // "" is the truth
+	Base       string
+	Timeout    time.Duration // of one request, not of watches
+	Corruption Corruption    // "" is the truth
 
-	liar      *liar
+	corrupter *corrupter
 	http      *http.Client
 	transport *http.Transport
 	conns     atomic.Int64 // a dial may end after the request that wanted it
@@ -96,13 +96,13 @@ type Request struct {
 
 // Do sends a request and reads the answer. An error means that no whole answer came.
 func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
-	if c.Lie != "" {
+	if c.Corruption != "" {
 		return c.pretend(ctx, r)
 	}
 	return c.exchange(ctx, r)
 }
 
-// pretend is Do with the client's lie.
+// pretend is Do with the client's kind.
 func (c *Client) pretend(ctx context.Context, r Request) (Answer, error) {
 	l := c.liars()
 	r, made, done := l.request(r)
@@ -120,11 +120,11 @@ func (c *Client) pretend(ctx context.Context, r Request) (Answer, error) {
 	return a, nil
 }
 
-func (c *Client) liars() *liar {
-	if c.liar == nil {
-		c.liar = &liar{lie: c.Lie}
+func (c *Client) liars() *corrupter {
+	if c.corrupter == nil {
+		c.corrupter = &corrupter{kind: c.Corruption}
 	}
-	return c.liar
+	return c.corrupter
 }
 
 func (c *Client) exchange(ctx context.Context, r Request) (Answer, error) {

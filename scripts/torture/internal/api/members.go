@@ -20,15 +20,15 @@ type Member struct {
 	ClientURLs []string `json:"clientURLs"`
 }
 
-// Verdict is what a member said to a membership change.
-type Verdict struct {
+// Reply is what a member said to a membership change.
+type Reply struct {
 	Status  int
 	Message string // of a refusal
 	Member  Member // of an addition
 }
 
 // String is the verdict on one line.
-func (v Verdict) String() string { return fmt.Sprintf("%d %s", v.Status, v.Message) }
+func (v Reply) String() string { return fmt.Sprintf("%d %s", v.Status, v.Message) }
 
 // Admin asks one member for the members and for changes of them (contract §4.1). It retries nothing.
 type Admin struct {
@@ -55,12 +55,12 @@ func (a Admin) Members(ctx context.Context) ([]Member, error) {
 }
 
 // Add asks for a new member. An error means that no whole answer came: it may have been added or not.
-func (a Admin) Add(ctx context.Context, peerURL string) (Verdict, error) {
+func (a Admin) Add(ctx context.Context, peerURL string) (Reply, error) {
 	return a.change(ctx, http.MethodPost, "", peerURLs(peerURL))
 }
 
 // Update tells where a member will serve its peers from now on.
-func (a Admin) Update(ctx context.Context, id, peerURL string) (Verdict, error) {
+func (a Admin) Update(ctx context.Context, id, peerURL string) (Reply, error) {
 	return a.change(ctx, http.MethodPut, "/"+id, peerURLs(peerURL))
 }
 
@@ -70,16 +70,16 @@ func peerURLs(url string) []byte {
 }
 
 // Remove asks for a member's removal.
-func (a Admin) Remove(ctx context.Context, id string) (Verdict, error) {
+func (a Admin) Remove(ctx context.Context, id string) (Reply, error) {
 	return a.change(ctx, http.MethodDelete, "/"+id, nil)
 }
 
-func (a Admin) change(ctx context.Context, method, path string, body []byte) (Verdict, error) {
+func (a Admin) change(ctx context.Context, method, path string, body []byte) (Reply, error) {
 	status, text, err := a.call(ctx, method, path, body)
 	if err != nil {
-		return Verdict{}, err
+		return Reply{}, err
 	}
-	v := Verdict{Status: status}
+	v := Reply{Status: status}
 	if status == http.StatusCreated {
 		if err := json.Unmarshal(text, &v.Member); err != nil {
 			return v, fmt.Errorf("api: %s answers %q: %w", a.Base, text, err)

@@ -47,7 +47,7 @@ func (c *Client) Watch(ctx context.Context, w Watch, accepted func(index uint64)
 	if accepted != nil && resp.StatusCode == http.StatusOK {
 		accepted(index(resp))
 	}
-	if c.Lie != "" {
+	if c.Corruption != "" {
 		truth, l := on, c.liars()
 		on = func(e history.Event) bool {
 			more := true

@@ -66,7 +66,7 @@ type Disk struct {
 	dir     string          // where it is mounted
 
 	faults Faults
-	bites  Bites
+	hits   Hits
 	used   int64     // pages
 	others int64     // pages in use by others
 	idle   time.Time // when all is done that was asked for, with a Rate

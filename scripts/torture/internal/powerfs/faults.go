@@ -23,8 +23,8 @@ type Faults struct {
 	ReadOnly              bool          // whatever changes something fails with EROFS
 }
 
-// Bites is how often faults were felt by those who use the disk.
-type Bites struct {
+// Hits is how often faults were felt by those who use the disk.
+type Hits struct {
 	Syncs, Writes, Reads int // failed with EIO
 	Full                 int // failed with ENOSPC
 	Refused              int // failed with EROFS
@@ -39,11 +39,11 @@ func (d *Disk) Set(f Faults) {
 	d.faults = f
 }
 
-// Bites is how often the faults so far were felt.
-func (d *Disk) Bites() Bites {
+// Hits is how often the faults so far were felt.
+func (d *Disk) Hits() Hits {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.bites
+	return d.hits
 }
 
 // Occupy lets others use the disk too, who leave so many bytes free, or all that is not used when free is negative.
@@ -72,7 +72,7 @@ func (d *Disk) freeLocked() int64 { return max(0, d.options.Capacity/pageSize-d.
 // takeLocked uses so many pages more, if there are.
 func (d *Disk) takeLocked(pages int64) syscall.Errno {
 	if pages > 0 && pages > d.freeLocked() {
-		d.bites.Full++
+		d.hits.Full++
 		return syscall.ENOSPC
 	}
 	d.used += pages
@@ -92,7 +92,7 @@ func (n *node) failLocked(left, felt *int) syscall.Errno {
 		*left--
 	}
 	*felt++
-	n.disk.bites.Last = path
+	n.disk.hits.Last = path
 	return syscall.EIO
 }
 
@@ -100,7 +100,7 @@ func (n *node) failLocked(left, felt *int) syscall.Errno {
 func (n *node) changing(f func() syscall.Errno) syscall.Errno {
 	return n.locked(func() syscall.Errno {
 		if n.disk.faults.ReadOnly {
-			n.disk.bites.Refused++
+			n.disk.hits.Refused++
 			return syscall.EROFS
 		}
 		return f()
@@ -117,7 +117,7 @@ func (d *Disk) dawdle(delay func(*Faults) time.Duration) {
 		wait += d.idle.Sub(now)
 	}
 	if wait > 0 {
-		d.bites.Slowed++
+		d.hits.Slowed++
 	}
 	d.mu.Unlock()
 	if wait > 0 {

@@ -51,8 +51,8 @@ func TestFailedSyncDropsPages(t *testing.T) {
 	if got := content(t, path); got[0] != 0 || got[4096] != 'b' {
 		t.Errorf("after the power cut: %q %q", got[0], got[4096])
 	}
-	if loss.Pages != 1 || d.Bites().Syncs != 1 {
-		t.Errorf("lost %+v, felt %+v", loss, d.Bites())
+	if loss.Pages != 1 || d.Hits().Syncs != 1 {
+		t.Errorf("lost %+v, felt %+v", loss, d.Hits())
 	}
 }
 
@@ -82,7 +82,7 @@ func TestFailuresOfSomeFiles(t *testing.T) {
 	if content(t, filepath.Join(dir, "other")) != "x" {
 		t.Error("another file was hit")
 	}
-	if b := d.Bites(); b.Writes != 1 || b.Syncs != 1 || b.Reads == 0 {
+	if b := d.Hits(); b.Writes != 1 || b.Syncs != 1 || b.Reads == 0 {
 		t.Errorf("felt %+v", b)
 	}
 }
@@ -131,8 +131,8 @@ func TestSpace(t *testing.T) {
 	d.Occupy(-1)
 	must(t, f.Close())
 	must(t, os.Remove(path))
-	if free := statfs(t, dir); free != whole || d.Bites().Full != 3 {
-		t.Errorf("%d of %d bytes are free at the end; felt %+v", free, whole, d.Bites())
+	if free := statfs(t, dir); free != whole || d.Hits().Full != 3 {
+		t.Errorf("%d of %d bytes are free at the end; felt %+v", free, whole, d.Hits())
 	}
 }
 
@@ -170,8 +170,8 @@ func TestSlowAndReadOnly(t *testing.T) {
 			t.Errorf("%+v: an fsync took %v", faults, took)
 		}
 	}
-	if d.Bites().Slowed != 2 {
-		t.Errorf("felt %+v", d.Bites())
+	if d.Hits().Slowed != 2 {
+		t.Errorf("felt %+v", d.Hits())
 	}
 	d.Set(powerfs.Faults{ReadOnly: true})
 	_, err = f.WriteString("x")

@@ -230,7 +230,7 @@ func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sys
 func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
 	var got int
 	errno := n.locked(func() syscall.Errno {
-		if errno := n.failLocked(&n.disk.faults.Reads, &n.disk.bites.Reads); errno != 0 {
+		if errno := n.failLocked(&n.disk.faults.Reads, &n.disk.hits.Reads); errno != 0 {
 			return errno
 		}
 		got = n.inode.read(dest, off)
@@ -243,7 +243,7 @@ func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) 
 func (n *node) Write(_ context.Context, _ fs.FileHandle, data []byte, off int64) (uint32, syscall.Errno) {
 	n.disk.dawdle((*Faults).writeDelay)
 	errno := n.changing(func() syscall.Errno {
-		if errno := n.failLocked(&n.disk.faults.Writes, &n.disk.bites.Writes); errno != 0 {
+		if errno := n.failLocked(&n.disk.faults.Writes, &n.disk.hits.Writes); errno != 0 {
 			return errno
 		}
 		if n.inode.names > 0 {
@@ -286,7 +286,7 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, off, size uint64, mo
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
 	n.disk.dawdle((*Faults).syncDelay)
 	return n.changing(func() syscall.Errno {
-		if errno := n.failLocked(&n.disk.faults.Syncs, &n.disk.bites.Syncs); errno != 0 {
+		if errno := n.failLocked(&n.disk.faults.Syncs, &n.disk.hits.Syncs); errno != 0 {
 			n.inode.fail()
 			if n.disk.options.Silent {
 				return 0

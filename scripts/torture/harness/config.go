@@ -1,0 +1,49 @@
+package harness
+
+import (
+	"fmt"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+)
+
+// Config holds the settings that all scenarios have.
+type Config struct {
+	Seed    uint64
+	Kind    procs.Kind
+	Members int // at the start
+	Groups  int // key groups
+
+	Binary      string // path of the server
+	OtherBinary string // if set, every second member (m1, m3, ...) runs this server instead
+
+	SnapshotCount int      // 0 is the server's default
+	ServerFlags   []string // extra flags for every member
+	// SelfReplace starts the initial members with the flags of [AllowSelfReplace].
+	SelfReplace bool
+
+	Dir  string // holds the data and the logs
+	Keep bool   // keep Dir if the run fails
+}
+
+// Cluster returns the cluster configuration for these settings. Faults add their disks and links to
+// it before [Run.Boot].
+func (c *Config) Cluster() procs.Config {
+	return procs.Config{
+		Kind: c.Kind, Binary: c.Binary, OtherBinary: c.OtherBinary, Members: c.Members, Groups: c.Groups,
+		Dir: c.Dir, SnapshotCount: c.SnapshotCount, Extra: c.ServerFlags,
+	}
+}
+
+// RequireSeam returns an error unless all members have the test seam, which controls clocks,
+// leadership and snapshots (design §9).
+func (c *Config) RequireSeam() error {
+	if c.Kind != procs.Witan {
+		return fmt.Errorf("%s has no test seam", c.Kind)
+	}
+	for _, binary := range []string{c.Binary, c.OtherBinary} {
+		if binary != "" && !procs.HasSeam(binary) {
+			return fmt.Errorf("%s was not built with -tags torture (make bin/witan-torture)", binary)
+		}
+	}
+	return nil
+}

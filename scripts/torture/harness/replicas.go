@@ -1,0 +1,99 @@
+package harness
+
+import (
+	"context"
+	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/check"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
+)
+
+// CheckReplicas waits until all members have applied the same entries and compares their state: by
+// running hash for witan, by local listings for etcd.
+func (r *Run) CheckReplicas(ctx context.Context) {
+	if r.Config.Members == 1 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, ConvergeTimeout)
+	defer cancel()
+	compare := r.sampleListings
+	if r.Config.Kind == procs.Witan {
+		compare = r.sampleHashes
+	}
+	var samples samples
+	for {
+		together, err := compare(ctx, &samples)
+		if together {
+			break
+		}
+		if Sleep(ctx, 50*time.Millisecond) != nil {
+			r.Report.Violate(check.Violation{Check: "hash", Detail: "the replicas did not come to the same position", Evidence: errorText(err)})
+			break
+		}
+	}
+	found, hashes := check.Digests(samples.digests)
+	r.Report.Violate(found...)
+	r.Report.Count("hash pairs", hashes)
+	found, listings := check.Listings(samples.listings)
+	r.Report.Violate(found...)
+	r.Report.Count("listing pairs", listings)
+	if hashes+listings == 0 {
+		r.Report.MarkInconclusive("no two replicas could be compared")
+	}
+}
+
+// samples holds all observations of the replicas.
+type samples struct {
+	digests  []check.Digest
+	listings []history.Listing
+}
+
+// sampleHashes samples every replica and reports whether the replicas of each group are at the same
+// raft index.
+func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
+	positions := map[int]map[uint64]bool{}
+	for _, m := range r.Cluster.Members {
+		groups, err := m.Groups(ctx)
+		if err != nil {
+			return false, err
+		}
+		for _, g := range groups {
+			s.digests = append(s.digests, check.Digest{Member: m.Name, Group: g.Group, RaftIndex: g.RaftIndex, Hash: g.Hash})
+			if positions[g.Group] == nil {
+				positions[g.Group] = map[uint64]bool{}
+			}
+			positions[g.Group][g.RaftIndex] = true
+		}
+	}
+	together := len(positions) == r.Config.Groups
+	for _, p := range positions {
+		together = together && len(p) == 1
+	}
+	return together, nil
+}
+
+// sampleListings takes a local listing from every member and reports whether all are at the same
+// index.
+func (r *Run) sampleListings(ctx context.Context, s *samples) (bool, error) {
+	indexes := map[uint64]bool{}
+	for _, url := range r.ClientURLs() {
+		c := api.NewClient(url, HealTimeout)
+		l, err := c.List(ctx, "/", false)
+		c.Close()
+		if err != nil {
+			return false, err
+		}
+		s.listings = append(s.listings, l)
+		indexes[l.Index] = true
+	}
+	return len(indexes) == 1, nil
+}
+
+func errorText(err error) []string {
+	if err == nil {
+		return nil
+	}
+	return []string{err.Error()}
+}

@@ -1,0 +1,33 @@
+package harness
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	// StartTimeout bounds every wait for a member or a cluster to start serving.
+	StartTimeout = 60 * time.Second
+	// HealTimeout is how soon every key group must accept writes after all faults are healed.
+	HealTimeout = 10 * time.Second
+	// ConvergeTimeout is how soon replicas, member lists and watchers must reach the same state.
+	ConvergeTimeout = 30 * time.Second
+	// adminTimeout bounds a request to the members API. It exceeds the server's own timeout.
+	adminTimeout = 15 * time.Second
+)
+
+// Sleep waits for d. It returns the error of ctx if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// Between returns a random duration in [low, high).
+func Between(rng *rand.Rand, low, high time.Duration) time.Duration {
+	return low + time.Duration(rng.Int64N(int64(high-low)))
+}

@@ -1,0 +1,84 @@
+package scenario
+
+import (
+	"context"
+	"flag"
+	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+)
+
+// long holds the options of the scenario "long". The method flags describes them.
+type long struct {
+	common
+	duration time.Duration
+}
+
+func newLong() *long {
+	return &long{
+		common: common{
+			name:    "long",
+			summary: "alternate nemesis runs on all cluster sizes with other scenarios until the time is over",
+			Config:  harness.Config{Members: 3, Groups: 4},
+		},
+		duration: time.Hour,
+	}
+}
+
+func (s *long) flags(f *flag.FlagSet) {
+	f.DurationVar(&s.duration, "duration", s.duration, "time after which no further part is started")
+}
+
+// parts returns one cycle of the suite.
+func (s *long) parts() []Scenario {
+	const ms = time.Millisecond
+	nemesisOn := func(members, groups int, interval time.Duration) *nemesis {
+		n := newNemesis()
+		n.Members, n.Groups, n.SnapshotCount = members, groups, 500
+		n.Interval, n.Duration, n.rate = interval, 2*time.Minute, 120
+		return n
+	}
+	secured := func(n *nemesis) { n.secure = s.Kind == procs.Witan }
+	return []Scenario{
+		nemesisOn(3, 4, 500*ms),
+		with(newRootWatch(), func(s *rootWatch) { s.faults, s.SnapshotCount = "kill,pause,stop", 300 }),
+		nemesisOn(3, 1, 500*ms),
+		with(newFailover(), func(s *failover) { s.Groups = 4 }),
+		nemesisOn(5, 4, 450*ms),
+		with(nemesisOn(3, 4, 500*ms), secured),
+		with(newPowerCut(), func(s *powerCut) { s.Members, s.Groups = 3, 4 }),
+		nemesisOn(1, 4, 700*ms),
+		newMembership(),
+		nemesisOn(3, 4, 350*ms),
+		with(newTTL(), func(s *ttl) { s.change, s.Groups = "kill", 4 }),
+		nemesisOn(3, 1, 350*ms),
+		newDiskLoss(),
+		nemesisOn(5, 1, 450*ms),
+		newCoordinatorKill(),
+		nemesisOn(1, 1, 700*ms),
+		newLeaderRemoval(),
+		with(nemesisOn(3, 1, 500*ms), secured),
+		newCompactionDiskFull(),
+		with(newFailover(), func(s *failover) { s.pause = true }),
+		newLitmus(),
+	}
+}
+
+func (s *long) execute(ctx context.Context, run *harness.Run) error {
+	for i := 0; i == 0 || run.Now() < s.duration; i++ {
+		parts := s.parts() // new values, because each is good for one run
+		part := parts[i%len(parts)]
+		r, err := runPart(ctx, run, &s.common, i, part)
+		if err != nil {
+			return err
+		}
+		r.PrintTable(run.Progress)
+		if c := part.shared(); s.ledger != "" {
+			if err := r.AppendToLedger(s.ledger, c.Binary, c.OtherBinary); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

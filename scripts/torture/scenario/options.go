@@ -1,0 +1,104 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+)
+
+// common holds what all scenarios have. Each scenario embeds it.
+type common struct {
+	name, summary string
+	harness.Config
+	wantsSeam  bool   // prefer bin/witan-torture to bin/witan
+	binaryFlag string // value of --binary; Config.Binary is the resolved path
+	ledger     string
+}
+
+func (c *common) Describe() (name, summary string) { return c.name, c.summary }
+
+func (c *common) shared() *common { return c }
+
+func (c *common) headline() string {
+	line := fmt.Sprintf("%s seed=%d kind=%s members=%d groups=%d", c.name, c.Seed, c.Kind, c.Members, c.Groups)
+	if c.OtherBinary != "" {
+		line += fmt.Sprintf(" binary=%s other-binary=%s", c.Binary, c.OtherBinary)
+	}
+	return line
+}
+
+func (c *common) commonFlags(f *flag.FlagSet) {
+	f.Uint64Var(&c.Seed, "seed", rand.Uint64()>>1, "seed of all random choices")
+	f.IntVar(&c.Members, "members", c.Members, "members: 1, 3 or 5")
+	f.IntVar(&c.Groups, "groups", c.Groups, "key groups (witan)")
+	f.StringVar((*string)(&c.Kind), "kind", string(procs.Witan), "witan or etcd")
+	f.StringVar(&c.binaryFlag, "binary", "", "server to run (default bin/witan, bin/witan-torture if the scenario can use it, or etcd)")
+	f.StringVar(&c.OtherBinary, "other-binary", "", "server that every second member runs instead, for a cluster of mixed versions")
+	f.IntVar(&c.SnapshotCount, "snapshot-count", c.SnapshotCount, "passed to the server unless 0")
+	f.Func("server-flag", "passed to the server; may be repeated", func(s string) error {
+		c.ServerFlags = append(c.ServerFlags, s)
+		return nil
+	})
+	f.StringVar(&c.ledger, "ledger", "", "append the result to this file, such as docs/reliability.jsonl")
+	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
+}
+
+// resolve validates the options and locates the binaries. It reports all problems at once.
+func (c *common) resolve() error {
+	var errs []error
+	if c.Members != 1 && c.Members != 3 && c.Members != 5 {
+		errs = append(errs, fmt.Errorf("--members is %d, not 1, 3 or 5", c.Members))
+	}
+	if c.Groups < 1 {
+		errs = append(errs, fmt.Errorf("--groups is %d, not 1 or more", c.Groups))
+	}
+	switch c.Kind {
+	case procs.Witan:
+	case procs.Etcd:
+		c.Groups = 1
+	default:
+		errs = append(errs, fmt.Errorf("--kind is %q, not witan or etcd", c.Kind))
+	}
+	locate := func(flag, binary string) string {
+		path, err := exec.LookPath(binary)
+		if err != nil && !errors.Is(err, exec.ErrDot) {
+			errs = append(errs, fmt.Errorf("%s: %w", flag, err))
+		}
+		return path
+	}
+	c.Binary = locate("--binary", cmp.Or(c.binaryFlag, c.defaultBinary()))
+	if c.OtherBinary != "" {
+		c.OtherBinary = locate("--other-binary", c.OtherBinary)
+		if c.Members == 1 {
+			errs = append(errs, errors.New("--other-binary needs more than one member"))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (c *common) defaultBinary() string {
+	switch {
+	case c.Kind == procs.Etcd:
+		return "etcd"
+	case c.wantsSeam && procs.HasSeam("bin/witan-torture"):
+		return "bin/witan-torture"
+	}
+	return "bin/witan"
+}
+
+// Help texts of flags that several scenarios have.
+const (
+	durationHelp      = "time under load"
+	rateHelp          = "operations per second and client"
+	roundRobinHelp    = "comma-separated faults, applied to each member in turn: kill, pause, stop"
+	plainAsQuorumHelp = "send quorum reads as plain reads; must fail"
+)
+
+// opsPerKeySet is the number of operations after which a workload.Mix moves on to new keys.
+const opsPerKeySet = 2000

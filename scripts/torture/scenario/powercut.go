@@ -1,0 +1,149 @@
+package scenario
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"time"
+
+	"github.com/witan-kv/witan/scripts/torture/fault"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
+	"github.com/witan-kv/witan/scripts/torture/workload"
+)
+
+// secondCutOdds means that one power cut out of this many is followed by another during startup.
+const secondCutOdds = 4
+
+// powerCut holds the options of the scenario "power-cut". The method flags describes them.
+type powerCut struct {
+	common
+	rounds     int
+	entries    string
+	fresh      bool
+	ignoreSync bool
+}
+
+func newPowerCut() *powerCut {
+	return &powerCut{
+		common: common{
+			name:    "power-cut",
+			summary: "drop the unsynced data of all members; acknowledged writes must survive",
+			Config:  harness.Config{Members: 1, Groups: 1},
+		},
+		rounds:  20,
+		entries: string(powerfs.Journaled),
+	}
+}
+
+func (s *powerCut) flags(f *flag.FlagSet) {
+	f.IntVar(&s.rounds, "rounds", s.rounds, "number of power cuts")
+	f.StringVar(&s.entries, "entries", s.entries,
+		"when names become durable: kept (at once), ordered (any fsync; sizes too), journaled (any fsync), strict (fsync of the directory)")
+	f.BoolVar(&s.fresh, "fresh", s.fresh, "use empty disks for each round")
+	f.BoolVar(&s.ignoreSync, "lying-disk", s.ignoreSync, "the disk ignores fsync; must fail")
+}
+
+type powerCutRun struct {
+	*harness.Run
+	opt     *powerCut
+	clients *workload.Driver
+	rng     *rand.Rand
+	disks   *fault.Disks
+	firstOp int          // position in the history at which the current disks were mounted
+	loss    powerfs.Loss // sum over all rounds
+}
+
+func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
+	if err := powerfs.Possible(); err != nil {
+		return err
+	}
+	r := &powerCutRun{Run: run, opt: s, clients: workload.NewDriver(run), rng: run.Rand(1 << 33)}
+	for round := range s.rounds {
+		if round == 0 || s.fresh {
+			if err := r.start(ctx, round); err != nil {
+				return err
+			}
+		}
+		if err := r.round(ctx, round); err != nil {
+			return err
+		}
+		if len(run.Report.Violations) > 0 {
+			break // what follows would be the same losses again
+		}
+	}
+	if r.loss.Pages+r.loss.Entries == 0 {
+		run.Report.MarkInconclusive("no power cut took anything")
+	}
+	run.Report.SetFigure("pages lost unsynced", float64(r.loss.Pages))
+	run.Report.SetFigure("names lost unsynced", float64(r.loss.Entries))
+	syncs := 0
+	for _, d := range r.disks.All {
+		syncs += d.Syncs()
+	}
+	run.Report.SetFigure("fsyncs of the last disks", float64(syncs))
+	r.clients.CheckIndexes(r.firstOp)
+	return nil
+}
+
+// start boots a new cluster on empty disks.
+func (r *powerCutRun) start(ctx context.Context, round int) error {
+	r.Shutdown()
+	c := r.Config.Cluster()
+	c.Dir = filepath.Join(r.Config.Dir, fmt.Sprint(round))
+	r.firstOp = len(r.History.Ops())
+	var err error
+	if r.disks, err = fault.MountDisks(r.Run, &c, powerfs.Options{Entries: powerfs.Entries(r.opt.entries), Lying: r.opt.ignoreSync}); err != nil {
+		return err
+	}
+	return r.Boot(ctx, c)
+}
+
+// round cuts the power of all members under load, and checks that no acknowledged write is lost.
+func (r *powerCutRun) round(ctx context.Context, round int) error {
+	stop := r.clients.StartDurabilityWriters(ctx, round)
+	err := harness.Sleep(ctx, harness.Between(r.rng, 200*time.Millisecond, 1500*time.Millisecond))
+	if err == nil {
+		err = r.cut()
+	}
+	stop()
+	if err != nil {
+		return err
+	}
+	if err := r.Cluster.Start(); err != nil {
+		return err
+	}
+	if r.rng.IntN(secondCutOdds) == 0 {
+		if err := harness.Sleep(ctx, harness.Between(r.rng, time.Millisecond, 400*time.Millisecond)); err != nil {
+			return err
+		}
+		if err := r.cut(); err != nil {
+			return err
+		}
+		if err := r.Cluster.Start(); err != nil {
+			return err
+		}
+	}
+	if err := r.WaitReady(ctx); err != nil {
+		return r.NotHealed(ctx, fmt.Errorf("after the power cut: %w", err))
+	}
+	return r.clients.CheckDurable(ctx, round, r.firstOp)
+}
+
+// cut kills all members and drops the unsynced data of their disks.
+func (r *powerCutRun) cut() error {
+	if err := r.Cluster.Kill(); err != nil {
+		return err
+	}
+	for i := range r.disks.All {
+		l, err := r.disks.CutPower(i)
+		if err != nil {
+			return err
+		}
+		r.loss.Pages, r.loss.Entries = r.loss.Pages+l.Pages, r.loss.Entries+l.Entries
+	}
+	r.Report.CountFault("power cut")
+	return nil
+}

@@ -1,0 +1,70 @@
+// Package workload runs clients and watchers against a cluster and checks what they observed.
+//
+// A scenario creates one [Driver], starts the workloads it needs, injects faults, stops the
+// workloads and calls [Driver.Check].
+package workload
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/api"
+)
+
+// Mutations make clients misbehave on purpose, to show that the checks notice. The zero value means
+// correct clients.
+type Mutations struct {
+	PlainAsQuorum bool           // send plain reads, but record them as quorum reads
+	Corruption    api.Corruption // applied by the clients of a Mix and by every Watcher
+}
+
+// Driver creates the clients of a run, and remembers the workloads that have checks of their own.
+// Its methods belong to the goroutine of the scenario.
+type Driver struct {
+	*harness.Run
+	// Mutations must be set before the first client is created.
+	Mutations Mutations
+
+	// These are nil unless the workload was started.
+	batches        *batchLoad
+	locks          *Locks
+	randomWatchers *randomWatchers
+
+	oneOffClients int // calls of OneOffClient
+	quiesces      int // calls of AwaitWrites
+}
+
+// NewDriver returns the driver for a run. The cluster must be booted before a client is created.
+func NewDriver(run *harness.Run) *Driver { return &Driver{Run: run} }
+
+// A client's ID selects its random stream and is part of every value it writes, so each workload
+// has its own range of IDs. The main workload of a scenario counts from 0.
+const (
+	firstProbeID       = 500
+	beginMarkerID      = 1001
+	endMarkerID        = 1002
+	firstLeaderProbeID = 1003
+	firstQuiesceID     = 2000
+	firstOneOffID      = 3000
+	FirstScenarioID    = 4000 // for clients that a scenario drives itself
+	firstLockID        = 5000
+	firstUnaffectedID  = 6000
+)
+
+// GroupDir returns a top-level directory that witan stores in the given key group. A name of 20
+// digits belongs to the group of that number (design §3).
+func GroupDir(group int) string { return fmt.Sprintf("/%020d", group) }
+
+// workers is a set of goroutines that are stopped together.
+type workers struct {
+	cancel context.CancelFunc
+	done   sync.WaitGroup
+}
+
+// Stop stops the goroutines and waits for them. It may be called more than once.
+func (w *workers) Stop() {
+	w.cancel()
+	w.done.Wait()
+}
