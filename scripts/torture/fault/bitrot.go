@@ -19,12 +19,12 @@ import (
 func bitRotFaults() family {
 	return family{
 		name: "bit-rot",
-		possible: func(o *harness.Config) error {
+		possible: func(c *harness.Config) error {
 			switch {
-			case o.Kind != procs.Witan:
-				return errors.New("the files of etcd are others")
-			case o.Members < 3:
-				return errors.New("what a lone member has lost nobody has")
+			case c.Kind != procs.Witan:
+				return errors.New("only the data files of witan are known")
+			case c.Members < 3:
+				return errors.New("a single member cannot recover lost data from a peer")
 			}
 			return nil
 		},
@@ -43,7 +43,7 @@ func injectBitRot(ctx context.Context, nem *Nemesis) (healFunc, error) {
 		return nil, err
 	}
 	old, err := ownID(ctx, m)
-	if err != nil || old == "" { // it is starting, or cut off
+	if err != nil || old == "" { // the member is starting or partitioned
 		nem.release(m)
 		return nil, errSkipped
 	}
@@ -59,7 +59,7 @@ func injectBitRot(ctx context.Context, nem *Nemesis) (healFunc, error) {
 		nem.release(m)
 		return nil, errors.Join(m.Start(), errSkipped)
 	}
-	nem.Logf("rot of %s: %s", m.Name, what)
+	nem.Logf("bit rot on %s: %s", m.Name, what)
 	nem.recovering = m
 	tail, err := m.Tail()
 	if err != nil {
@@ -72,7 +72,7 @@ func injectBitRot(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	return func(ctx context.Context) error {
 		if !m.Running() {
 			if wanted != old {
-				return fmt.Errorf("%s ended while it took its own place", m.Name)
+				return fmt.Errorf("%s exited while it replaced itself", m.Name)
 			}
 			if err := CheckExit(ctx, nem.Run, m, tail, DamageReasons()); err != nil {
 				return err
@@ -154,7 +154,7 @@ func (d *Damage) applyTo(rng *rand.Rand, path string) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("damage: %w", err)
 	}
-	used := len(bytes.TrimRight(before, "\x00")) // what was reserved is not read
+	used := len(bytes.TrimRight(before, "\x00")) // preallocated space is not read
 	if filepath.Ext(path) == ".log" {
 		used = logEnd(path, before)
 	}

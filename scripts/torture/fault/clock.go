@@ -44,7 +44,7 @@ func injectClock(which string, c procs.Clock) injectFunc {
 			c.Offset, c.Drift = -c.Offset, -c.Drift
 		}
 		if err := setClock(ctx, m, which, c); err != nil {
-			return nil, errSkipped // it is paused, or starting
+			return nil, errSkipped // the member is paused or starting
 		}
 		nem.Logf("%s of %s %s", which, m.Name, describeClock(c))
 		return func(ctx context.Context) error {
@@ -155,17 +155,17 @@ func SkewClocks(ctx context.Context, run *harness.Run, leader *procs.Member, pat
 	return k.drift, nil
 }
 
-// leaders returns the names of of and of all members that lead a group according to it.
-func leaders(ctx context.Context, run *harness.Run, of *procs.Member) (map[string]bool, error) {
+// leaders returns the names of the given leader and of the leaders of all other groups.
+func leaders(ctx context.Context, run *harness.Run, leader *procs.Member) (map[string]bool, error) {
 	names, err := run.Cluster.IDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	groups, err := of.Groups(ctx)
+	groups, err := leader.Groups(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := map[string]bool{of.Name: true}
+	out := map[string]bool{leader.Name: true}
 	for _, g := range groups {
 		out[names[g.Leader]] = true
 	}

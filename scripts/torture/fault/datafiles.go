@@ -50,7 +50,7 @@ func FileKinds() []FileKind {
 			return strings.HasPrefix(path, "raft/") && strings.Contains(path, "snapshot-part-") &&
 				!strings.Contains(path, "snapshot-part-1/") && strings.HasSuffix(path, ".gbsnap")
 		}},
-		{Name: "raft witness", matches: glob("raft/witness")},
+		{Name: "raft high-water mark", matches: glob("raft/witness")},
 		{Name: "raft node id", matches: glob("raft/NODEHOST.ID")},
 		{Name: "raft settings", matches: glob("raft/dragonboat.ds")},
 		{Name: "identity", matches: glob("identity.json")},
@@ -62,7 +62,7 @@ func FileKinds() []FileKind {
 func (k *FileKind) files(dir string) ([]string, error) {
 	var out []string
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".damaged") { // was set aside
+		if err == nil && strings.HasSuffix(path, ".damaged") { // a quarantined store
 			return fs.SkipDir
 		}
 		if err != nil || e.IsDir() || !k.matches(path) {

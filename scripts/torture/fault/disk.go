@@ -37,9 +37,9 @@ func diskFaults() family {
 	d := &diskInjector{}
 	return family{
 		name: "disk",
-		possible: func(o *harness.Config) error {
-			if o.Kind != procs.Witan {
-				return errors.New("etcd does not stop in words when its disk fails")
+		possible: func(c *harness.Config) error {
+			if c.Kind != procs.Witan {
+				return errors.New("etcd does not exit with a reason when its disk fails")
 			}
 			return powerfs.Possible()
 		},
@@ -208,14 +208,14 @@ func (d *diskInjector) expectExit(nem *Nemesis, m *procs.Member, disk *powerfs.D
 				return errNotYet
 			}
 			if disk.Hits().Syncs == synced {
-				// Nobody asks how the writing back of a file ended that is replaced or removed.
-				// Whether
-				// anything was lost shows after the power cut.
-				nem.Logf("%s goes on after a write to %s has failed", m.Name, disk.Hits().Last)
-				nem.Report.Count("went on after a failed write", 1)
+				// Only a write-back failed. The server never syncs a file that it replaces or removes,
+				// so it may not see the error. The power cut that follows shows whether data was
+				// lost.
+				nem.Logf("%s keeps running after a write to %s failed", m.Name, disk.Hits().Last)
+				nem.Report.Count("kept running after a failed write", 1)
 				return m.Kill()
 			}
-			nem.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s goes on %v after its disk has failed in %s", m.Name, ExitTimeout, disk.Hits().Last)})
+			nem.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s still runs %v after its disk failed in %s", m.Name, ExitTimeout, disk.Hits().Last)})
 			return m.Kill()
 		}
 		return CheckExit(ctx, nem.Run, m, tail, IOErrorReasons())
@@ -243,7 +243,7 @@ func (d *diskInjector) fills(ctx context.Context, nem *Nemesis) (healFunc, error
 			return nil, err
 		}
 	}
-	return nil, errors.Join(errSkipped, heal(ctx)) // it may be without a leader
+	return nil, errors.Join(errSkipped, heal(ctx)) // the member may have no leader
 }
 
 // full takes all free space at once, often during a compaction. The member may keep running without
@@ -271,8 +271,8 @@ func (d *diskInjector) full(ctx context.Context, nem *Nemesis) (healFunc, error)
 	return func(ctx context.Context) error {
 		end()
 		disk.Occupy(-1)
-		// One that has failed takes some time to stop, and no writes. There may be no quorum for
-		// them either.
+		// A member that has failed needs some time to exit. A successful write shows that it has
+		// not failed, but there may be no quorum for one, so the wait is bounded.
 		if until == 0 {
 			until = nem.Now() + 3*time.Second
 		}
@@ -283,7 +283,7 @@ func (d *diskInjector) full(ctx context.Context, nem *Nemesis) (healFunc, error)
 		if m.Running() {
 			return nil
 		}
-		nem.Report.Count("stops of full disks", 1)
+		nem.Report.Count("exits on full disks", 1)
 		if err := CheckExit(ctx, nem.Run, m, tail, DiskFullReasons()); err != nil {
 			return err
 		}

@@ -80,7 +80,7 @@ func fillStepwise(ctx context.Context, leave func(free int64) error, enough func
 			return nil
 		}
 	}
-	return errors.New("the disk filled up and nobody minded")
+	return errors.New("the disk filled up, but writes were never refused")
 }
 
 // powerfsFiller fills a simulated disk.

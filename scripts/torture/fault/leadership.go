@@ -14,11 +14,11 @@ import (
 func leadershipFaults() family {
 	return family{
 		name: "leadership",
-		possible: func(o *harness.Config) error {
-			if o.Members < 2 {
-				return fmt.Errorf("a cluster of %d has nobody else to lead", o.Members)
+		possible: func(c *harness.Config) error {
+			if c.Members < 2 {
+				return fmt.Errorf("a cluster of %d has no other member to lead", c.Members)
 			}
-			return o.RequireSeam()
+			return c.RequireSeam()
 		},
 		kinds: []kind{
 			{name: "transfer", weight: 6, inject: injectTransfer},
@@ -42,7 +42,7 @@ func injectTransfer(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	}
 	after, err := to.Groups(ctx)
 	if err != nil || len(after) <= group || after[group].Term == before[group].Term {
-		return nil, errSkipped // it led before
+		return nil, errSkipped // the member was already the leader
 	}
 	nem.Logf("group %d to %s", group, to.Name)
 	return nil, nil
@@ -73,7 +73,7 @@ func injectTransferStorm(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	}
 	end := func() { stop(); done.Wait() }
 	nem.Defer(end)
-	for range 2 { // the first may have led already
+	for range 2 { // the first target may already be the leader
 		select {
 		case <-moved:
 		case <-time.After(500 * time.Millisecond):

@@ -42,7 +42,7 @@ func injectCPULimit(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	share := 0.10 + 0.10*nem.rng.Float64()
 	limit, err := limitCPU(m, share)
 	if err != nil {
-		nem.Logf("no quota of processor time here (%v): %s is stopped in turns", err, m.Name)
+		nem.Logf("no CPU quota available (%v): %s is throttled with signals", err, m.Name)
 		turns, err := throttleBySignals(m, share)
 		if err != nil {
 			nem.release(m)
@@ -50,7 +50,7 @@ func injectCPULimit(ctx context.Context, nem *Nemesis) (healFunc, error) {
 		}
 		return nem.healCPULimit(m, turns), nil
 	}
-	nem.Defer(func() { _ = limit.lift() }) // of a run that breaks off
+	nem.Defer(func() { _ = limit.lift() }) // in case the run is aborted
 	for until := time.Now().Add(time.Second); time.Now().Before(until); {
 		if limit.throttled() {
 			nem.Logf("%s gets %.0f %% of a processor", m.Name, 100*share)
@@ -91,7 +91,7 @@ func throttleBySignals(m *procs.Member, share float64) (func() error, error) {
 				return
 			case <-time.After(wait):
 			}
-			_ = syscall.Kill(pid, s) // nobody else ends it meanwhile
+			_ = syscall.Kill(pid, s) // the member is reserved, so the pid stays valid
 			if wait = turn - wait; s == syscall.SIGCONT {
 				s = syscall.SIGSTOP
 			} else {
@@ -116,13 +116,13 @@ func injectMemoryLimit(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	l, err := limitMemory(m)
 	if err != nil {
 		nem.release(m)
-		nem.Logf("no limit of memory here: %v", err)
+		nem.Logf("no memory limit available: %v", err)
 		return nil, errSkipped
 	}
-	nem.Defer(func() { _ = l.lift() }) // of a run that breaks off
+	nem.Defer(func() { _ = l.lift() }) // in case the run is aborted
 	for until := time.Now().Add(time.Second); time.Now().Before(until); {
 		if !m.Running() || l.reached() {
-			nem.Logf("%s gets %d MiB more and that is all", m.Name, headroom>>20)
+			nem.Logf("%s may allocate only %d MiB more", m.Name, headroom>>20)
 			return nem.healMemoryLimit(m, l), nil
 		}
 		if err := harness.Sleep(ctx, 10*time.Millisecond); err != nil {
@@ -135,7 +135,7 @@ func injectMemoryLimit(ctx context.Context, nem *Nemesis) (healFunc, error) {
 // healMemoryLimit lifts the limit, and restarts the member if the kernel has killed it.
 func (nem *Nemesis) healMemoryLimit(m *procs.Member, l *memoryLimit) healFunc {
 	return func(ctx context.Context) error {
-		// It may be about to end.
+		// The pause lets a process exit that the kernel has just killed.
 		if err := errors.Join(l.lift(), harness.Sleep(ctx, 50*time.Millisecond)); err != nil {
 			return err
 		}
@@ -147,9 +147,9 @@ func (nem *Nemesis) healMemoryLimit(m *procs.Member, l *memoryLimit) healFunc {
 		if err != nil {
 			return err
 		}
-		nem.Logf("%s had to end, status %d", m.Name, status)
+		nem.Logf("%s exited with status %d", m.Name, status)
 		if status != killedBySignal {
-			nem.Report.Violate(check.Violation{Check: "limits", Detail: fmt.Sprintf("%s ended with status %d for want of memory: only the kernel may end it", m.Name, status)})
+			nem.Report.Violate(check.Violation{Check: "limits", Detail: fmt.Sprintf("%s exited with status %d under a memory limit; only the kernel may kill it", m.Name, status)})
 		}
 		nem.Report.Count("out of memory", 1)
 		nem.release(m)
@@ -165,7 +165,7 @@ func injectDescriptorLimit(ctx context.Context, nem *Nemesis) (healFunc, error) 
 		return nil, err
 	}
 	open, err := m.Descriptors()
-	if err != nil || open < nem.baseDescriptors || m.Answers(ctx, 100*time.Millisecond) != nil { // one that is starting has not opened all it needs
+	if err != nil || open < nem.baseDescriptors || m.Answers(ctx, 100*time.Millisecond) != nil { // still starting
 		nem.release(m)
 		return nil, errSkipped
 	}
@@ -204,7 +204,7 @@ func injectDescriptorLimit(ctx context.Context, nem *Nemesis) (healFunc, error) 
 func flood(ctx context.Context, m *procs.Member) []net.Conn {
 	half := "GET /v2/keys/ HTTP/1.1\r\n"
 	if strings.HasPrefix(m.Client, "https:") {
-		half = "\x16\x03\x01" // of a handshake
+		half = "\x16\x03\x01" // the start of a TLS handshake
 	}
 	var conns []net.Conn
 	d := net.Dialer{Timeout: 100 * time.Millisecond}
@@ -225,7 +225,7 @@ func (nem *Nemesis) healDescriptorLimit(m *procs.Member, lift func() error) heal
 	return func(ctx context.Context) error {
 		if !m.Running() {
 			nem.release(m)
-			return m.Start() // that it ended is a complaint already
+			return m.Start() // the harness reports the unexpected exit
 		}
 		if since.IsZero() {
 			since = time.Now()

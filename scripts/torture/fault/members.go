@@ -18,11 +18,11 @@ const queryTimeout = 500 * time.Millisecond
 func memberFaults() family {
 	return family{
 		name: "members",
-		possible: func(o *harness.Config) error {
+		possible: func(c *harness.Config) error {
 			switch {
-			case o.Kind != procs.Witan:
+			case c.Kind != procs.Witan:
 				return errors.New("members join by themselves with witan only")
-			case o.Members < 3:
+			case c.Members < 3:
 				return errors.New("a lone member cannot be replaced")
 			}
 			return nil
@@ -44,7 +44,7 @@ func injectReplace(ctx context.Context, nem *Nemesis) (healFunc, error) {
 		return nil, err
 	}
 	old, err := ownID(ctx, m)
-	if err != nil || old == "" { // it is starting, or cut off
+	if err != nil || old == "" { // the member is starting or partitioned
 		nem.release(m)
 		return nil, errSkipped
 	}
@@ -83,7 +83,7 @@ func injectJoinLeave(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	}
 	m.Initial = nem.Cluster.Initial()
 	harness.AllowSelfReplace(m)
-	nem.Logf("%s comes", m.Name)
+	nem.Logf("%s joins", m.Name)
 	nem.extraMember, nem.busy[m] = m, "join-leave"
 	if err := m.Start(); err != nil {
 		return nil, err

@@ -103,7 +103,7 @@ func (nem *Nemesis) selectKinds(c *procs.Config) error {
 				if len(asked) > 0 {
 					return fmt.Errorf("%s: %w", f.name, err)
 				}
-				nem.Logf("no harms of the family %s here: %v", f.name, err)
+				nem.Logf("skipping the %s faults: %v", f.name, err)
 				continue
 			}
 		}
@@ -116,11 +116,11 @@ func (nem *Nemesis) selectKinds(c *procs.Config) error {
 	}
 	for _, name := range asked {
 		if !known[name] {
-			return fmt.Errorf("--harms: there is no %q; there are %s", name, Names())
+			return fmt.Errorf("--faults: there is no %q; there are %s", name, Names())
 		}
 	}
 	if len(nem.kinds) == 0 {
-		return errors.New("no harm is possible here")
+		return errors.New("no fault is possible here")
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 func (nem *Nemesis) checkEnoughFaults() {
 	nem.Report.Count("faults skipped", nem.skipped)
 	if planned := int(nem.opt.Duration / nem.opt.Interval); nem.injected == 0 || nem.injected < planned/5 {
-		nem.Report.MarkInconclusive("only %d harms took effect, where there was time for %d", nem.injected, planned)
+		nem.Report.MarkInconclusive("only %d faults took effect, of %d planned", nem.injected, planned)
 	}
 }
 
@@ -240,7 +240,7 @@ func (nem *Nemesis) healDue(ctx context.Context, now time.Duration) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("end of %s: %w", a.kind, err)
+			return fmt.Errorf("heal %s: %w", a.kind, err)
 		}
 		nem.active = slices.Delete(nem.active, i, i+1)
 	}
@@ -255,7 +255,7 @@ func (nem *Nemesis) healAll(ctx context.Context) error {
 			return err
 		}
 		if nem.Now() > end {
-			return nem.NotHealed(ctx, fmt.Errorf("%s could not be cured within %v", nem.active[0].kind, 2*harness.HealTimeout))
+			return nem.NotHealed(ctx, fmt.Errorf("%s could not be healed within %v", nem.active[0].kind, 2*harness.HealTimeout))
 		}
 		if err := harness.Sleep(ctx, healRetryInterval); err != nil {
 			return err
@@ -281,10 +281,10 @@ func (nem *Nemesis) quiesce(ctx context.Context) error {
 		return nem.NotHealed(ctx, err)
 	}
 	took := nem.Now() - begin
-	nem.Report.Count("calms", 1)
+	nem.Report.Count("quiesces", 1)
 	nem.Report.MaxFigure("healed after, worst s", took.Seconds())
 	if took > harness.HealTimeout {
-		nem.Report.Violate(check.Violation{Check: "liveness", Detail: fmt.Sprintf("it took %v from the last cure until all members served and all directories took writes", took)})
+		nem.Report.Violate(check.Violation{Check: "liveness", Detail: fmt.Sprintf("after the last fault was healed, it took %v until all members served and accepted writes", took)})
 	}
 	return nil
 }

@@ -17,9 +17,9 @@ func networkFaults() family {
 	const ms = time.Millisecond
 	return family{
 		name: "network",
-		possible: func(o *harness.Config) error {
-			if o.Members < 3 {
-				return fmt.Errorf("a cluster of %d has no majority to be cut off from", o.Members)
+		possible: func(c *harness.Config) error {
+			if c.Members < 3 {
+				return fmt.Errorf("a cluster of %d has no majority to be cut off from", c.Members)
 			}
 			return nil
 		},
@@ -51,14 +51,14 @@ func (n *Network) steady(p plan) injectFunc {
 		if err := n.LearnIDs(ctx, nem.Cluster); err != nil {
 			return nil, errSkipped
 		}
-		layer, whom := p(ctx, nem)
+		layer, description := p(ctx, nem)
 		before := n.Hits(layer)
 		lift := n.Lay(layer)
 		if !n.AwaitHit(ctx, layer, before) {
 			lift()
 			return nil, errSkipped
 		}
-		nem.Logf("network: %s", whom)
+		nem.Logf("network: %s", description)
 		return func(context.Context) error { lift(); return nil }, nil
 	}
 }
@@ -69,14 +69,14 @@ func (n *Network) flapping(p plan, low, high time.Duration) injectFunc {
 		if err := n.LearnIDs(ctx, nem.Cluster); err != nil {
 			return nil, errSkipped
 		}
-		layer, whom := p(ctx, nem)
+		layer, description := p(ctx, nem)
 		before := n.Hits(layer)
 		stop := n.Flap(layer, low, high, nem.rng.Uint64())
 		if !n.AwaitHit(ctx, layer, before) {
 			stop()
 			return nil, errSkipped
 		}
-		nem.Logf("network: on and off, %s", whom)
+		nem.Logf("network: on and off, %s", description)
 		return func(context.Context) error { stop(); return nil }, nil
 	}
 }
@@ -101,7 +101,7 @@ func (n *Network) injectHalfOpen(ctx context.Context, nem *Nemesis) (healFunc, e
 	if found == 0 || !n.AwaitHit(ctx, layer, before) {
 		return nil, errSkipped
 	}
-	nem.Logf("network: %d connections between %s and %v lead nowhere", found, m, others)
+	nem.Logf("network: %d connections between %s and %v are half-open", found, m, others)
 	return nil, nil
 }
 
@@ -145,9 +145,9 @@ func planOneWay(ctx context.Context, nem *Nemesis) (links.Layer, string) {
 	others := nem.oneOrAll(Others(nem.Cluster, m))
 	r, how := RandomCut(nem.rng)
 	if nem.rng.IntN(2) == 0 {
-		return OneWay([]string{m}, others, r), fmt.Sprintf("what %s sends %v is %s", m, others, how)
+		return OneWay([]string{m}, others, r), fmt.Sprintf("traffic from %s to %v is %s", m, others, how)
 	}
-	return OneWay(others, []string{m}, r), fmt.Sprintf("what %v send %s is %s", others, m, how)
+	return OneWay(others, []string{m}, r), fmt.Sprintf("traffic from %v to %s is %s", others, m, how)
 }
 
 func planPartial(ctx context.Context, nem *Nemesis) (links.Layer, string) {

@@ -57,7 +57,7 @@ func (r *Run) reportUsage(start, end []check.Usage) {
 	for i, all := range [][]check.Usage{start, end} {
 		var most check.Usage
 		for _, u := range all {
-			most = most.MoreThan(u)
+			most = most.Max(u)
 		}
 		when := []string{"start", "end"}[i]
 		if most.Goroutines > 0 {

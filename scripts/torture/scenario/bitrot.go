@@ -58,7 +58,7 @@ type bitRotRun struct {
 
 func (s *bitRot) execute(ctx context.Context, run *harness.Run) error {
 	if run.Config.Kind != procs.Witan {
-		return errors.New("the files of etcd are others")
+		return errors.New("only the data files of witan are known")
 	}
 	if err := run.Boot(ctx, run.Config.Cluster()); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (r *bitRotRun) damageAll(ctx context.Context) error {
 	for range r.opt.rounds {
 		for _, file := range fault.FileKinds() {
 			if r.Config.Members == 1 && file.Name == "store value log" {
-				continue // is noticed when it is read, when nobody has any more what was acknowledged meanwhile
+				continue // found only on a later read; restoring the copy then would lose new writes
 			}
 			if len(asked) > 0 && !slices.ContainsFunc(asked, func(a string) bool { return strings.Contains(file.Name, a) }) {
 				continue
@@ -299,9 +299,9 @@ func (r *bitRotRun) rollBackMajority(ctx context.Context) error {
 			return r.NotHealed(ctx, err)
 		}
 	}
-	// The third one knows better, but is outvoted. Without what it has, all seems well.
+	// Only the third member has the lost writes. Once it is wiped, the cluster looks healthy.
 	if err := fault.RestartEmpty(r.Run, r.Cluster.Members[2]); err != nil {
 		return err
 	}
-	return r.awaitRecovered(ctx, r.Cluster.Members[2], "its loss")
+	return r.awaitRecovered(ctx, r.Cluster.Members[2], "the loss of its disk")
 }

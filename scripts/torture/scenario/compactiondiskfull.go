@@ -87,9 +87,9 @@ func (s *compactionDiskFull) execute(ctx context.Context, run *harness.Run) erro
 		return err
 	}
 	lost := strings.Count(strings.Join(lines, "\n"), fault.LostTableMessage)
-	run.Report.Count("words of lost tables", lost)
+	run.Report.Count("lost tables logged", lost)
 	if r.disk.Hits().Full == 0 {
-		run.Report.MarkInconclusive("nobody has found the disk full")
+		run.Report.MarkInconclusive("no write hit the full disk")
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (r *compactionRun) fillDuringCompaction(ctx context.Context, b *workload.Bu
 	go func() {
 		defer close(compacted)
 		for range 3 {
-			_, _ = m.Seam.Snapshot(ctx, 0) // a full disk may end it
+			_, _ = m.Seam.Snapshot(ctx, 0) // may fail on the full disk
 		}
 	}()
 	err = harness.Sleep(ctx, harness.Between(r.rng, 0, 60*time.Millisecond))
@@ -155,6 +155,6 @@ func (r *compactionRun) restartAndVerify(ctx context.Context, b *workload.Bulk) 
 
 func incompressibleValue() string {
 	b := make([]byte, compactionValueSize/2)
-	_, _ = crand.Read(b) // it cannot fail
+	_, _ = crand.Read(b) // never fails
 	return hex.EncodeToString(b)
 }

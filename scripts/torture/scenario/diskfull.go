@@ -168,5 +168,5 @@ func (r *diskFullRun) await(ctx context.Context, m *procs.Member, what string, c
 			return err
 		}
 	}
-	return r.NotHealed(ctx, fmt.Errorf("%s, running %v, does not come to where it %s", m.Name, m.Running(), what))
+	return r.NotHealed(ctx, fmt.Errorf("%s (running: %v) did not reach the state in which it %s", m.Name, m.Running(), what))
 }

@@ -119,7 +119,7 @@ func (s *failover) round(ctx context.Context, run *harness.Run) (time.Duration, 
 	if err != nil {
 		return 0, err
 	}
-	ops := run.History.Ops()[earlier:] // indexes of a fresh cluster begin anew
+	ops := run.History.Ops()[earlier:] // a new cluster reuses indexes
 	run.Report.Violate(check.Unique(ops)...)
 	return workload.FailoverGap(ops, lost)
 }

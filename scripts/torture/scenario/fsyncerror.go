@@ -66,7 +66,7 @@ func (s *fsyncError) execute(ctx context.Context, run *harness.Run) error {
 			return err
 		}
 		if len(run.Report.Violations) > 0 {
-			break // what follows would be the same
+			break // later rounds would repeat the violation
 		}
 	}
 	r.clients.CheckIndexes(0)
@@ -128,7 +128,7 @@ func (r *fsyncErrorRun) failOnce(ctx context.Context, m *procs.Member, in string
 	defer cancel()
 	for m.Running() {
 		if harness.Sleep(soon, 2*time.Millisecond) != nil {
-			r.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s goes on %v after an fsync of %s has failed", m.Name, fault.ExitTimeout, disk.Hits().Last)})
+			r.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s still runs %v after an fsync of %s failed", m.Name, fault.ExitTimeout, disk.Hits().Last)})
 			return ctx.Err()
 		}
 	}
@@ -136,7 +136,7 @@ func (r *fsyncErrorRun) failOnce(ctx context.Context, m *procs.Member, in string
 	if err := fault.CheckExit(ctx, r.Run, m, tail, fault.IOErrorReasons()); err != nil || r.Config.Members == 1 {
 		return err
 	}
-	if err := harness.Sleep(ctx, 2*time.Second); err != nil { // the others elect
+	if err := harness.Sleep(ctx, 2*time.Second); err != nil { // time for an election
 		return err
 	}
 	r.Report.MaxFigure("gap of writes, worst s", r.longestGap(failed).Seconds())

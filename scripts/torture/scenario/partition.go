@@ -188,7 +188,7 @@ func (r *partitionRun) round(ctx context.Context, sh *shape) error {
 	off := sh.apply(r, m.Name, others)
 	r.Logf("%s: %s", sh.name, m.Name)
 	if !r.AwaitHit(ctx, around, before) {
-		r.Report.MarkInconclusive("%s of %s was not felt", sh.name, m.Name)
+		r.Report.MarkInconclusive("%s of %s affected no traffic", sh.name, m.Name)
 	}
 	r.Report.CountFault(sh.name)
 	if sh.minority {
@@ -203,7 +203,7 @@ func (r *partitionRun) round(ctx context.Context, sh *shape) error {
 	if err := r.awaitServing(ctx, sh.name, m, healed); err != nil {
 		return err
 	}
-	if err := harness.Sleep(ctx, time.Second); err != nil { // in which a healed member would disturb
+	if err := harness.Sleep(ctx, time.Second); err != nil { // time for a disruptive election
 		return err
 	}
 	r.spans = append(r.spans, workload.Span{Name: sh.name, Begin: begin, End: r.Now()})

@@ -138,7 +138,7 @@ func (r *partitionRun) confirmTruncated(ctx context.Context, m *procs.Member) {
 func (r *partitionRun) confirmEtcdSnapshot(tail *procs.Tail) error {
 	lines, err := tail.Lines()
 	if err == nil && r.Config.Kind == procs.Etcd && !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "applied snapshot") }) {
-		r.Report.MarkInconclusive("%s did not say that it took a snapshot in", tail.Member.Name)
+		r.Report.MarkInconclusive("%s did not log that it applied a snapshot", tail.Member.Name)
 	}
 	return err
 }

@@ -71,11 +71,11 @@ func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
 			return err
 		}
 		if len(run.Report.Violations) > 0 {
-			break // what follows would be the same losses again
+			break // later rounds would report the same losses
 		}
 	}
 	if r.loss.Pages+r.loss.Entries == 0 {
-		run.Report.MarkInconclusive("no power cut took anything")
+		run.Report.MarkInconclusive("no power cut dropped any data")
 	}
 	run.Report.SetFigure("pages lost unsynced", float64(r.loss.Pages))
 	run.Report.SetFigure("names lost unsynced", float64(r.loss.Entries))

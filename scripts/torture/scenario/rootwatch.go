@@ -43,7 +43,7 @@ func (s *rootWatch) execute(ctx context.Context, run *harness.Run) error {
 		return err
 	}
 	clients := workload.NewDriver(run)
-	// etcd's streams replay one event of the past only (contract §2.4), so they cannot resume there.
+	// A stream of etcd replays only one past event, so it cannot resume (contract §2.4).
 	watchers, err := clients.StartRootWatchers(ctx, run.Config.Kind == procs.Witan)
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (s *ttl) execute(ctx context.Context, run *harness.Run) error {
 	if err != nil {
 		return err
 	}
-	// The clock that judges is one watch of a member that lives through the run.
+	// Expiries are timed by one watcher on a member that stays up.
 	survivor := run.Cluster.Members[(leader.ID+1)%run.Config.Members]
 	clients := workload.NewDriver(run)
 	watcher, err := clients.StartLiveWatcher(ctx, survivor)
@@ -111,7 +111,7 @@ func (s *ttl) changeLeader(ctx context.Context, run *harness.Run, leader *procs.
 	if s.change == "" {
 		return 0, nil
 	}
-	if err := harness.Sleep(ctx, s.duration/3); err != nil { // some have expired, most have not
+	if err := harness.Sleep(ctx, s.duration/3); err != nil { // until some keys have expired
 		return 0, err
 	}
 	run.Report.CountFault(s.change + " leader")

@@ -32,17 +32,17 @@ type batchLoad struct {
 
 // AddBatches adds clients that list a directory and then change several of its keys in one batch,
 // on the condition that one key is still as listed.
-func (mix *Mix) AddBatches() {
-	b := &batchLoad{driver: mix.driver}
-	mix.driver.batches = b
+func (m *Mix) AddBatches() {
+	b := &batchLoad{driver: m.driver}
+	m.driver.batches = b
 	for i := range batchClients {
-		c := mix.driver.NewClient(mix.clients, i, false)
-		mix.clients++
-		mix.done.Go(func() {
+		c := m.driver.NewClient(m.clients, i, false)
+		m.clients++
+		m.done.Go(func() {
 			defer c.Close()
-			for ctx := context.WithoutCancel(mix.ctx); mix.ctx.Err() == nil; {
+			for ctx := context.WithoutCancel(m.ctx); m.ctx.Err() == nil; {
 				listed := b.list(ctx, c, fmt.Sprintf("/dir%d/batch", c.rng.IntN(batchDirs)))
-				if harness.Sleep(mix.ctx, harness.Between(c.rng, 0, 4*time.Second/time.Duration(mix.rate))) == nil && listed != nil {
+				if harness.Sleep(m.ctx, harness.Between(c.rng, 0, 4*time.Second/time.Duration(m.rate))) == nil && listed != nil {
 					b.change(ctx, c, listed)
 				}
 			}

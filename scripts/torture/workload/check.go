@@ -160,9 +160,9 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 		d.randomWatchers.Stop()
 		found, compared := log.ShortWatches(d.randomWatchers.watches)
 		d.Report.Violate(found...)
-		d.Report.Count("glimpsed", compared)
+		d.Report.Count("events of random watches", compared)
 		if compared == 0 {
-			d.Report.MarkInconclusive("no roaming watch was told of anything")
+			d.Report.MarkInconclusive("no random watcher received an event")
 		}
 	}
 	for _, l := range listings {

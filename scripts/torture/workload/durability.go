@@ -65,7 +65,7 @@ func (d *Driver) CheckDurable(ctx context.Context, round, firstOp int) error {
 		d.Report.MarkInconclusive("round %d: nothing was acknowledged before the cut", round)
 	}
 	d.Logf("round %d: %d writes acknowledged so far, %d keys there, %d wrong", round, written, len(l.Nodes), len(lost))
-	d.Report.Count("keys held against acknowledgements", len(l.Nodes))
+	d.Report.Count("keys compared with acknowledgements", len(l.Nodes))
 	return nil
 }
 

@@ -113,12 +113,12 @@ func (d *Driver) StartUnaffectedWriters(ctx context.Context) *UnaffectedWriters 
 func (u *UnaffectedWriters) Check(lost *procs.Member, led []int, at time.Duration) error {
 	var took []time.Duration
 	for _, w := range u.ops {
-		// What was on its way before may have been on its way by the one that died.
+		// A write that began earlier may have passed through the lost member.
 		if w.member == lost.ID || slices.Contains(led, w.group) || w.op.Call < at || w.op.Call > at+FailoverWindow {
 			continue
 		}
 		if w.op.Outcome != history.OK {
-			u.driver.Report.Violate(check.Violation{Check: "bystander", Detail: fmt.Sprintf("group %d, led by another than the one that died: %s", w.group, w.op)})
+			u.driver.Report.Violate(check.Violation{Check: "unaffected-writes", Detail: fmt.Sprintf("a write to group %d failed, although its leader is alive: %s", w.group, w.op)})
 			continue
 		}
 		took = append(took, w.op.Return-w.op.Call)

@@ -107,7 +107,7 @@ func (d *Driver) refresh(ctx context.Context, m *procs.Member, i int) (check.Lea
 		case history.OK:
 			l.Call, l.Return, l.Refreshed = call, d.Now(), l.Refreshed+1
 		case history.Unknown:
-			l.Return = d.Now() + DefaultTimeout // it may still be done
+			l.Return = d.Now() + DefaultTimeout // the refresh may still take effect
 		case history.Fail:
 			if err == nil {
 				l.Gone = a.Index

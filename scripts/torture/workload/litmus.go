@@ -35,7 +35,7 @@ type race struct {
 type racer struct {
 	id      int
 	clients []*Client
-	writes  []*history.Op // of wakeUp, acknowledged, in index order
+	writes  []*history.Op // acknowledged writes of wakeUp, in index order
 }
 
 // RunLitmus plays three short races between clients of different members, one after another. Each
@@ -108,7 +108,7 @@ func wakeUp(ctx context.Context, d *Driver, r *racer, round int) error {
 	done.Go(func() { got, watched = nextEvent(ctx, watcher, key, read.Header+1) })
 	err := <-written
 	if err == nil && r.after(read.Header) == nil {
-		err = r.write(ctx, writer, key) // the read had seen the first
+		err = r.write(ctx, writer, key) // the read already included the first write
 	}
 	done.Wait()
 	if err != nil {

@@ -130,7 +130,7 @@ func (l *Locks) hold(ctx context.Context, c *Client, n int, got *history.Op) {
 		op := c.Do(context.WithoutCancel(ctx), &history.Op{Kind: history.CAS, Key: h.Lock, PrevValue: kept.Value, TTL: got.TTL})
 		h.Tried = l.driver.Now()
 		if op.Outcome != history.OK {
-			l.recordHold(h) // it is another's, or may be
+			l.recordHold(h) // the lock may be lost
 			return
 		}
 		kept, h.Kept = op, op.Call

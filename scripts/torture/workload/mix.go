@@ -53,42 +53,42 @@ func opShares() []opShare {
 // operations per second. After every opsPerKeySet operations they move on to new keys.
 func (d *Driver) StartMix(ctx context.Context, rate, opsPerKeySet int) *Mix {
 	ctx, cancel := context.WithCancel(ctx)
-	mix := &Mix{driver: d, workers: workers{cancel: cancel}, opsPerKeySet: opsPerKeySet, rate: rate, ctx: ctx}
+	m := &Mix{driver: d, workers: workers{cancel: cancel}, opsPerKeySet: opsPerKeySet, rate: rate, ctx: ctx}
 	for i := range 2*d.Config.Members + 2 {
-		mix.startClient(i, i < 2*d.Config.Members)
+		m.startClient(i, i < 2*d.Config.Members)
 	}
-	return mix
+	return m
 }
 
 // AddMember starts two clients pinned to a member that has joined.
-func (mix *Mix) AddMember(member int) {
-	mix.startClient(member, true)
-	mix.startClient(member, true)
+func (m *Mix) AddMember(member int) {
+	m.startClient(member, true)
+	m.startClient(member, true)
 }
 
-func (mix *Mix) startClient(member int, pinned bool) {
-	c := mix.driver.NewClient(mix.clients, member, pinned)
-	c.corruption = mix.driver.Mutations.Corruption
-	mix.clients++
-	mix.done.Go(func() {
+func (m *Mix) startClient(member int, pinned bool) {
+	c := m.driver.NewClient(m.clients, member, pinned)
+	c.corruption = m.driver.Mutations.Corruption
+	m.clients++
+	m.done.Go(func() {
 		defer c.Close()
-		mix.runClient(mix.ctx, c)
+		m.runClient(m.ctx, c)
 	})
 }
 
-func (mix *Mix) runClient(ctx context.Context, c *Client) {
+func (m *Mix) runClient(ctx context.Context, c *Client) {
 	known := map[string]*history.Op{} // what this client last saw of a key
-	interval := time.Second / time.Duration(mix.rate)
+	interval := time.Second / time.Duration(m.rate)
 	for ctx.Err() == nil && !c.memberLeft() {
 		begin := time.Now()
-		op := mix.draw(c, known)
-		// The run's end does not cut requests short: what they did would be unknown for no reason.
+		op := m.draw(c, known)
+		// Stop does not cancel requests, because that would make their outcome unknown.
 		c.Do(context.WithoutCancel(ctx), op)
 		remember(known, op)
 		if op.Outcome == history.OK && op.Kind.Writes() && c.rng.IntN(3) == 0 {
 			c.Do(context.WithoutCancel(ctx), &history.Op{Kind: history.Get, Key: op.Key, AtLeast: op.Index})
 		}
-		// Between half and one and a half of the interval, so that clients do not march in step.
+		// Jitter keeps the clients from running in lockstep.
 		wait := interval/2 + time.Duration(c.rng.Int64N(int64(interval)))
 		if harness.Sleep(ctx, wait-time.Since(begin)) != nil {
 			return
@@ -97,16 +97,16 @@ func (mix *Mix) runClient(ctx context.Context, c *Client) {
 }
 
 // draw chooses the next operation.
-func (mix *Mix) draw(c *Client, known map[string]*history.Op) *history.Op {
+func (m *Mix) draw(c *Client, known map[string]*history.Op) *history.Op {
 	n := c.rng.IntN(100)
 	op := &history.Op{}
-	for _, m := range opShares() {
-		if n -= m.share; n < 0 {
-			op.Kind = m.kind
+	for _, s := range opShares() {
+		if n -= s.share; n < 0 {
+			op.Kind = s.kind
 			break
 		}
 	}
-	generation := int(mix.count.Add(1)) / mix.opsPerKeySet
+	generation := int(m.count.Add(1)) / m.opsPerKeySet
 	if op.Kind == history.Post {
 		op.Key = fmt.Sprintf("/queue%d/in", c.rng.IntN(mixQueues))
 		return op
@@ -117,7 +117,7 @@ func (mix *Mix) draw(c *Client, known map[string]*history.Op) *history.Op {
 	}
 	before := known[op.Key]
 	if before == nil {
-		op.Kind = history.QuorumGet // look first
+		op.Kind = history.QuorumGet // a compare needs a value to compare with
 		return op
 	}
 	op.PrevValue = before.Value

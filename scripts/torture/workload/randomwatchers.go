@@ -42,57 +42,57 @@ func (d *Driver) StartRandomWatchers(ctx context.Context) {
 
 func (r *randomWatchers) run(ctx context.Context, id int) {
 	rng := r.driver.Rand(1<<35 + uint64(id))
-	var resume *check.ShortWatch // goes on behind what was told before
+	var resume *check.ShortWatch // the previous watch, if it received events
 	for ctx.Err() == nil {
-		g := r.draw(rng)
+		w := r.draw(rng)
 		if resume != nil && rng.IntN(2) == 0 {
-			g = check.ShortWatch{Key: resume.Key, Recursive: resume.Recursive, From: resume.Events[len(resume.Events)-1].Index + 1}
+			w = check.ShortWatch{Key: resume.Key, Recursive: resume.Recursive, From: resume.Events[len(resume.Events)-1].Index + 1}
 		}
-		resume = r.watch(ctx, rng, id, g)
+		resume = r.watch(ctx, rng, id, w)
 	}
 }
 
 // draw chooses the key and the index of a watch.
 func (r *randomWatchers) draw(rng *rand.Rand) check.ShortWatch {
-	g := check.ShortWatch{Key: fmt.Sprintf("/dir%d", rng.IntN(mixDirs)), Recursive: true}
+	w := check.ShortWatch{Key: fmt.Sprintf("/dir%d", rng.IntN(mixDirs)), Recursive: true}
 	switch rng.IntN(6) {
 	case 0:
-		g.Key = "/"
+		w.Key = "/"
 	case 1:
-		g.Key = fmt.Sprintf("/queue%d/in", rng.IntN(mixQueues))
+		w.Key = fmt.Sprintf("/queue%d/in", rng.IntN(mixQueues))
 	case 2:
-		g.Key, g.Recursive = fmt.Sprintf("/dir%d/g0-%d", rng.IntN(mixDirs), rng.IntN(keysPerDir)), false
+		w.Key, w.Recursive = fmt.Sprintf("/dir%d/g0-%d", rng.IntN(mixDirs), rng.IntN(keysPerDir)), false
 	}
 	if highest := r.driver.History.Highest(); rng.IntN(5) > 0 {
-		g.From = max(indexSpread+1, highest+uint64(rng.IntN(2*indexSpread))) - indexSpread
+		w.From = max(indexSpread+1, highest+uint64(rng.IntN(2*indexSpread))) - indexSpread
 	}
-	return g
+	return w
 }
 
 // watch makes one watch and records its events. It returns nil if there were none.
-func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, g check.ShortWatch) *check.ShortWatch {
+func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w check.ShortWatch) *check.ShortWatch {
 	at := r.driver.Endpoints.Next(rng.IntN(r.driver.Endpoints.Len()))
-	// etcd's streams replay one event of the past only (contract §2.4).
-	w := api.Watch{Key: g.Key, From: g.From, Recursive: g.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
-	g.Watcher = fmt.Sprintf("roamer %d@m%d", id, at)
+	// A stream of etcd replays only one past event (contract §2.4).
+	req := api.Watch{Key: w.Key, From: w.From, Recursive: w.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
+	w.Watcher = fmt.Sprintf("random %d@m%d", id, at)
 	most, slow := 1+rng.IntN(2*indexSpread), id == 0
 	c := api.NewClient(r.driver.Endpoints.URL(at), time.Second)
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, harness.Between(rng, 200*time.Millisecond, 4*time.Second))
 	defer cancel()
-	_ = c.Watch(ctx, w, func(index uint64) { g.Accepted = index }, func(e history.Event) bool {
-		g.Events = append(g.Events, e)
+	_ = c.Watch(ctx, req, func(index uint64) { w.Accepted = index }, func(e history.Event) bool {
+		w.Events = append(w.Events, e)
 		if slow {
 			_ = harness.Sleep(ctx, 50*time.Millisecond)
 		}
-		return len(g.Events) < most
+		return len(w.Events) < most
 	})
-	if len(g.Events) == 0 {
+	if len(w.Events) == 0 {
 		_ = harness.Sleep(ctx, 20*time.Millisecond)
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.watches = append(r.watches, g)
-	return &g
+	r.watches = append(r.watches, w)
+	return &w
 }

@@ -105,7 +105,7 @@ func (w *Watcher) Retire() {
 	w.stop()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.seq.Until = 1 // it was told of nothing yet, and nothing is asked of it
+	w.seq.Until = 1 // without events, no event is expected; 0 would mean "not retired"
 	if n := len(w.seq.Events); n > 0 {
 		w.seq.Until = w.seq.Events[n-1].Index
 	}
@@ -182,7 +182,7 @@ func (w *Watcher) onAccepted(index uint64) {
 	defer w.mu.Unlock()
 	w.accepted++
 	if w.next == 0 {
-		w.next = index + 1 // resume here when it ends without an event
+		w.next = index + 1 // resume here if the watch ends without an event
 	}
 }
 
@@ -222,7 +222,7 @@ func (w *Watcher) awaitIndex(ctx context.Context, index uint64) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s was told of %d events up to %d, not of %d: %w", w.name, n, last, index, ctx.Err())
+			return fmt.Errorf("%s received %d events up to index %d, but not index %d: %w", w.name, n, last, index, ctx.Err())
 		case <-w.received:
 		}
 	}

@@ -39,21 +39,21 @@ type Answer struct {
 	Code     int    `json:"errorCode"`
 	Message  string `json:"message"`
 	Cause    string `json:"cause"`
-	Declined bool   `json:"-"` // the member has begun nothing and says when to come again: it starts, or is short of memory or disk
+	Declined bool   `json:"-"` // rejected with Retry-After before any work: starting, or short of memory or disk
 
 	Events []Answer `json:"events"` // of a batch
 }
 
-// Client talks to one member over at most one connection. It is for one goroutine.
+// Client talks to one member over at most one connection. It is not safe for concurrent use.
 type Client struct {
 	Base       string
 	Timeout    time.Duration // of one request, not of watches
-	Corruption Corruption    // "" is the truth
+	Corruption Corruption    // empty for a correct client
 
 	corrupter *corrupter
 	http      *http.Client
 	transport *http.Transport
-	conns     atomic.Int64 // a dial may end after the request that wanted it
+	conns     atomic.Int64 // atomic, because a dial may outlive its request
 }
 
 // NewClient returns a client of the member at base.
@@ -76,10 +76,10 @@ func NewClient(base string, timeout time.Duration) *Client {
 	return c
 }
 
-// ErrNotSent says that no connection was made, so that the member saw nothing of the request.
+// ErrNotSent means that no connection was made, so the member never saw the request.
 var ErrNotSent = errors.New("api: no connection")
 
-// Conn numbers the client's connections: it grows when a new one was needed.
+// Conn returns the number of connections that the client has opened.
 func (c *Client) Conn() int { return int(c.conns.Load()) }
 
 // Close ends the connection.
@@ -90,20 +90,20 @@ type Request struct {
 	Method string
 	Key    string
 	Form   url.Values // body of PUT and POST, query of the others
-	Seen   uint64     // sent as X-Etcd-Index when not 0: what the client knows of
+	Seen   uint64     // highest index the client has seen; sent as X-Etcd-Index unless 0
 	Batch  string     // JSON for /v2/batch, in place of Key and Form
 }
 
-// Do sends a request and reads the answer. An error means that no whole answer came.
+// Do sends a request and reads the answer. An error means that no complete answer arrived.
 func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	if c.Corruption != "" {
-		return c.pretend(ctx, r)
+		return c.doCorrupted(ctx, r)
 	}
 	return c.exchange(ctx, r)
 }
 
-// pretend is Do with the client's kind.
-func (c *Client) pretend(ctx context.Context, r Request) (Answer, error) {
+// doCorrupted is Do with the client's Corruption applied.
+func (c *Client) doCorrupted(ctx context.Context, r Request) (Answer, error) {
 	l := c.liars()
 	r, made, done := l.request(r)
 	if done {

@@ -9,11 +9,11 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Corruption is a way in which a client falsifies what passes between it and its member. Each stands for a promise a server could break, and the
-// check of that promise must notice: a suite that finds nothing in a run with a kind would find nothing in any run.
+// Corruption is a way in which a client falsifies requests or answers. Each simulates a server that
+// breaks one guarantee, and so tests the check of that guarantee.
 type Corruption string
 
-// The lies.
+// The kinds of corruption.
 const (
 	LostWrite     Corruption = "lost-write"     // acknowledged and never sent
 	WrittenTwice  Corruption = "written-twice"  // sent again after it was answered
@@ -26,10 +26,10 @@ const (
 	DroppedEvent  Corruption = "dropped-event"
 	RepeatedEvent Corruption = "repeated-event"
 	SwappedEvents Corruption = "swapped-events"
-	WrongEvent    Corruption = "wrong-event" // another value than was written
+	WrongEvent    Corruption = "wrong-event" // an event with a value that was not written
 )
 
-// Corruptions are all of them.
+// Corruptions returns all kinds of corruption.
 func Corruptions() []Corruption {
 	return []Corruption{
 		LostWrite, WrittenTwice, RefusedWrite, OtherVersion, OldRead, SameIndex, EarlierHeader, WrongName,
@@ -37,72 +37,72 @@ func Corruptions() []Corruption {
 	}
 }
 
-// corruptEvery is how many chances to kind pass between two lies.
+// corruptEvery means that one opportunity out of this many is used.
 const corruptEvery = 10
 
-// corrupter tells one kind of one client now and then.
+// corrupter applies one Corruption to some of the traffic of one client.
 type corrupter struct {
 	kind    Corruption
 	chances int
-	answer  Answer            // one from before
+	answer  Answer            // the last acknowledged write
 	reads   map[string]Answer // by key
-	held    *history.Event    // to be told after the next
+	held    *history.Event    // delivered after the next event
 }
 
-// turn says whether this chance is taken.
-func (l *corrupter) turn() bool {
-	l.chances++
-	return l.chances%corruptEvery == 0
+// due counts an opportunity and reports whether to use it.
+func (c *corrupter) due() bool {
+	c.chances++
+	return c.chances%corruptEvery == 0
 }
 
-// request changes what is sent. done says that nothing is to be sent because the answer is made up.
-func (l *corrupter) request(r Request) (changed Request, made Answer, done bool) {
+// request corrupts a request. If done is true, nothing must be sent and made is the forged answer.
+func (c *corrupter) request(r Request) (changed Request, made Answer, done bool) {
 	write := r.Method == http.MethodPut
 	switch {
-	case l.kind == LostWrite && write && len(r.Form) == 1 && l.answer.Node != nil && l.turn():
-		n := *l.answer.Node
+	case c.kind == LostWrite && write && len(r.Form) == 1 && c.answer.Node != nil && c.due():
+		n := *c.answer.Node
 		n.Key, n.Value, n.ModifiedIndex = r.Key, r.Form.Get("value"), n.ModifiedIndex+1
-		made = l.answer
+		made = c.answer
 		made.Node, made.PrevNode = &n, nil
 		return r, made, true
-	case l.kind == OtherVersion && write && (r.Form.Has("prevIndex") || r.Form.Has("prevValue")):
+	case c.kind == OtherVersion && write && (r.Form.Has("prevIndex") || r.Form.Has("prevValue")):
 		r.Form = url.Values{"value": r.Form["value"]}
 	}
 	return r, Answer{}, false
 }
 
-// answers changes what came back. again asks to send the request once more.
-func (l *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
+// answers corrupts an answer. If again is true, the request must be sent once more.
+func (c *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
 	acked := a.Code == 0 && a.Node != nil && r.Method != http.MethodGet
-	before := l.answer
+	before := c.answer
 	if acked {
-		l.answer = a
+		c.answer = a
 	}
-	switch l.kind {
+	switch c.kind {
 	case WrittenTwice:
-		return a, acked && r.Method == http.MethodPut && len(r.Form) == 1 && l.turn()
+		return a, acked && r.Method == http.MethodPut && len(r.Form) == 1 && c.due()
 	case RefusedWrite:
-		if acked && l.turn() {
+		if acked && c.due() {
 			return Answer{Status: http.StatusPreconditionFailed, Index: a.Index, Code: 101, Message: "Compare failed"}, false
 		}
 	case SameIndex:
-		if acked && before.Node != nil && l.turn() {
+		if acked && before.Node != nil && c.due() {
 			n := *a.Node
 			n.ModifiedIndex = before.Node.ModifiedIndex
 			a.Node = &n
 		}
 	case EarlierHeader:
-		if a.Index > headerSetback && l.turn() {
+		if a.Index > headerSetback && c.due() {
 			a.Index -= headerSetback
 		}
 	case WrongName:
-		if acked && r.Method == http.MethodPost && l.turn() {
+		if acked && r.Method == http.MethodPost && c.due() {
 			n := *a.Node
 			n.Key = n.Key[:strings.LastIndexByte(n.Key, '/')+1] + "00000000000000000001"
 			a.Node = &n
 		}
 	case OldRead:
-		return l.read(r, a), false
+		return c.read(r, a), false
 	case LostWrite, OtherVersion, DroppedEvent, RepeatedEvent, SwappedEvents, WrongEvent:
 	}
 	return a, false
@@ -111,45 +111,45 @@ func (l *corrupter) answers(r Request, a Answer) (changed Answer, again bool) {
 // headerSetback is how far EarlierHeader goes back.
 const headerSetback = 3
 
-// read answers a quorum read now and then with what an earlier one of the key saw, under the present index.
-func (l *corrupter) read(r Request, a Answer) Answer {
+// read sometimes answers a quorum read with an earlier result, under the current index.
+func (c *corrupter) read(r Request, a Answer) Answer {
 	if r.Method != http.MethodGet || r.Form.Get("quorum") != "true" || r.Form.Has("recursive") || a.Node == nil {
 		return a
 	}
-	if l.reads == nil {
-		l.reads = map[string]Answer{}
+	if c.reads == nil {
+		c.reads = map[string]Answer{}
 	}
-	old, known := l.reads[r.Key]
+	old, known := c.reads[r.Key]
 	if !known {
-		l.reads[r.Key] = a
+		c.reads[r.Key] = a
 		return a
 	}
-	if old.Node.ModifiedIndex < a.Node.ModifiedIndex && l.turn() {
+	if old.Node.ModifiedIndex < a.Node.ModifiedIndex && c.due() {
 		old.Index = a.Index
 		return old
 	}
 	return a
 }
 
-// events changes one event into what the watcher is told instead.
-func (l *corrupter) events(e history.Event) []history.Event {
-	told := []history.Event{e}
-	if l.held != nil {
-		told, l.held = append(told, *l.held), nil
+// events returns the events that the watcher receives in place of e.
+func (c *corrupter) events(e history.Event) []history.Event {
+	out := []history.Event{e}
+	if c.held != nil {
+		out, c.held = append(out, *c.held), nil
 	}
-	if !slices.Contains([]Corruption{DroppedEvent, RepeatedEvent, SwappedEvents, WrongEvent}, l.kind) || !l.turn() {
-		return told
+	if !slices.Contains([]Corruption{DroppedEvent, RepeatedEvent, SwappedEvents, WrongEvent}, c.kind) || !c.due() {
+		return out
 	}
-	switch l.kind {
+	switch c.kind {
 	case DroppedEvent:
-		return told[1:]
+		return out[1:]
 	case RepeatedEvent:
-		return append(told, e)
+		return append(out, e)
 	case SwappedEvents:
-		l.held = &e
-		return told[1:]
+		c.held = &e
+		return out[1:]
 	default:
-		told[0].Value += "?"
-		return told
+		out[0].Value += "?"
+		return out
 	}
 }

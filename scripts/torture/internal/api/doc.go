@@ -1,4 +1,5 @@
-// Package api speaks etcd's v2 key API as a suspicious client does.
+// Package api is a client of etcd's v2 API that reports exactly what an answer proves.
 //
-// It retries nothing, keeps one connection, and tells an answer that proves a write had no effect from one that proves nothing.
+// It retries nothing and keeps one connection. It distinguishes a write that certainly had no
+// effect from one whose outcome is unknown.
 package api

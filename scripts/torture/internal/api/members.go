@@ -20,23 +20,23 @@ type Member struct {
 	ClientURLs []string `json:"clientURLs"`
 }
 
-// Reply is what a member said to a membership change.
+// Reply is a member's answer to a membership change.
 type Reply struct {
 	Status  int
 	Message string // of a refusal
 	Member  Member // of an addition
 }
 
-// String is the verdict on one line.
+// String formats the reply on one line.
 func (v Reply) String() string { return fmt.Sprintf("%d %s", v.Status, v.Message) }
 
-// Admin asks one member for the members and for changes of them (contract §4.1). It retries nothing.
+// Admin is a client of one member's members API (contract §4.1). It retries nothing.
 type Admin struct {
 	Base    string
 	Timeout time.Duration
 }
 
-// Members lists them as this member sees them.
+// Members returns the member list as this member sees it.
 func (a Admin) Members(ctx context.Context) ([]Member, error) {
 	var answer struct {
 		Members []Member `json:"members"`
@@ -54,18 +54,18 @@ func (a Admin) Members(ctx context.Context) ([]Member, error) {
 	return answer.Members, nil
 }
 
-// Add asks for a new member. An error means that no whole answer came: it may have been added or not.
+// Add asks to add a member. After an error, the member may or may not have been added.
 func (a Admin) Add(ctx context.Context, peerURL string) (Reply, error) {
 	return a.change(ctx, http.MethodPost, "", peerURLs(peerURL))
 }
 
-// Update tells where a member will serve its peers from now on.
+// Update changes the peer URL of a member.
 func (a Admin) Update(ctx context.Context, id, peerURL string) (Reply, error) {
 	return a.change(ctx, http.MethodPut, "/"+id, peerURLs(peerURL))
 }
 
 func peerURLs(url string) []byte {
-	body, _ := json.Marshal(map[string][]string{"peerURLs": {url}}) // strings always can
+	body, _ := json.Marshal(map[string][]string{"peerURLs": {url}}) // strings always encode
 	return body
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// harmless are the error codes that prove a write had no effect (contract §3.1): the store
-// looked and declined, or the request was never understood.
+// harmless returns the error codes that prove that a write had no effect (contract §3.1): the store
+// rejected it, or the request was malformed.
 func harmless() []int {
 	return []int{100, 101, 102, 103, 104, 105, 106, 107, 108, 201, 202, 203, 209, 210, 211, 212, 401}
 }
@@ -16,8 +16,9 @@ func harmless() []int {
 // CodeRaftInternal is the error code of everything that is not the client's mistake.
 const CodeRaftInternal = 300
 
-// Outcome is what a client may conclude from an answer or an error. A write is certainly without effect only if it
-// was never sent, or the member or its store declined it; other 5xx, time-outs and resets prove nothing.
+// Outcome returns what a client may conclude from an answer or an error. A write is certainly
+// without effect only if it was never sent, or the member or its store declined it; other 5xx,
+// time-outs and resets prove nothing.
 func Outcome(a Answer, err error) history.Outcome {
 	switch {
 	case errors.Is(err, ErrNotSent):
@@ -34,7 +35,7 @@ func Outcome(a Answer, err error) history.Outcome {
 	return history.Unknown
 }
 
-// ReadOutcome is Outcome for reads, to which a missing key is an answer.
+// ReadOutcome is like Outcome for reads. A missing key counts as success.
 func ReadOutcome(a Answer, err error) history.Outcome {
 	if err == nil && a.Code == 100 {
 		return history.OK

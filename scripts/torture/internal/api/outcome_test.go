@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// TestOutcome is the table of what an answer proves. To take a write for harmless when it was not
-// would make the suite blame a correct server.
+// TestOutcome lists what each answer proves. If a write were wrongly classified as failed, the
+// suite would blame a correct server.
 func TestOutcome(t *testing.T) {
 	node := &api.Node{Key: "/a"}
 	for name, c := range map[string]struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// ErrCleared says the history a watch asked for is gone (error 401).
+// ErrCleared means that the history a watch asked for is gone (error 401).
 var ErrCleared = errors.New("api: the requested history has been cleared")
 
 // Watch asks for changes of a key.
@@ -24,8 +24,9 @@ type Watch struct {
 	Stream    bool
 }
 
-// Watch calls on for every event until the member ends the watch or ctx ends; a long poll ends after its first event, a stream also when on returns false.
-// accepted, if not nil, is called with X-Etcd-Index when the headers have come. The end of the watch is no error.
+// Watch calls on for every event until the member ends the watch or ctx ends; a long poll ends
+// after its first event, a stream also when on returns false. accepted, if not nil, is called with
+// X-Etcd-Index when the headers have come. The end of the watch is no error.
 func (c *Client) Watch(ctx context.Context, w Watch, accepted func(index uint64), on func(history.Event) bool) error {
 	form := url.Values{"wait": {"true"}}
 	if w.From > 0 {
@@ -37,7 +38,7 @@ func (c *Client) Watch(ctx context.Context, w Watch, accepted func(index uint64)
 	if w.Stream {
 		form.Set("stream", "true")
 	}
-	ctx, cancel := context.WithCancel(ctx) // ends the connection when on has had enough
+	ctx, cancel := context.WithCancel(ctx) // closes the connection when on returns false
 	defer cancel()
 	resp, err := c.send(ctx, Request{Method: http.MethodGet, Key: w.Key, Form: form})
 	if err != nil {

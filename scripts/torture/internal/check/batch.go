@@ -9,14 +9,14 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Batches says that the log has all sets of a batch or none, at consecutive indexes
-// of their group, and that the checks held right before the first of them.
+// Batches checks that the log has all sets of a batch or none, at consecutive indexes of their
+// group, and that the checks held right before the first of them.
 func (l *Log) Batches(batches []*history.Batch, groups int) []Violation {
 	var out []Violation
 	for _, b := range batches {
 		events := l.eventsOf(b)
 		if len(events) == 0 {
-			continue // Writes tells if it was acknowledged
+			continue // Writes reports it if it was acknowledged
 		}
 		if len(events) != len(b.Sets) {
 			out = append(out, violation("batch", b.Sets, "%d sets left %d events: %v", len(b.Sets), len(events), events))
@@ -54,9 +54,9 @@ func (l *Log) valueBefore(key string, index uint64) (value string) {
 	return value
 }
 
-// LinearizableBatches says that each directory behaves as one object that batches
-// test and change at once. A batch of unknown outcome counts as done if the log has
-// its events. The second result is false when the time did not suffice.
+// LinearizableBatches checks that each directory behaves as one object that batches test and change
+// at once. A batch of unknown outcome counts as done if the log has its events. The second result
+// is false if the search exceeds limit.
 func (l *Log) LinearizableBatches(batches []*history.Batch, limit time.Duration) ([]Violation, bool) {
 	dirs := map[string][]porcupine.Operation{}
 	for _, b := range batches {
@@ -83,7 +83,7 @@ func (l *Log) LinearizableBatches(batches []*history.Batch, limit time.Duration)
 	return out, conclusive
 }
 
-// batchStep says whether a batch can have had its result on these values, and what they are then.
+// batchStep reports whether the result of b is possible on these values, and returns the new values.
 func batchStep(values map[string]string, b *history.Batch) (bool, map[string]string) {
 	for key, want := range b.Checks {
 		if values[key] != want {

@@ -10,10 +10,10 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// ms is a time of the run.
+// ms returns a time of the run.
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// op is a write that was acknowledged with an index.
+// op returns a write that was acknowledged with an index.
 func op(kind history.Kind, key, value string, index uint64, call, ret int) *history.Op {
 	return &history.Op{Kind: kind, Key: key, Value: value, Index: index, Header: index, Outcome: history.OK, Call: ms(call), Return: ms(ret)}
 }
@@ -209,7 +209,7 @@ func TestQuorumReads(t *testing.T) {
 	}
 }
 
-// TestHappened: only what the log rules out is left out.
+// TestHappened checks that only writes that the log rules out are removed.
 func TestHappened(t *testing.T) {
 	log := check.NewLog([]history.Event{event("set", "/a", "there", 5, 0)})
 	ops := []*history.Op{

@@ -1,5 +1,5 @@
-// Package check judges recorded histories against what a v2 store promises.
+// Package check verifies recorded histories against the guarantees of the v2 API.
 //
-// Every check is a pure function from a history to the violations it found, so that each has a test with
-// histories it must accept and histories it must reject.
+// Every check is a pure function from a history to violations, and has a test with histories that
+// it must accept and histories that it must reject.
 package check

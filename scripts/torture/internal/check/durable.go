@@ -6,9 +6,10 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Durable says that nothing acknowledged is missing: each key's last acknowledged write is in the final state or was
-// overwritten by a later write that was asked for, and nothing is there that nobody asked for (DUR-1, DUR-2).
-// The operations that matter ended before the final state was asked for; later ones are not judged, nor are keys for which covers is false.
+// Durable checks that no acknowledged write is lost. Each key's last acknowledged write must be in
+// the final state or be overwritten by a later write, and every value must come from some client.
+// It ignores operations that ended after the final listing began, and keys for which covers is
+// false.
 func Durable(ops []*history.Op, final history.Listing, covers func(key string) bool) []Violation {
 	var out []Violation
 	keys, posted := byKey(ops, final.At)
@@ -26,15 +27,15 @@ func Durable(ops []*history.Op, final history.Listing, covers func(key string) b
 	return out
 }
 
-// keyHistory is what clients did to one key, as far as its final state depends on it.
+// keyHistory holds the writes to one key that can determine its final state.
 type keyHistory struct {
 	last    *history.Op            // the acknowledged write of the highest index
 	unknown map[string]*history.Op // by value
-	removal *history.Op            // one that may have happened
+	removal *history.Op            // a removal that may have happened
 	acked   map[string]*history.Op // by value
 }
 
-// byKey sorts writes by key. The second result are the values of in-order creates whose name nobody was told.
+// byKey groups writes by key. It also returns the values of in-order creates whose key is unknown.
 func byKey(ops []*history.Op, before time.Duration) (map[string]*keyHistory, map[string]bool) {
 	keys, posted := map[string]*keyHistory{}, map[string]bool{}
 	for _, op := range ops {
@@ -57,7 +58,7 @@ func byKey(ops []*history.Op, before time.Duration) (map[string]*keyHistory, map
 
 func (k *keyHistory) add(op *history.Op) {
 	if op.TTL > 0 {
-		k.removal = op // by itself
+		k.removal = op // the key may expire
 	}
 	if op.Outcome == history.OK {
 		if k.last == nil || op.Index > k.last.Index {

@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Unique says that no two acknowledged writes were given the same index (MR-0).
+// Unique checks that no two acknowledged writes were given the same index.
 func Unique(ops []*history.Op) []Violation {
 	var out []Violation
 	seen := map[uint64]*history.Op{}
@@ -29,8 +29,9 @@ func Unique(ops []*history.Op) []Violation {
 	return out
 }
 
-// RealTime says that a write which began after another had been answered has the higher index, and that a quorum read's
-// X-Etcd-Index is not below what had been answered before it began (MR-1). Unknown writes count once Resolve has found their index.
+// RealTime checks that a write which began after another had been answered has the higher index,
+// and that a quorum read's X-Etcd-Index is not below what had been answered before it began.
+// Unknown writes count once Resolve has found their index.
 func RealTime(ops []*history.Op, order Order) []Violation {
 	scopes := map[string][]*history.Op{}
 	for _, op := range ops {
@@ -54,8 +55,8 @@ func RealTime(ops []*history.Op, order Order) []Violation {
 	return out
 }
 
-// sweep visits the operations in the order in which they began, each with the acknowledged write
-// of the highest index that was answered before that.
+// sweep visits the operations in the order in which they began, each with the acknowledged write of
+// the highest index that was answered before that.
 func sweep(ops []*history.Op, visit func(op, newest *history.Op)) {
 	begun := slices.Clone(ops)
 	slices.SortStableFunc(begun, func(a, b *history.Op) int { return cmp.Compare(a.Call, b.Call) })
@@ -78,8 +79,9 @@ func sweep(ops []*history.Op, visit func(op, newest *history.Op)) {
 	}
 }
 
-// InOrderNames says that the name a POST made is its index, 20 digits, and that names grow in real time in each directory (MR-11). With
-// several groups the names in the root are top-level directories of their own; they grow with what each member has seen.
+// InOrderNames checks that the name a POST made is its index, 20 digits, and that names grow in
+// real time in each directory. With several groups the names in the root are top-level directories
+// of their own; they grow with what each member has seen.
 func InOrderNames(ops []*history.Op, order Order) []Violation {
 	var out []Violation
 	queues := map[string][]*history.Op{}
@@ -106,7 +108,7 @@ func InOrderNames(ops []*history.Op, order Order) []Violation {
 	return out
 }
 
-// Connections says that X-Etcd-Index never goes back on one connection (MR-0).
+// Connections checks that X-Etcd-Index never goes back on one connection.
 func Connections(ops []*history.Op, order Order) []Violation {
 	type stream struct {
 		client, conn int
@@ -129,7 +131,8 @@ func Connections(ops []*history.Op, order Order) []Violation {
 	return out
 }
 
-// OwnWrites says that a plain read through a member shows what that member acknowledged before, or something newer.
+// OwnWrites checks that a plain read through a member shows what that member acknowledged before,
+// or something newer.
 func OwnWrites(ops []*history.Op) []Violation {
 	var out []Violation
 	for _, op := range ops {

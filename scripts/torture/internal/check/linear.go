@@ -9,14 +9,14 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Linearizable says that each key behaves as one register with compare-and-swap (MR-1). Plain reads do not count: they may be stale.
-// The second result is false when the time did not suffice.
+// Linearizable checks that each key behaves as one register with compare-and-swap. Plain reads do
+// not count: they may be stale. The second result is false if the search exceeds limit.
 func Linearizable(ops []*history.Op, limit time.Duration) ([]Violation, bool) {
 	var input []porcupine.Operation
 	ghosts := 0
-	mayExpire := leased(ops) // of its own accord, which no operation shows
+	mayExpire := leased(ops) // no operation shows an expiry
 	for _, op := range ops {
-		if !judged(op) || mayExpire[op.Key] {
+		if !constrains(op) || mayExpire[op.Key] {
 			continue
 		}
 		p := porcupine.Operation{ClientId: op.Client, Input: op, Call: int64(op.Call), Return: int64(op.Return)}
@@ -42,8 +42,8 @@ func Linearizable(ops []*history.Op, limit time.Duration) ([]Violation, bool) {
 	return out, conclusive
 }
 
-// judged says whether an operation's result constrains the register.
-func judged(op *history.Op) bool {
+// constrains reports whether the result of op constrains the register.
+func constrains(op *history.Op) bool {
 	switch {
 	case op.Kind == history.Post && op.Outcome != history.OK:
 		return false // its key is not known
@@ -78,7 +78,8 @@ func sample(part []porcupine.Operation) []*history.Op {
 	return out
 }
 
-// register is one key. Its state is the value, which is unique in a run, or "" for absent.
+// register returns the model of one key. Its state is the value, which is unique in a run, or ""
+// for an absent key.
 func register() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return "" },
@@ -112,7 +113,7 @@ func step(state string, op *history.Op) (bool, string) {
 	return false, state
 }
 
-// effect is the state after the operation ran on state, whatever it answered.
+// effect returns the state after the operation ran on state, whatever it answered.
 func effect(state string, op *history.Op) string {
 	switch op.Kind {
 	case history.Set:
@@ -139,7 +140,7 @@ func effect(state string, op *history.Op) string {
 	return state
 }
 
-// refused says whether the store may answer op's error code in that state (contract §3.1).
+// refused reports whether the store may answer op's error code in that state (contract §3.1).
 func refused(state string, op *history.Op) bool {
 	switch op.Code {
 	case 100: // key not found

@@ -10,19 +10,20 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Hold is the time for which a client could take a lock for its own.
+// Hold is a period in which a client was entitled to believe that it held a lock.
 type Hold struct {
 	Lock   string
 	Holder int
 	Token  uint64        // modifiedIndex of the key when it was created
 	TTL    time.Duration // of the key
-	From   time.Duration // it was told that it has the lock
-	Kept   time.Duration // it last asked to keep it, and was told so
-	Tried  time.Duration // the end of the last attempt to keep it, whatever came of it
-	Ended  time.Duration // it asked to give it back, 0 if it never did
+	From   time.Duration // when the acquisition was acknowledged
+	Kept   time.Duration // when the last successful acquisition or renewal was sent
+	Tried  time.Duration // when the last renewal returned, successful or not
+	Ended  time.Duration // when the release was sent; 0 if never
 }
 
-// until is when the holder had to assume that the lock may be another's, if clocks are off by a part drift at most.
+// until returns when the holder had to assume that the lock was lost, if clocks are wrong by at
+// most the fraction drift.
 func (h *Hold) until(drift float64) time.Duration {
 	end := h.Kept + time.Duration(float64(h.TTL)/(1+drift))
 	if h.Ended > 0 {
@@ -31,7 +32,7 @@ func (h *Hold) until(drift float64) time.Duration {
 	return end
 }
 
-// Exclusion says that nobody was given a lock while another still had to think it his own (LOCK-1, LOCK-2).
+// Exclusion checks that no client acquired a lock while another was still entitled to it.
 func Exclusion(holds []Hold, drift float64) []Violation {
 	var out []Violation
 	for _, of := range byLock(holds) {
@@ -46,7 +47,7 @@ func Exclusion(holds []Hold, drift float64) []Violation {
 	return out
 }
 
-// byLock sorts holds by lock and then by token.
+// byLock groups holds by lock, sorted by token.
 func byLock(holds []Hold) map[string][]Hold {
 	out := map[string][]Hold{}
 	for _, h := range holds {
@@ -58,8 +59,8 @@ func byLock(holds []Hold) map[string][]Hold {
 	return out
 }
 
-// TakeOvers says how long after the time to live of a lock whose holder died another had it, beside the time in which nobody was answered, and that this
-// was not longer than late. A drift makes the time to live longer.
+// TakeOvers returns how long after its TTL each abandoned lock was acquired again, not counting
+// time without a leader. A time above late is a violation. drift extends the TTL.
 func TakeOvers(holds []Hold, ops []*history.Op, drift float64, late time.Duration) (took []time.Duration, found []Violation) {
 	answered := map[string][]time.Duration{}
 	for _, op := range ops {
@@ -88,10 +89,10 @@ func TakeOvers(holds []Hold, ops []*history.Op, drift float64, late time.Duratio
 	return took, found
 }
 
-// silence is how long nobody may be answered before there counts as being no leader.
+// silence is the gap between answers above which the cluster counts as leaderless.
 const silence = 400 * time.Millisecond
 
-// silences are how long in all nobody was answered.
+// silences returns the total leaderless time between from and to.
 func silences(answered []time.Duration, from, to time.Duration) time.Duration {
 	var sum time.Duration
 	last := from
@@ -107,14 +108,14 @@ func silences(answered []time.Duration, from, to time.Duration) time.Duration {
 	return sum
 }
 
-// Fenced is a write to what a lock guards.
+// Fenced is a write to a resource that a lock guards.
 type Fenced struct {
 	Lock   string
 	Holder int
 	Token  uint64
 }
 
-// Fences says that no token came after a newer one.
+// Fences checks that no token came after a newer one.
 func Fences(writes []Fenced) []Violation {
 	var out []Violation
 	newest := map[string]Fenced{}
@@ -128,8 +129,9 @@ func Fences(writes []Fenced) []Violation {
 	return out
 }
 
-// Locks says that in the log a lock passes from one holder to the next only through nobody, and that the tokens in a register it guards never fall.
-// The values of locks begin with the number of the client, those of registers end in @ and the token.
+// Locks checks in the log that a lock is always free between two holders, and that the tokens in
+// its register never decrease. The value of a lock begins with the client's ID. The value of a
+// register ends in @ and the token.
 func (l *Log) Locks(locks, registers []string) []Violation {
 	var out []Violation
 	for _, lock := range locks {
@@ -161,7 +163,8 @@ func (l *Log) Locks(locks, registers []string) []Violation {
 	return out
 }
 
-// Appends says that each version of a list is the one before it and one element more (MR-14). It returns how many elements there are.
+// Appends checks that each version of a list extends the previous one by one element. It also
+// returns the number of elements.
 func (l *Log) Appends(isList func(key string) bool) (elements int, found []Violation) {
 	for key, events := range l.byKey {
 		if !isList(key) {
@@ -183,7 +186,7 @@ func (l *Log) Appends(isList func(key string) bool) (elements int, found []Viola
 	return elements, found
 }
 
-// leased are the keys that may expire.
+// leased returns the keys that may expire.
 func leased(ops []*history.Op) map[string]bool {
 	out := map[string]bool{}
 	for _, op := range ops {

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Log is the complete sequence of events of a run, in index order, and what can be looked up in it.
+// Log is the complete sequence of events of a run, in index order, with lookup tables.
 type Log struct {
 	Events  []history.Event
 	byIndex map[uint64]*history.Event
@@ -35,7 +35,7 @@ func NewLog(events []history.Event) *Log {
 	return l
 }
 
-// last is the index of the newest event.
+// last returns the index of the newest event.
 func (l *Log) last() uint64 {
 	if len(l.Events) == 0 {
 		return 0
@@ -43,7 +43,8 @@ func (l *Log) last() uint64 {
 	return l.Events[len(l.Events)-1].Index
 }
 
-// Resolve gives unknown writes the index under which the log shows them. The operations are copies where something changed.
+// Resolve gives writes of unknown outcome the index at which the log shows them. It copies the
+// operations that it changes.
 func (l *Log) Resolve(ops []*history.Op) []*history.Op {
 	out := slices.Clone(ops)
 	for i, op := range out {
@@ -59,20 +60,22 @@ func (l *Log) Resolve(ops []*history.Op) []*history.Op {
 	return out
 }
 
-// Happened leaves out the writes of unknown outcome that had no effect: the log is complete and has nothing of them. What searches for an
-// order of the operations need not try them at every place. Removals leave no trace of their own and stay.
+// Happened removes the writes of unknown outcome that are not in the log, and so had no effect.
+// That shortens the search for a linearization. Removals stay, because they have no unique value to
+// look for.
 func (l *Log) Happened(ops []*history.Op) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool {
 		return op.Outcome == history.Unknown && op.Kind.Writes() && !op.Kind.Removes() && len(l.byValue[op.Value]) == 0
 	})
 }
 
-// Writes holds the log against the operations: each acknowledged write stands at its index as it was asked for, none that failed is
-// there, none that timed out is there twice, nothing is there that nobody asked for (MR-2). Only operations up to the log's end are judged.
+// Writes compares the log with the operations. Each acknowledged write must be at its index as
+// requested, a failed write must be absent, a write of unknown outcome may appear at most once, and
+// every event must come from a request. Operations beyond the end of the log are ignored.
 func (l *Log) Writes(ops []*history.Op) []Violation {
 	var out []Violation
 	claimed := map[uint64]bool{}
-	removals := map[string]int{} // unknown ones, by key
+	removals := map[string]int{} // of unknown outcome, by key
 	mayExpire := leased(ops)
 	for _, op := range ops {
 		switch {
@@ -120,8 +123,8 @@ func (l *Log) acknowledged(op *history.Op) []Violation {
 	return nil
 }
 
-// Chains says that every event names the event before it of the same key as its predecessor, and that a
-// compare-and-swap found exactly the version it had asked for.
+// Chains checks that every event names the event before it of the same key as its predecessor, and
+// that a compare-and-swap found exactly the version it had asked for.
 func (l *Log) Chains(ops []*history.Op) []Violation {
 	var out []Violation
 	for key, events := range l.byKey {
@@ -143,7 +146,7 @@ func (l *Log) Chains(ops []*history.Op) []Violation {
 		}
 		e := l.byIndex[op.Index]
 		if e == nil {
-			continue // Writes tells of it
+			continue // Writes reports it
 		}
 		if (op.ByIndex > 0 && e.PrevIndex != op.ByIndex) || e.PrevValue != op.PrevValue {
 			out = append(out, violation("chain", []*history.Op{op}, "compared with %q of %d, but the predecessor was %q of %d",
@@ -153,8 +156,8 @@ func (l *Log) Chains(ops []*history.Op) []Violation {
 	return out
 }
 
-// QuorumReads says that each quorum read shows a version that was current at some index between what
-// had been answered before it began and its own X-Etcd-Index (MR-1).
+// QuorumReads checks that each quorum read shows a version that was current at some index between
+// what had been answered before it began and its own X-Etcd-Index.
 func (l *Log) QuorumReads(ops []*history.Op, order Order) []Violation {
 	scopes := map[string][]*history.Op{}
 	for _, op := range ops {
@@ -179,7 +182,7 @@ func (l *Log) QuorumReads(ops []*history.Op, order Order) []Violation {
 	return out
 }
 
-// current says whether what op saw was the key's state at some index in [floor, op.Header].
+// current reports whether what op saw was the key's state at some index in [floor, op.Header].
 func (l *Log) current(op *history.Op, floor uint64) bool {
 	events := l.byKey[op.Key]
 	var at uint64 // version at floor; 0 is absent
@@ -209,8 +212,8 @@ func (l *Log) around(key string, index uint64) string {
 	return fmt.Sprintf("the key's events around it: %v", events[max(0, i-2):min(len(events), i+3)])
 }
 
-// Listing says that a listing is the state the log leads to at the listing's index (MR-10, DUR-1). The log must have begun with an
-// empty tree, or with keys for which covers is false.
+// Listing checks that a listing is the state the log leads to at the listing's index. The log must
+// have begun with an empty tree, or with keys for which covers is false.
 func (l *Log) Listing(got history.Listing, covers func(key string) bool) []Violation {
 	want := map[string]history.Node{}
 	for i := range l.Events {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Membership is who the members should be from some time on.
+// Membership is the expected set of members from some time on.
 type Membership struct {
-	Since time.Duration // when the change that led here was asked for; others may see it from then on
+	Since time.Duration // when the change was requested; members may show it from then on
 	IDs   []string      // sorted
 }
 
@@ -21,8 +21,8 @@ type View struct {
 	IDs     []string // sorted
 }
 
-// Views says that every list of members shown was one that had been asked for, and that no process went back to an
-// older one: removed ids do not come back (MEM-2, MEM-4). Views of a process are in the order of their times.
+// Views checks that every observed member list is an expected one, and that no process went back to
+// an older list. The views of each process must be in time order.
 func Views(views []View, states []Membership) []Violation {
 	var out []Violation
 	newest := map[string]int{}
@@ -51,7 +51,8 @@ type Entry struct {
 	Clients  []string
 }
 
-// Lists says that every member lists exactly the members wanted, with their names and addresses (MEM-1). Both are in the order of ids.
+// Lists checks that every member lists exactly the wanted members, with their names and URLs. All
+// lists must be sorted by ID.
 func Lists(lists map[string][]Entry, want []Entry) []Violation {
 	var out []Violation
 	for _, from := range slices.Sorted(maps.Keys(lists)) {
@@ -66,15 +67,15 @@ func same(a, b Entry) bool {
 	return a.ID == b.ID && a.Name == b.Name && slices.Equal(a.Peers, b.Peers) && slices.Equal(a.Clients, b.Clients)
 }
 
-// Replicas is which members hold a group, as one of them says.
+// Replicas lists the voters of a group as one member reports them.
 type Replicas struct {
 	Asked  string
 	Group  string
-	Voters []string // ids, sorted; learners are none
+	Voters []string // sorted IDs, without learners
 }
 
-// Held says that every group has exactly the wanted members as voters, by the word of every member (MEM-1).
-func Held(shown []Replicas, want []string) []Violation {
+// Voters checks that every member reports exactly the wanted voters for every group.
+func Voters(shown []Replicas, want []string) []Violation {
 	var out []Violation
 	for _, r := range shown {
 		if !slices.Equal(r.Voters, want) {
@@ -90,18 +91,17 @@ type Step struct {
 	By     string // the member's name
 	Group  string
 	Kind   string
-	Member string // id of the one who comes or goes
+	Member string // ID of the member that joins or leaves
 }
 
-// String is the step on one line.
+// String formats the step on one line.
 func (s Step) String() string {
 	return fmt.Sprintf("%s %s: %s %s in group %s", s.At.Format("15:04:05.000"), s.By, s.Kind, s.Member, s.Group)
 }
 
-// Apart says that no two membership changes were under way at the same time: in the order of their times, the steps that
-// bring a member in or take it out are not mixed with those of another change (MEM-2). A promotion may come
-// later, when the new member has started.
-func Apart(steps []Step) []Violation {
+// SerialChanges checks that the steps of two membership changes do not interleave in time. A
+// promotion is exempt: it may come later, when the new member has started.
+func SerialChanges(steps []Step) []Violation {
 	ordered := slices.Clone(steps)
 	slices.SortStableFunc(ordered, func(a, b Step) int { return a.At.Compare(b.At) })
 	over := map[string]bool{}
@@ -116,7 +116,7 @@ func Apart(steps []Step) []Violation {
 		if change != current {
 			over[current], current = true, change
 			if over[change] {
-				v := violation("apart", nil, "%q went on after another change had begun", change)
+				v := violation("serial-changes", nil, "%q went on after another change had begun", change)
 				v.Evidence = []string{last.String(), s.String()}
 				out = append(out, v)
 			}
@@ -126,8 +126,8 @@ func Apart(steps []Step) []Violation {
 	return out
 }
 
-// Balanced says whether leaders are spread over the members as evenly as can be: no two members' numbers of groups
-// led differ by more than one (MEM-7). The text tells who leads how many.
+// Balanced reports whether the numbers of groups that the members lead differ by at most one. The
+// string describes the distribution.
 func Balanced(leaders []string, members []string) (string, bool) {
 	led := map[string]int{}
 	for _, l := range leaders {
@@ -142,7 +142,7 @@ func Balanced(leaders []string, members []string) (string, bool) {
 	return strings.Join(parts, ", "), greatest-least <= 1 && known == len(leaders)
 }
 
-// WidestGap is the longest time in [from, to] without any of the acknowledgements, which are in order.
+// WidestGap returns the longest time in [from, to] without an acknowledgement. acks must be sorted.
 func WidestGap(acks []time.Duration, from, to time.Duration) time.Duration {
 	var widest time.Duration
 	last := from

@@ -56,7 +56,7 @@ func TestLists(t *testing.T) {
 	}
 }
 
-func TestHeld(t *testing.T) {
+func TestVoters(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters string
 		want   bool
@@ -68,12 +68,12 @@ func TestHeld(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			shown := []check.Replicas{{Asked: "m0", Group: "0", Voters: ids("a b c")}, {Asked: "m0", Group: "1", Voters: ids(c.voters)}}
-			expect(t, check.Held(shown, ids("a b c")), c.want)
+			expect(t, check.Voters(shown, ids("a b c")), c.want)
 		})
 	}
 }
 
-func TestApart(t *testing.T) {
+func TestSerialChanges(t *testing.T) {
 	steps := func(kindsAndMembers ...string) []check.Step {
 		var out []check.Step
 		for i, s := range kindsAndMembers {
@@ -93,11 +93,11 @@ func TestApart(t *testing.T) {
 		"mixed with a second":    {steps("add learner:x", "add learner:z", "add learner:x"), true},
 		"half, another, a third": {steps("remove:x", "remove:y", "remove:z"), false},
 	} {
-		t.Run(name, func(t *testing.T) { expect(t, check.Apart(c.steps), c.want) })
+		t.Run(name, func(t *testing.T) { expect(t, check.SerialChanges(c.steps), c.want) })
 	}
 	mixed := steps("add learner:x", "remove:y", "add learner:x")
 	mixed[1], mixed[2] = mixed[2], mixed[1] // logged elsewhere: only the times count
-	expect(t, check.Apart(mixed), true)
+	expect(t, check.SerialChanges(mixed), true)
 }
 
 func TestBalanced(t *testing.T) {
@@ -141,7 +141,7 @@ func TestWidestGap(t *testing.T) {
 	}
 }
 
-// TestSequencesOfMembersThatComeAndGo: a watcher answers for what lies between its first question and its last.
+// TestSequencesOfMembersThatComeAndGo checks that a watcher is compared only between From and Until.
 func TestSequencesOfMembersThatComeAndGo(t *testing.T) {
 	tell := func(indexes ...uint64) []history.Event {
 		var out []history.Event

@@ -12,8 +12,8 @@ type Digest struct {
 	Hash      string
 }
 
-// Digests says that replicas of a group which applied the same have the same hash. The second result is the number
-// of pairs that could be compared: none proves nothing.
+// Digests checks that replicas of a group have the same hash at the same raft index. It also
+// returns the number of pairs compared; 0 proves nothing.
 func Digests(samples []Digest) ([]Violation, int) {
 	type place struct {
 		group int
@@ -39,7 +39,8 @@ func Digests(samples []Digest) ([]Violation, int) {
 	return out, pairs
 }
 
-// Listings says that listings at the same index are the same. The second result is the number of pairs compared.
+// Listings checks that listings at the same index are the same. The second result is the number of
+// pairs compared.
 func Listings(all []history.Listing) ([]Violation, int) {
 	var out []Violation
 	first := map[uint64]history.Listing{}

@@ -1,6 +1,6 @@
 package check
 
-// Usage is what a member takes of its machine at one time. What cannot be told is 0.
+// Usage is the resource usage of a member at one time. Unknown values are 0.
 type Usage struct {
 	Member      string
 	Goroutines  int
@@ -10,21 +10,22 @@ type Usage struct {
 	RSS         int // bytes
 }
 
-// MoreThan is the greater of two usages in each part.
-func (u Usage) MoreThan(o Usage) Usage {
+// Max returns the maximum of two usages, field by field.
+func (u Usage) Max(o Usage) Usage {
 	return Usage{
 		u.Member, max(u.Goroutines, o.Goroutines), max(u.Heap, o.Heap), max(u.Descriptors, o.Descriptors),
 		max(u.Threads, o.Threads), max(u.RSS, o.RSS),
 	}
 }
 
-// Resources says that each member takes hardly more than the one that took most of a part at the start: a fifth, and a constant besides. The
-// constants are for clients that have come together at one member (descriptors, goroutines); for threads, which Go starts when disks are
-// slow and never ends; for tables in memory that are being filled (heap); and for pages of what was free again, which Go gives back over minutes (RSS).
+// Resources checks that no member ends with more than the highest usage at the start, plus a fifth,
+// plus a constant. The constants allow for clients that have gathered on one member (descriptors,
+// goroutines), for threads that Go starts on slow disks and never ends, for memtables that are
+// filling (heap), and for freed pages that Go returns only over minutes (RSS).
 func Resources(start, end []Usage) []Violation {
 	var base Usage
 	for _, u := range start {
-		base = base.MoreThan(u)
+		base = base.Max(u)
 	}
 	const mib = 1 << 20
 	var out []Violation

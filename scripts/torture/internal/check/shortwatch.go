@@ -7,68 +7,69 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// ShortWatch is one watch, from when a member accepted it to its end, whoever ended it.
+// ShortWatch is a single watch request and the events that it received.
 type ShortWatch struct {
 	Watcher   string
 	Key       string
 	Recursive bool
 	From      uint64 // waitIndex, 0 is from now on
-	Accepted  uint64 // X-Etcd-Index of the answer's head
+	Accepted  uint64 // X-Etcd-Index of the response
 	Events    []history.Event
 }
 
-// first is the index from which on the watch is told of events.
-func (g *ShortWatch) first() uint64 {
-	if g.From == 0 {
-		return g.Accepted + 1
+// first returns the lowest index that the watch must receive.
+func (w *ShortWatch) first() uint64 {
+	if w.From == 0 {
+		return w.Accepted + 1
 	}
-	return g.From
+	return w.From
 }
 
-// sees says whether an event is one of those the watch asks for. Directories are not removed in the runs this is for.
-func (g *ShortWatch) sees(e *history.Event) bool {
-	if e.Index < g.first() {
+// sees reports whether the watch must receive e. It assumes that no directory is removed.
+func (w *ShortWatch) sees(e *history.Event) bool {
+	if e.Index < w.first() {
 		return false
 	}
-	if g.Key == "/" || e.Key == g.Key {
-		return g.Key != "/" || g.Recursive
+	if w.Key == "/" || e.Key == w.Key {
+		return w.Key != "/" || w.Recursive
 	}
-	return g.Recursive && strings.HasPrefix(e.Key, g.Key+"/")
+	return w.Recursive && strings.HasPrefix(e.Key, w.Key+"/")
 }
 
-// ShortWatches says that each watch was told of what the log has for it, from the first event on, without a hole, a repetition or anything
-// else, for as long as it lasted (MR-3, MR-4, MR-5). The second result is the number of events compared.
+// ShortWatches checks that each watch received a prefix of its matching events in the log, without
+// gaps, duplicates or other events. It also returns the number of events compared.
 func (l *Log) ShortWatches(all []ShortWatch) ([]Violation, int) {
 	var out []Violation
 	compared := 0
 	for i := range all {
-		g := &all[i]
-		same, wrong := l.shortWatch(g)
+		w := &all[i]
+		same, wrong := l.shortWatch(w)
 		compared += same
 		if wrong != "" {
-			out = append(out, violation("short-watch", nil, "%s of %s from %d: %s", g.Watcher, g.Key, g.first(), wrong))
+			out = append(out, violation("short-watch", nil, "%s of %s from %d: %s", w.Watcher, w.Key, w.first(), wrong))
 		}
 	}
 	return out, compared
 }
 
-// shortWatch returns how many events are as the log has them, and what is wrong with the next one. What is above the log's end is not judged.
-func (l *Log) shortWatch(g *ShortWatch) (same int, wrong string) {
+// shortWatch returns how many events match the log, and describes the first mismatch. Events beyond
+// the end of the log are ignored.
+func (l *Log) shortWatch(w *ShortWatch) (same int, wrong string) {
 	for i := range l.Events {
 		e := &l.Events[i]
-		if same == len(g.Events) {
+		if same == len(w.Events) {
 			return same, ""
 		}
-		if !g.sees(e) {
+		if !w.sees(e) {
 			continue
 		}
-		if got := &g.Events[same]; !got.Same(e) {
+		if got := &w.Events[same]; !got.Same(e) {
 			return same, fmt.Sprintf("event %d was %s, the log has %s", same, got, e)
 		}
 		same++
 	}
-	if same < len(g.Events) && g.Events[same].Index <= l.last() {
-		return same, fmt.Sprintf("event %d was %s, which the log does not have", same, &g.Events[same])
+	if same < len(w.Events) && w.Events[same].Index <= l.last() {
+		return same, fmt.Sprintf("event %d was %s, which the log does not have", same, &w.Events[same])
 	}
 	return same, ""
 }

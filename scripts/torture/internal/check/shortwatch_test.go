@@ -40,7 +40,7 @@ func TestShortWatches(t *testing.T) {
 	}
 }
 
-// below are events of the log below /a, by index.
+// below returns events under /a with the given indexes.
 func below(event func(uint64, string) history.Event, indexes ...uint64) []history.Event {
 	keys := map[uint64]string{3: "/a/x", 6: "/a/y", 7: "/a/x"}
 	var out []history.Event

@@ -6,24 +6,25 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Lease is a key with a time to live, as its client saw it accepted or, after that, refreshed.
+// Lease is a key with a TTL, as of its last write or refresh.
 type Lease struct {
 	Key          string
 	TTL          time.Duration
-	Call, Return time.Duration // of the last that counts; Return also of one that may count
+	Call, Return time.Duration // of the last success; a refresh of unknown outcome extends Return
 
 	Refreshed int
-	Gone      uint64 // X-Etcd-Index of the answer that there was nothing to refresh, 0 if there was none
+	Gone      uint64 // X-Etcd-Index of the refresh that found the key missing, or 0
 }
 
-// Bounds say what is expected of expirations.
+// Bounds are the tolerances for expiry.
 type Bounds struct {
-	Late  time.Duration // at most, beside what a slow clock makes of the time to live
-	Drift float64       // by which part a leader's clock may be fast or slow
+	Late  time.Duration // maximum delay, in addition to the effect of Drift
+	Drift float64       // fraction by which a leader's clock may be fast or slow
 }
 
-// Expiry says that each key expired once, not before its time to live had passed since the client asked for it, and not
-// later than allowed after it had passed since the answer (TTL-1, TTL-2, TTL-3). A key that could not be refreshed had expired (TTL-5).
+// Expiry checks that each key expired exactly once, no earlier than its TTL after the request, and
+// no later than the bounds allow after the answer. A key that a refresh did not find must have
+// expired before.
 func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 	expired := map[string][]history.Event{}
 	for _, e := range watcher.Events {

@@ -6,14 +6,14 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Violation is one broken promise with what shows it.
+// Violation is one broken guarantee with its evidence.
 type Violation struct {
 	Check    string   `json:"check"` // which check found it: durable, realtime, …
 	Detail   string   `json:"detail"`
 	Evidence []string `json:"evidence,omitempty"`
 }
 
-// String is the violation on one line.
+// String formats the violation on one line.
 func (v Violation) String() string { return v.Check + ": " + v.Detail }
 
 func violation(check string, ops []*history.Op, format string, args ...any) Violation {
@@ -26,7 +26,7 @@ func violation(check string, ops []*history.Op, format string, args ...any) Viol
 	return v
 }
 
-// Order says over what the index order is strict in real time (design §3).
+// Order is the scope within which index order matches real-time order (design §3).
 type Order int
 
 // Whole is the order of one group; BySegment that of several.
@@ -35,7 +35,7 @@ const (
 	BySegment
 )
 
-// OrderOf is the order a cluster of that many key groups promises.
+// OrderOf returns the order a cluster of that many key groups promises.
 func OrderOf(groups int) Order {
 	if groups > 1 {
 		return BySegment
@@ -50,5 +50,5 @@ func (o Order) scope(key string) string {
 	return history.Segment(key)
 }
 
-// acked says whether an operation is a write that was acknowledged.
+// acked reports whether an operation is a write that was acknowledged.
 func acked(op *history.Op) bool { return op.Kind.Writes() && op.Outcome == history.OK }

@@ -6,16 +6,17 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// Sequence is what one watcher of the whole tree was told, over all its reconnections.
+// Sequence holds the events that one watcher of the whole tree received, across reconnections.
 type Sequence struct {
 	Watcher string
 	Events  []history.Event
-	Gaps    []string // where the watcher could not resume (401): what follows proves nothing
-	From    uint64   // it asked for everything from here on
-	Until   uint64   // it stopped asking here; 0 is never
+	Gaps    []string // failures to resume (error 401), which leave Events incomplete
+	From    uint64   // first index requested
+	Until   uint64   // index at which the watcher was retired, or 0
 }
 
-// Sequences says that every watcher was told the same, each event once and in index order, up to the given index (MR-3, MR-5).
+// Sequences checks that all watchers received the same events up to the given index, each once and
+// in index order.
 func Sequences(all []Sequence, upto uint64) []Violation {
 	var out []Violation
 	for _, s := range all {
@@ -38,7 +39,7 @@ func (s *Sequence) ordered() []Violation {
 	return out
 }
 
-// differs tells of the first difference only: what follows it is the same difference shifted.
+// differs reports only the first difference, because later ones follow from it.
 func (s *Sequence) differs(o *Sequence, upto uint64) []Violation {
 	from := max(s.From, o.From)
 	for _, until := range []uint64{s.Until, o.Until} {

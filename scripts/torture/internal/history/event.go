@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Event is one change as a watcher was told of it.
+// Event is one change as a watcher received it.
 type Event struct {
 	Action    string
 	Key       string
@@ -16,19 +16,19 @@ type Event struct {
 	At        time.Duration // arrival, on the run's monotonic clock
 }
 
-// Removes says whether the event leaves no node behind.
+// Removes reports whether the event leaves no node behind.
 func (e *Event) Removes() bool {
 	return e.Action == "delete" || e.Action == "compareAndDelete" || e.Action == "expire"
 }
 
-// Same says whether two watchers were told the same; when they were told does not matter.
+// Same reports whether two events are equal, apart from their arrival times.
 func (e *Event) Same(o *Event) bool {
 	a, b := *e, *o
 	a.At, b.At = 0, 0
 	return a == b
 }
 
-// String is one line for people.
+// String formats the event on one line.
 func (e *Event) String() string {
 	return fmt.Sprintf("%d %s %s=%q prev %d %q", e.Index, e.Action, e.Key, e.Value, e.PrevIndex, e.PrevValue)
 }
@@ -42,8 +42,8 @@ type Node struct {
 
 // Listing is the files of a tree at one index.
 type Listing struct {
-	From  string        // who was asked
-	At    time.Duration // when, on the run's monotonic clock
+	From  string        // URL of the member
+	At    time.Duration // time of the request, on the run's monotonic clock
 	Index uint64        // X-Etcd-Index
 	Nodes map[string]Node
 }

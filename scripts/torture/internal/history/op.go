@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Kind is the operation a client asked for, in the words of the v2 contract §1.2.
+// Kind is the kind of an operation (contract §1.2).
 type Kind string
 
 // The operations. Get is the plain, local read; QuorumGet the linearizable one.
@@ -23,10 +23,10 @@ const (
 	QuorumGet Kind = "quorumGet"
 )
 
-// Writes says whether the operation changes something when it succeeds.
+// Writes reports whether the operation changes something when it succeeds.
 func (k Kind) Writes() bool { return k != Get && k != QuorumGet }
 
-// Removes says whether the operation leaves no node behind.
+// Removes reports whether the operation leaves no node behind.
 func (k Kind) Removes() bool { return k == Delete || k == CAD }
 
 // Outcome is what a client may conclude from the answer.
@@ -39,10 +39,10 @@ const (
 	Unknown Outcome = "unknown"
 )
 
-// Never is the Return of an operation whose end nobody saw.
+// Never is the Return of a write whose outcome is unknown.
 const Never = time.Duration(math.MaxInt64)
 
-// Op is one request of one client and what came back. Times are on the run's monotonic clock.
+// Op is one request of one client and its result. Times are on the run's monotonic clock.
 type Op struct {
 	Client  int
 	Conn    int // changes whenever the client opens a new connection
@@ -51,10 +51,10 @@ type Op struct {
 	Key     string // for Post the directory until the answer names the node
 	Value   string // written, or read; values written are unique in a run
 	Outcome Outcome
-	TTL     int // seconds to live, 0 is for ever
+	TTL     int // in seconds; 0 means none
 
-	// Conditions of CAS and CAD. PrevValue is always known to the client, also
-	// when it compared by index, because it had read both together.
+	// Conditions of CAS and CAD. PrevValue is always known to the client, also when it compared by
+	// index, because it had read both together.
 	PrevValue string
 	ByIndex   uint64
 
@@ -70,7 +70,7 @@ type Op struct {
 	Err       string // why the outcome is unknown
 }
 
-// String is one line for people.
+// String formats the operation on one line.
 func (o *Op) String() string {
 	end := "∞"
 	if o.Return != Never {
@@ -81,7 +81,7 @@ func (o *Op) String() string {
 		o.Call.Seconds(), end, o.Outcome, o.Index, o.PrevIndex, o.Header, o.Code, o.Err)
 }
 
-// Segment is the first path segment of a key: the unit of order with several groups.
+// Segment returns the first path segment of a key: the unit of order with several groups.
 func Segment(key string) string {
 	key = strings.TrimPrefix(key, "/")
 	if i := strings.IndexByte(key, '/'); i >= 0 {

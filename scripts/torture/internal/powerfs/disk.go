@@ -14,40 +14,43 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// Entries says what makes a name durable: the creation, renaming or removal of a file.
+// Entries determines when the creation, renaming or removal of a file becomes durable.
 type Entries string
 
 const (
 	// Kept makes names durable at once. Only content can be lost.
 	Kept Entries = "kept"
-	// Ordered makes all names, and sizes set by truncate, durable with the next fsync of anything, as ext4's journal does when all of
-	// them are in one transaction.
+	// Ordered makes all names, and sizes set by truncate, durable with the next fsync of anything,
+	// as ext4's journal does when all of them are in one transaction.
 	Ordered Entries = "ordered"
-	// Journaled makes all names durable with the next fsync of anything, but sizes only with that of the file: a commit
-	// fell between the making of a file and its first truncate.
+	// Journaled makes all names durable with the next fsync of any file, but a size only with an
+	// fsync of that file. This models a journal commit between the creation of a file and its first
+	// truncate.
 	Journaled Entries = "journaled"
-	// Strict makes a directory's names durable with an fsync of that directory only, which is all POSIX promises. Witan is known
-	// to fail on it, on a lone member after some twenty cuts: Badger (4.9.6, handleMemTableFlush) enters a flushed
-	// table in its MANIFEST, and syncs that, before anything syncs the directory, so that the MANIFEST names a table that is gone. Nobody can step in
-	// between. The store is found damaged then and rebuilt from another member. On ext4, XFS and Btrfs the fsync of the table makes its name durable.
+	// Strict makes names durable only with an fsync of their directory, which is all that POSIX
+	// promises. A single witan member is known to fail on it after about twenty cuts: Badger
+	// (4.9.6, handleMemTableFlush) adds a flushed table to its MANIFEST and syncs that before the
+	// directory is synced, so the MANIFEST can name a missing table. Badger has no hook between the
+	// two. A member with peers detects the damage and rebuilds its store. On ext4, XFS and Btrfs,
+	// the fsync of the table also makes its name durable.
 	Strict Entries = "strict"
 )
 
-// Options says how a disk treats what was not synced.
+// Options configure a Disk.
 type Options struct {
 	Entries Entries
-	// Lying ignores every fsync, as disks with a volatile cache do that do not own up to it. A server that loses nothing on
-	// such a disk was not put to the test.
+	// Lying ignores every fsync, like a disk with an undeclared volatile cache. A test that finds
+	// no loss on such a disk is too weak.
 	Lying bool
-	// Silent makes failed fsyncs succeed as far as anybody can tell. A run with fsync errors on such a disk must show what they cost.
+	// Silent reports failed fsyncs as successful. A run with fsync errors on such a disk must fail.
 	Silent bool
 	// Capacity is its size in bytes, 64 GiB if 0.
 	Capacity int64
 }
 
-// Loss is what a power cut took.
+// Loss counts the data that a power cut dropped.
 type Loss struct {
-	Pages   int // written and not synced, or not by an fsync that failed
+	Pages   int // written, but not successfully synced
 	Entries int // names made, moved or removed and not synced
 }
 
@@ -61,15 +64,15 @@ type Disk struct {
 	changed map[*inode]bool // directories with names that are not durable
 	resized map[*inode]bool // files with sizes that are not durable, if Ordered
 	cut     bool            // the power is off: every request fails
-	syncs   int             // fsyncs that counted
+	syncs   int             // effective fsyncs
 	server  *fuse.Server    // nil while not mounted
 	dir     string          // where it is mounted
 
 	faults Faults
 	hits   Hits
 	used   int64     // pages
-	others int64     // pages in use by others
-	idle   time.Time // when all is done that was asked for, with a Rate
+	others int64     // pages taken by Occupy
+	idle   time.Time // with Faults.Rate: when all queued requests are done
 }
 
 // New returns an empty disk.
@@ -78,7 +81,7 @@ func New(o Options) *Disk {
 	return &Disk{options: o, root: newInode(1, syscall.S_IFDIR|0o755), last: 1, changed: map[*inode]bool{}, resized: map[*inode]bool{}}
 }
 
-// Possible says whether such a disk can be mounted here, and if not why.
+// Possible returns the reason why a Disk cannot be mounted on this machine, or nil.
 func Possible() error {
 	f, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
 	if err != nil {
@@ -95,7 +98,7 @@ func Possible() error {
 
 // Mount makes the disk visible at a directory.
 func (d *Disk) Mount(dir string) error {
-	forever := time.Hour // nobody but the kernel changes anything
+	forever := time.Hour // all changes pass through the kernel, so its cache stays valid
 	server, err := fs.Mount(dir, &node{disk: d, inode: d.root}, &fs.Options{
 		EntryTimeout: &forever, AttrTimeout: &forever,
 		MountOptions: fuse.MountOptions{FsName: "powerfs", Name: "powerfs", DirectMount: true, MaxWrite: 1 << 20, DisableXAttrs: true},
@@ -109,7 +112,7 @@ func (d *Disk) Mount(dir string) error {
 	return nil
 }
 
-// Unmount takes the disk away, lazily if something still holds it. What was not synced stays.
+// Unmount unmounts the disk, lazily if it is busy. Unsynced data is kept.
 func (d *Disk) Unmount() error {
 	d.mu.Lock()
 	server, dir := d.server, d.dir
@@ -128,8 +131,8 @@ func (d *Disk) Unmount() error {
 	return nil
 }
 
-// Cut ends the power: the disk is unmounted and forgets what was not synced. The processes that used it must have been killed before, so
-// that none can take an error of the dying disk for an answer. It can be mounted again afterwards.
+// Cut simulates a power cut: it unmounts the disk and drops all unsynced data. Kill the processes
+// that use the disk first, so that they cannot react to its errors. The disk can be mounted again.
 func (d *Disk) Cut() (Loss, error) {
 	d.mu.Lock()
 	d.cut = true
@@ -148,14 +151,15 @@ func (d *Disk) Cut() (Loss, error) {
 	return l, nil
 }
 
-// Save writes what is on the disk, synced or not, to a directory of another file system. The disk must not be mounted.
+// Save writes what is on the disk, synced or not, to a directory of another file system. The disk
+// must not be mounted.
 func (d *Disk) Save(dir string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.root.save(dir)
 }
 
-// Syncs is the number of fsyncs so far that made something durable.
+// Syncs returns the number of fsyncs so far that made something durable.
 func (d *Disk) Syncs() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -186,7 +190,7 @@ func (d *Disk) syncLocked(n *inode) {
 	}
 }
 
-// renamedLocked notes that the names in a directory were changed.
+// renamedLocked records that the names in a directory were changed.
 func (d *Disk) renamedLocked(dir *inode) {
 	dir.mtime = time.Now()
 	if d.options.Entries == Kept {
@@ -196,7 +200,7 @@ func (d *Disk) renamedLocked(dir *inode) {
 	d.changed[dir] = true
 }
 
-// resizedLocked notes that a file's size was set by other means than a write.
+// resizedLocked records that a file's size was set by other means than a write.
 func (d *Disk) resizedLocked(n *inode) {
 	if d.options.Entries == Ordered {
 		d.resized[n] = true

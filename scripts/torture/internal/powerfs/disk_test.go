@@ -17,7 +17,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
 )
 
-// mounted returns a disk and where it is mounted, or skips where FUSE is not to be had.
+// mounted returns a disk and its mount point. It skips the test if FUSE is not available.
 func mounted(t *testing.T, o powerfs.Options) (*powerfs.Disk, string) {
 	t.Helper()
 	if err := powerfs.Possible(); err != nil {
@@ -95,9 +95,9 @@ func TestWritesAreLostUnlessSynced(t *testing.T) {
 	}
 }
 
-// mapEnv names the file that a child process of this test is to write through
-// a mapping. It must be another process: a page fault stops its thread without
-// the Go scheduler knowing, and here the same process would have to answer it.
+// mapEnv names the file that a child process of this test is to write through a mapping. It must be
+// another process: a page fault stops its thread without the Go scheduler knowing, and here the
+// same process would have to answer it.
 const mapEnv = "POWERFS_TEST_MAP"
 
 func TestMain(m *testing.M) {
@@ -176,8 +176,8 @@ func TestTruncationIsUndoneUnlessSynced(t *testing.T) {
 	}
 }
 
-// TestOrderedSizes shows the two ways in which a file that was made and extended, but never synced, can come back when something
-// else was synced: with its size and all zero, or empty.
+// TestOrderedSizes shows the two ways in which a file that was made and extended, but never synced,
+// can come back when something else was synced: with its size and all zero, or empty.
 func TestOrderedSizes(t *testing.T) {
 	for mode, want := range map[powerfs.Entries]int{powerfs.Ordered: 10_000, powerfs.Journaled: 0} {
 		d, dir := mounted(t, powerfs.Options{Entries: mode})
@@ -295,7 +295,7 @@ func TestDsync(t *testing.T) {
 	}
 }
 
-// TestSave: what is kept of a disk is what its users saw last, without the holes filled.
+// TestSave checks that Save writes the visible contents and keeps files sparse.
 func TestSave(t *testing.T) {
 	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Journaled})
 	must(t, os.Mkdir(filepath.Join(dir, "sub"), 0o700))

@@ -1,9 +1,10 @@
-// Package powerfs is a file system that forgets on a power cut what was never synced.
+// Package powerfs is a FUSE file system that loses unsynced data in a simulated power cut.
 //
-// A Disk keeps, beside what programs see, what the last fsync of each file and directory made durable. Cut throws away the rest, exactly,
-// so that a run can show what kill -9 alone never shows: the kernel keeps a dead process's unsynced data.
+// For each file and directory, a Disk keeps both the visible state and the state as of the last
+// fsync. Cut discards the difference. kill -9 cannot test this, because the kernel keeps the
+// unsynced data of a dead process.
 //
-// Where fsync shows: fsync, fdatasync and msync(MS_SYNC) all arrive as the FUSE request FSYNC, after the kernel has
-// sent the pages dirtied through write or a shared mapping as WRITE. Pages the kernel writes back by itself arrive
-// as WRITE alone and stay unsynced.
+// fsync, fdatasync and msync(MS_SYNC) all arrive as the FUSE request FSYNC, after the kernel has
+// sent the dirty pages as WRITE. Pages that the kernel writes back by itself arrive as WRITE alone
+// and stay unsynced.
 package powerfs

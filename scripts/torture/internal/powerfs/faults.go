@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// Always is for faults that do not end by themselves.
+// Always, as a count in Faults, makes every request fail.
 const Always = math.MaxInt
 
-// Faults is what a disk does wrong. The zero value is nothing.
+// Faults configures the failures of a disk. The zero value means none.
 type Faults struct {
-	// So many requests fail with EIO. After a failed fsync the pages count as clean, as on ext4: they are seen until the power fails, and
-	// another fsync succeeds without them.
+	// The number of requests that fail with EIO. As on ext4, a failed fsync marks its pages clean:
+	// they stay visible until the power fails, and a later fsync succeeds without writing them.
 	Syncs, Writes, Reads int
-	// In limits these failures to files in whose path it occurs.
+	// In limits these failures to files whose path contains it.
 	In string
 
 	SyncDelay, WriteDelay time.Duration // of each request
-	Rate                  int           // fsyncs and writes a second at most, if not 0
-	ReadOnly              bool          // whatever changes something fails with EROFS
+	Rate                  int           // maximum fsyncs and writes per second; 0 means no limit
+	ReadOnly              bool          // all modifications fail with EROFS
 }
 
-// Hits is how often faults were felt by those who use the disk.
+// Hits counts the requests that faults have affected.
 type Hits struct {
 	Syncs, Writes, Reads int // failed with EIO
 	Full                 int // failed with ENOSPC
@@ -39,14 +39,14 @@ func (d *Disk) Set(f Faults) {
 	d.faults = f
 }
 
-// Hits is how often the faults so far were felt.
+// Hits returns the counters of affected requests.
 func (d *Disk) Hits() Hits {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.hits
 }
 
-// Occupy lets others use the disk too, who leave so many bytes free, or all that is not used when free is negative.
+// Occupy takes up space until only free bytes are left. A negative value releases that space.
 func (d *Disk) Occupy(free int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -56,20 +56,20 @@ func (d *Disk) Occupy(free int64) {
 	}
 }
 
-// Free is how many bytes are free.
+// Free returns how many bytes are free.
 func (d *Disk) Free() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.freeLocked() * pageSize
 }
 
-// capacity of a disk whose options do not say.
+// capacity is the default size of a disk.
 const capacity = 64 << 30
 
-// freeLocked is how many pages are free.
+// freeLocked returns how many pages are free.
 func (d *Disk) freeLocked() int64 { return max(0, d.options.Capacity/pageSize-d.used-d.others) }
 
-// takeLocked uses so many pages more, if there are.
+// takeLocked allocates pages, or returns ENOSPC.
 func (d *Disk) takeLocked(pages int64) syscall.Errno {
 	if pages > 0 && pages > d.freeLocked() {
 		d.hits.Full++
@@ -79,8 +79,8 @@ func (d *Disk) takeLocked(pages int64) syscall.Errno {
 	return 0
 }
 
-// failLocked says whether a request for a file is one of those that fail.
-func (n *node) failLocked(left, felt *int) syscall.Errno {
+// failLocked returns EIO if this request must fail, and updates the two counters.
+func (n *node) failLocked(left, hits *int) syscall.Errno {
 	if *left == 0 {
 		return 0
 	}
@@ -91,12 +91,12 @@ func (n *node) failLocked(left, felt *int) syscall.Errno {
 	if *left != Always {
 		*left--
 	}
-	*felt++
+	*hits++
 	n.disk.hits.Last = path
 	return syscall.EIO
 }
 
-// changing runs f on the disk, which changes something.
+// changing is like locked for a modification. It fails on a read-only disk.
 func (n *node) changing(f func() syscall.Errno) syscall.Errno {
 	return n.locked(func() syscall.Errno {
 		if n.disk.faults.ReadOnly {
@@ -107,8 +107,8 @@ func (n *node) changing(f func() syscall.Errno) syscall.Errno {
 	})
 }
 
-// dawdle takes the time a request takes on a slow disk: its own, and that of all before it if the disk does only so many a second.
-func (d *Disk) dawdle(delay func(*Faults) time.Duration) {
+// slowDown sleeps for the delay of a request and, with Faults.Rate, until earlier requests are done.
+func (d *Disk) slowDown(delay func(*Faults) time.Duration) {
 	d.mu.Lock()
 	wait := delay(&d.faults)
 	if d.faults.Rate > 0 {

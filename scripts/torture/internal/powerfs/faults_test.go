@@ -31,7 +31,8 @@ func wants(t *testing.T, what string, got, want error) {
 	}
 }
 
-// TestFailedSyncDropsPages: after a failed fsync the next one succeeds, and what the first should have written is lost with the power.
+// TestFailedSyncDropsPages checks that after a failed fsync the next one succeeds, and what the
+// first should have written is lost with the power.
 func TestFailedSyncDropsPages(t *testing.T) {
 	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Kept})
 	path := filepath.Join(dir, "f")
@@ -76,7 +77,7 @@ func TestFailuresOfSomeFiles(t *testing.T) {
 	must(t, hit.Sync())
 	must(t, hit.Close())
 	must(t, spared.Close())
-	cut(t, d, dir) // and with the power the kernel's pages
+	cut(t, d, dir) // also drops the kernel's page cache
 	_, err = os.ReadFile(filepath.Join(dir, "raft", "log"))
 	wants(t, "read", err, syscall.EIO)
 	if content(t, filepath.Join(dir, "other")) != "x" {
@@ -110,7 +111,7 @@ func TestSpace(t *testing.T) {
 	if used := whole - statfs(t, dir); used != 4096 {
 		t.Errorf("%d bytes are used by an empty file", used)
 	}
-	// What was allocated is there when others take the rest.
+	// Allocated space stays usable when the disk fills up.
 	must(t, unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, 16*4096))
 	must(t, f.Truncate(16*4096))
 	d.Occupy(0)
@@ -136,7 +137,7 @@ func TestSpace(t *testing.T) {
 	}
 }
 
-// TestMappedWriteToFullDisk: what is written through a mapping fails at msync.
+// TestMappedWriteToFullDisk checks that what is written through a mapping fails at msync.
 func TestMappedWriteToFullDisk(t *testing.T) {
 	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Kept, Capacity: 1 << 20})
 	f := create(t, filepath.Join(dir, "f"))
@@ -145,9 +146,9 @@ func TestMappedWriteToFullDisk(t *testing.T) {
 	must(t, err)
 	defer func() { must(t, unix.Munmap(m)) }()
 	d.Occupy(0)
-	// The kernel writes to the page, inside a system call. This process serves the
-	// page fault; a goroutine that faulted in Go code could not be stopped for a
-	// garbage collection, and the goroutine that serves it would never run again.
+	// The kernel writes to the page, inside a system call. This process serves the page fault; a
+	// goroutine that faulted in Go code could not be stopped for a garbage collection, and the
+	// goroutine that serves it would never run again.
 	zero, err := os.Open("/dev/zero")
 	must(t, err)
 	defer zero.Close()
@@ -179,7 +180,7 @@ func TestSlowAndReadOnly(t *testing.T) {
 	d.Set(powerfs.Faults{})
 }
 
-// TestSilent: a failed fsync nobody hears of loses pages all the same.
+// TestSilent checks that an unreported fsync failure still loses pages.
 func TestSilent(t *testing.T) {
 	d, dir := mounted(t, powerfs.Options{Entries: powerfs.Kept, Silent: true})
 	f := create(t, filepath.Join(dir, "f"))

@@ -18,23 +18,23 @@ type page [pageSize]byte
 // zero is the page that was allocated and never written.
 var zero = new(page)
 
-// content is a sparse file. Pages are shared between what is seen and what is durable, and copied before they are changed.
+// content is a sparse file. The visible and the durable content share pages, with copy-on-write.
 type content struct {
 	size  int64
 	pages map[int64]*page
 }
 
-// inode is a file or a directory, as it is seen and as it would be after a power cut.
+// inode is a file or a directory, with its visible and its durable state.
 type inode struct {
 	id    uint64
 	mode  uint32 // with the type bits
 	mtime time.Time
 
 	seen, durable content
-	dirty         map[int64]struct{} // pages in which they may differ
+	dirty         map[int64]struct{} // pages in which seen and durable may differ
 	dropped       map[int64]struct{} // pages that differ and will not be synced: an fsync failed
 
-	names int // it has
+	names int // link count
 
 	entries, durableEntries map[string]*inode // of a directory
 }
@@ -46,7 +46,7 @@ func newInode(id uint64, mode uint32) *inode {
 	return n
 }
 
-// writable is page i for writing, not shared with what is durable.
+// writable returns page i for writing, not shared with what is durable.
 func (n *inode) writable(i int64) *page {
 	n.touch(i)
 	p := n.seen.pages[i]
@@ -69,7 +69,7 @@ func (n *inode) touch(i int64) {
 	delete(n.dropped, i)
 }
 
-// missing is how many pages of [from, to) are not allocated.
+// missing returns how many pages of [from, to) are not allocated.
 func (n *inode) missing(from, to int64) (pages int64) {
 	for i := from / pageSize; i*pageSize < to; i++ {
 		if n.seen.pages[i] == nil {
@@ -83,12 +83,12 @@ func (n *inode) missing(from, to int64) (pages int64) {
 func (n *inode) allocate(from, to int64) {
 	for i := from / pageSize; i*pageSize < to; i++ {
 		if n.seen.pages[i] == nil {
-			n.seen.pages[i] = zero // which says no more than no page
+			n.seen.pages[i] = zero // reads like a hole, so it is not dirty
 		}
 	}
 }
 
-// pages is how many pages are in use here and below.
+// pages returns the number of pages used by n and its descendants.
 func (n *inode) pages(visited map[*inode]bool) int64 {
 	if visited[n] {
 		return 0
@@ -163,13 +163,13 @@ func (n *inode) sync() {
 	clear(n.dirty)
 }
 
-// fail is an fsync that fails: what it should have made durable is taken for clean.
+// fail simulates a failed fsync: it marks the dirty pages clean without making them durable.
 func (n *inode) fail() {
 	maps.Copy(n.dropped, n.dirty)
 	clear(n.dirty)
 }
 
-// syncSize makes the size durable without the content: what is new reads as zero, what is cut off is gone.
+// syncSize makes the size durable without the content. Added bytes read as zero.
 func (n *inode) syncSize() {
 	size := n.seen.size
 	for i, p := range n.durable.pages {
@@ -188,7 +188,7 @@ func (n *inode) syncSize() {
 	n.durable.size = size
 }
 
-// lose goes back to what is durable, here and below.
+// lose resets n and its descendants to their durable state.
 func (n *inode) lose(l *Loss, visited map[*inode]bool) {
 	if visited[n] {
 		return
@@ -216,7 +216,7 @@ func (n *inode) lose(l *Loss, visited map[*inode]bool) {
 	}
 }
 
-// save writes a directory's files, here and below. Pages that were never written stay holes.
+// save copies a directory recursively. Pages that were never written stay holes.
 func (n *inode) save(dir string) error {
 	for name, child := range n.entries {
 		path := filepath.Join(dir, name)

@@ -69,7 +69,7 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (chi
 	return child, errno
 }
 
-// Getattr tells size, mode and times.
+// Getattr returns size, mode and times.
 func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
 	return n.locked(func() syscall.Errno {
 		n.inode.attr(&out.Attr)
@@ -173,7 +173,7 @@ func (n *node) remove(name string) syscall.Errno {
 	})
 }
 
-// unnamedLocked frees the space of a file that has lost its last name. One that is still open counts no more, either.
+// unnamedLocked frees the space of a file that has lost its last name, even if it is still open.
 func (d *Disk) unnamedLocked(in *inode) {
 	if in.names--; in.names == 0 {
 		d.used -= int64(len(in.seen.pages)) + 1
@@ -226,7 +226,7 @@ func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sys
 	return nil, fuse.FOPEN_KEEP_CACHE, errno
 }
 
-// Read reads what is seen, synced or not.
+// Read reads the visible content, synced or not.
 func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
 	var got int
 	errno := n.locked(func() syscall.Errno {
@@ -239,9 +239,10 @@ func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) 
 	return fuse.ReadResultData(dest[:got]), errno
 }
 
-// Write changes what is seen, not what is durable. After a write to a file opened with O_SYNC or O_DSYNC the kernel asks for an fsync.
+// Write changes the visible content only. With O_SYNC or O_DSYNC, the kernel follows it with an
+// fsync.
 func (n *node) Write(_ context.Context, _ fs.FileHandle, data []byte, off int64) (uint32, syscall.Errno) {
-	n.disk.dawdle((*Faults).writeDelay)
+	n.disk.slowDown((*Faults).writeDelay)
 	errno := n.changing(func() syscall.Errno {
 		if errno := n.failLocked(&n.disk.faults.Writes, &n.disk.hits.Writes); errno != 0 {
 			return errno
@@ -284,7 +285,7 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, off, size uint64, mo
 
 // Fsync makes a file's content, or a directory's names, durable.
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
-	n.disk.dawdle((*Faults).syncDelay)
+	n.disk.slowDown((*Faults).syncDelay)
 	return n.changing(func() syscall.Errno {
 		if errno := n.failLocked(&n.disk.faults.Syncs, &n.disk.hits.Syncs); errno != 0 {
 			n.inode.fail()
@@ -298,7 +299,7 @@ func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
 	})
 }
 
-// Statfs tells how much space there is.
+// Statfs returns the total and the free space.
 func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return n.locked(func() syscall.Errno {
 		free := uint64(n.disk.freeLocked())

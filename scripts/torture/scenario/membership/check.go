@@ -39,7 +39,7 @@ func (o *operator) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.Report.Violate(check.Apart(steps)...)
+	o.Report.Violate(check.SerialChanges(steps)...)
 	for _, s := range steps {
 		o.Report.Count(fmt.Sprintf("steps to %s", s.Kind), 1)
 	}
@@ -101,7 +101,7 @@ func (o *operator) differences(ctx context.Context) []check.Violation {
 			held = append(held, check.Replicas{Asked: m.Name, Group: r.Group, Voters: sorted(r.Voters)})
 		}
 	}
-	return append(check.Lists(lists, o.expectedList()), check.Held(held, o.expectedIDs())...)
+	return append(check.Lists(lists, o.expectedList()), check.Voters(held, o.expectedIDs())...)
 }
 
 // expectedList returns the member list that every member should show.

@@ -107,7 +107,7 @@ func (o *operator) drawChange(ctx context.Context) (*change, error) {
 		c.member, steps = m, 3*(o.Config.Groups+1)
 	} else {
 		c.member, c.killAtTransfer = o.Cluster.Members[o.rng.IntN(size)], o.rng.IntN(2) == 0
-		if size == 5 && o.rng.IntN(2) == 0 { // it is down already; with fewer members the kill to come would take the quorum
+		if size == 5 && o.rng.IntN(2) == 0 { // with fewer members, two kills would lose the quorum
 			if err := o.kill(c.member); err != nil {
 				return nil, err
 			}
@@ -217,7 +217,7 @@ func (o *operator) killLeaderSoon(ctx context.Context, c *change) (*procs.Member
 	if err := o.kill(victim); err != nil || victim == c.member {
 		return victim, check.Step{Kind: "some time"}, err
 	}
-	// etcd takes no change while a member is down.
+	// etcd accepts no change while a member is down.
 	if err := harness.Sleep(ctx, harness.Between(o.rng, 0, 2*time.Second)+time.Millisecond); err != nil {
 		return nil, check.Step{}, err
 	}
@@ -266,7 +266,7 @@ func (o *operator) restartAll(ctx context.Context, c *change, victim *procs.Memb
 // recordCommitted updates the expected membership. A step has been logged, so the change is
 // committed.
 func (o *operator) recordCommitted(ctx context.Context, c *change) error {
-	if o.Config.Kind == procs.Etcd { // nobody knows: ask again until it is
+	if o.Config.Kind == procs.Etcd { // the outcome is unknown, so repeat the request
 		if c.add {
 			return o.requestAdd(ctx, c.member, c.since)
 		}

@@ -49,7 +49,7 @@ func (o *operator) joinUnannounced(ctx context.Context) error {
 	o.Endpoints.Add(m.Client)
 	m.Initial = o.Cluster.Initial()
 	harness.AllowSelfReplace(m)
-	o.Logf("%s comes by itself", m.Name)
+	o.Logf("%s joins by itself", m.Name)
 	since := o.Now()
 	if err := o.Restart(ctx, m); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (o *operator) rollBack(ctx context.Context, m *procs.Member) error {
 	if err := m.Save(copied); err != nil {
 		return err
 	}
-	for range 1 + o.rng.IntN(2) { // the member goes on, and may be restarted meanwhile
+	for range 1 + o.rng.IntN(2) { // let the member get ahead of the copy
 		if err := o.Restart(ctx, m); err != nil {
 			return err
 		}

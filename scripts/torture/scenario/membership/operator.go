@@ -98,7 +98,7 @@ func start(ctx context.Context, run *harness.Run, opt Options) (*operator, error
 		return nil, err
 	}
 	for i, m := range run.Cluster.Members {
-		if i > 0 { // the first watcher moves on and does not belong to a member
+		if i > 0 { // the first watcher is not pinned
 			o.watching[m] = []*workload.Watcher{o.watchers[i]}
 		}
 	}

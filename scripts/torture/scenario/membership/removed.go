@@ -66,13 +66,13 @@ func (o *operator) expectRejected(ctx context.Context, m *procs.Member, texts ..
 	}
 	for _, l := range slices.Backward(lines) {
 		if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(l, text) }) {
-			o.Logf("  %s is told (status %d): %s", m.Name, status, l)
-			o.Report.Count("comebacks refused", 1)
+			o.Logf("  %s is rejected (status %d): %s", m.Name, status, l)
+			o.Report.Count("restarts rejected", 1)
 			return nil
 		}
 	}
 	o.Report.Violate(check.Violation{
-		Check: "removed", Detail: fmt.Sprintf("%s ended with status %d and no word of %q", m.Name, status, texts), Evidence: lines[max(0, len(lines)-5):],
+		Check: "removed", Detail: fmt.Sprintf("%s exited with status %d without logging %q", m.Name, status, texts), Evidence: lines[max(0, len(lines)-5):],
 	})
 	return nil
 }

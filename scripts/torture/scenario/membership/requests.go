@@ -41,7 +41,7 @@ func (o *operator) requestAdd(ctx context.Context, m *procs.Member, since time.D
 	return o.retry(ctx, "add", func(ctx context.Context) (bool, api.Reply, error) {
 		v, err := harness.Admin(o.anyMember(m)).Add(ctx, m.Peer)
 		id := v.Member.ID
-		if id == "" { // it may have been added all the same
+		if id == "" { // the request may have succeeded anyway
 			list, _ := harness.Admin(o.anyMember(m)).Members(ctx)
 			id = harness.MemberID(list, m)
 		}
@@ -91,7 +91,7 @@ func (o *operator) countReply(what string, v api.Reply, err error) {
 	}
 	o.Report.Count(fmt.Sprintf("%s answered %d", what, v.Status), 1)
 	if text := fmt.Sprintf("  %s: %s", what, v); v.Status >= 300 && text != o.lastRefusal {
-		o.lastRefusal = text // once, however often it is repeated
+		o.lastRefusal = text // log a repeated refusal once
 		o.Logf("%s", text)
 	}
 }

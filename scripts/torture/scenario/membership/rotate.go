@@ -83,7 +83,7 @@ func (o *operator) replace(ctx context.Context, m *procs.Member) error {
 	if err := o.requestRemove(ctx, m, o.Now()); err != nil {
 		return err
 	}
-	if o.rng.IntN(2) == 0 { // its disk was not lost after all
+	if o.rng.IntN(2) == 0 { // first restart it on its old data
 		if err := o.expectStillRemoved(ctx, m); err != nil {
 			return err
 		}

@@ -34,13 +34,13 @@ func (o *operator) proposeSecondChange(ctx context.Context, c *change) (*procs.M
 	case v.Status == http.StatusCreated, v.Status == http.StatusConflict, v.Status == http.StatusInternalServerError:
 		o.Report.Count(fmt.Sprintf("second change answered %d", v.Status), 1)
 	default:
-		o.Report.Violate(check.Violation{Check: "apart", Detail: "a second change was answered " + v.String()})
+		o.Report.Violate(check.Violation{Check: "serial-changes", Detail: "a second change was answered " + v.String()})
 	}
 	o.Logf("  second change: %s", v)
 	if v.Status == http.StatusCreated {
 		o.recordSecondAdded(m, v.Member.ID, since)
 	}
-	if err != nil || v.Status == http.StatusInternalServerError { // it may have been decided
+	if err != nil || v.Status == http.StatusInternalServerError { // it may be committed anyway
 		for _, other := range o.Cluster.Members {
 			if list, err := harness.Admin(other).Members(ctx); other.Running() && err == nil && harness.MemberID(list, m) != "" {
 				o.recordSecondAdded(m, harness.MemberID(list, m), since)
