@@ -178,7 +178,7 @@ func (c *attackedCluster) showBadCertificates() {
 	}
 }
 
-// forgeMessages speaks with the certificate and the data directory of member 1.
+// forgeMessages impersonates member 1, with its certificate and data directory.
 func (c *attackedCluster) forgeMessages() {
 	c.members[1].stop(c.t, syscall.SIGKILL)
 	var ids [2]struct {

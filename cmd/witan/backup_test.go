@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// TestBackupPage runs what docs/backup.md shows, in order, beside a member,
-// and then starts the one that was restored.
+// TestBackupPage runs the examples of docs/backup.md against a member, and then starts the restored
+// member.
 func TestBackupPage(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("curl is not installed")
@@ -73,7 +73,7 @@ func TestScheduledBackups(t *testing.T) {
 		}
 	}
 
-	// What others have put there stays, what the killed one has begun does not.
+	// Unrelated files must stay, and the killed member's partial backup must be removed.
 	newest := left[len(left)-1]
 	unfinished := newest + ".tmp"
 	for _, name := range []string{"other-1-2-20260101T000000Z.wbk", "notes.txt", unfinished} {
@@ -88,7 +88,7 @@ func TestScheduledBackups(t *testing.T) {
 	}
 	p.stop(t, syscall.SIGTERM)
 
-	// A restart does not bring one forward, nor put it off.
+	// A restart does not trigger an early backup.
 	flags[5] = "1h"
 	p = startProcess(t, data, flags...)
 	before := ownBackups(t, dir)
@@ -125,7 +125,7 @@ func awaitBackups(t *testing.T, dir string, n int, after string) []string {
 	return nil
 }
 
-// TestScheduledBackupFails wants a failure logged, and the member to go on.
+// A failed backup is logged, and the member keeps serving.
 func TestScheduledBackupFails(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	touch(t, file)
@@ -137,16 +137,5 @@ func TestScheduledBackupFails(t *testing.T) {
 	}
 	if code, body := put(t, p.url, "/k", "v"); code != http.StatusCreated {
 		t.Errorf("%d %s", code, body)
-	}
-}
-
-// touch makes an empty file and the directories it is in.
-func touch(t *testing.T, path string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
-		t.Fatal(err)
 	}
 }

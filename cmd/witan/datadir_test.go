@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestDataDirectoryLost removes the data directory of a member, which must end at once, say why, and
-// write nothing into what is made in its place.
+// A member whose data directory disappears must exit at once, log the reason, and write nothing
+// into a new directory at the same path.
 func TestDataDirectoryLost(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(dir string) error{
@@ -54,7 +54,7 @@ func TestDataDirectoryLost(t *testing.T) {
 	}
 }
 
-// TestDataDirectoryLostAtTheEnd: a member that is told to stop when its data directory has just gone stops.
+// SIGTERM right after the loss of the data directory must still stop the member.
 func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")

@@ -17,42 +17,15 @@ import (
 	"time"
 )
 
-// startMembers starts a cluster of which the members' data directories, in
-// dirs, may be there already.
-func startMembers(t *testing.T, settings [][]string, dirs []string, flags ...string) []*process {
-	t.Helper()
-	members := make([]*process, len(dirs))
-	for i, dir := range dirs {
-		members[i] = launch(t, dir, append(settings[i], flags...)...)
-	}
-	ready(t, members)
-	return members
-}
-
-// membersNamed returns the flags of the members of a new cluster.
-func membersNamed(t *testing.T, names ...string) [][]string {
-	t.Helper()
-	var settings [][]string
-	var all []string
-	for _, name := range names {
-		f := append(peerFlags(t, name), clientFlags(t)...)
-		settings, all = append(settings, f), append(all, name+"="+f[3])
-	}
-	for i := range settings {
-		settings[i] = append(settings[i], "--initial-cluster", strings.Join(all, ","))
-	}
-	return settings
-}
-
-// diary is what a cluster has answered: the indexes of a key's values, in order.
-type diary struct {
+// writeLog records the index of each acknowledged write, by key.
+type writeLog struct {
 	mu   sync.Mutex
 	keys map[string][]uint64
 }
 
 // write sets keys through a member until stop. The value of a key is the
 // number of times it was set.
-func (d *diary) write(t *testing.T, base, dir string, stop <-chan struct{}) {
+func (d *writeLog) write(t *testing.T, base, dir string, stop <-chan struct{}) {
 	for i := 0; ; i++ {
 		select {
 		case <-stop:
@@ -77,7 +50,7 @@ func (d *diary) write(t *testing.T, base, dir string, stop <-chan struct{}) {
 	}
 }
 
-func (d *diary) count() (n int) {
+func (d *writeLog) count() (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, indexes := range d.keys {
@@ -86,8 +59,8 @@ func (d *diary) count() (n int) {
 	return n
 }
 
-// compare looks up every key as it was right after index.
-func (d *diary) compare(t *testing.T, base string, index uint64) {
+// compare checks that every key has the value that it had at index.
+func (d *writeLog) compare(t *testing.T, base string, index uint64) {
 	t.Helper()
 	for key, indexes := range d.keys {
 		set := 0
@@ -136,15 +109,15 @@ func sameHashes(t *testing.T, members ...*process) {
 	})
 }
 
-// TestDisaster takes a backup of three members under load, makes clusters of
-// other shapes of it, and goes on with one of the three.
+// TestDisaster backs up three members under load and restores clusters of other sizes. Then it
+// continues the original cluster with --force-new-cluster.
 func TestDisaster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	members := startMembers(t, settings, dirs, "--groups", "4")
-	d := &diary{keys: map[string][]uint64{}}
+	d := &writeLog{keys: map[string][]uint64{}}
 	stop := make(chan struct{})
 	var writers sync.WaitGroup
 	for i, m := range members {
@@ -177,7 +150,7 @@ func TestDisaster(t *testing.T) {
 		if code, body := put(t, alone.url, "/p0/alone", "yes"); code != http.StatusCreated {
 			t.Errorf("%d %s", code, body)
 		}
-		// One that comes back is told that it is out, and ends well.
+		// A former member that returns learns that it was removed, and exits with status 0.
 		back := launch(t, dirs[1], settings[1]...)
 		select {
 		case <-back.done:
@@ -213,8 +186,8 @@ func download(t *testing.T, base, path string) uint64 {
 	return index
 }
 
-// restoreInto makes a cluster of a backup, compares it, and adds a member.
-func restoreInto(t *testing.T, d *diary, file string, index uint64, groups string, names ...string) {
+// restoreInto restores a backup into a new cluster, checks its keys, and adds a member.
+func restoreInto(t *testing.T, d *writeLog, file string, index uint64, groups string, names ...string) {
 	settings := membersNamed(t, names...)
 	var dirs []string
 	for _, s := range settings {

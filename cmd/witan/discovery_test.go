@@ -47,20 +47,6 @@ func startEtcd(t *testing.T, client string, flags ...string) {
 	})
 }
 
-// peerFlags are the flags of a member with this name at a free address.
-func peerFlags(t *testing.T, name string) []string {
-	t.Helper()
-	peer := freeURL(t)
-	return []string{"--name", name, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer}
-}
-
-// clientFlags are the flags of a member that clients find where it says it is.
-func clientFlags(t *testing.T) []string {
-	t.Helper()
-	client := freeURL(t)
-	return []string{"--listen-client-urls", client, "--advertise-client-urls", client}
-}
-
 // newToken tells a discovery service how many members there will be and returns
 // the URL they need.
 func newToken(t *testing.T, service, size string) string {
@@ -71,25 +57,8 @@ func newToken(t *testing.T, service, size string) string {
 	return service + "/v2/keys/_etcd/registry/token"
 }
 
-// tryGet is get for a server that may not have started.
-func tryGet(t *testing.T, u string) (body string, ok bool) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, u, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return "", false
-	}
-	defer func() { _ = resp.Body.Close() }()
-	var b bytes.Buffer
-	_, err = b.ReadFrom(resp.Body)
-	return b.String(), err == nil && resp.StatusCode == http.StatusOK
-}
-
-// checkCluster writes through each member and reads it through all, once they
-// have come together, and wants each to list them all.
+// checkCluster writes through each member, reads the key through all, and checks each list of
+// members.
 func checkCluster(t *testing.T, clients []string) {
 	t.Helper()
 	for _, c := range clients {
@@ -97,11 +66,16 @@ func checkCluster(t *testing.T, clients []string) {
 	}
 	for i, c := range clients {
 		key := "/written" + string(rune('0'+i))
-		if code, body := put(t, c, key, c); code/100 != 2 {
-			t.Fatalf("PUT through %s: %d %s", c, code, body)
-		}
+		// Requests can fail during an election.
+		eventually(t, "PUT through "+c, func() bool { code, _ := put(t, c, key, c); return code/100 == 2 })
 		for _, other := range clients {
-			if code, body := get(t, other+"/v2/keys"+key+"?quorum=true"); code != http.StatusOK || !strings.Contains(body, `"value":"`+c+`"`) {
+			var code int
+			var body string
+			eventually(t, "GET through "+other, func() bool {
+				code, body = get(t, other+"/v2/keys"+key+"?quorum=true")
+				return code < http.StatusInternalServerError
+			})
+			if code != http.StatusOK || !strings.Contains(body, `"value":"`+c+`"`) {
 				t.Errorf("GET through %s: %d %s", other, code, body)
 			}
 		}
@@ -109,16 +83,6 @@ func checkCluster(t *testing.T, clients []string) {
 		_, body := get(t, c+"/v2/members")
 		if err := json.Unmarshal([]byte(body), &list); err != nil || len(list.Members) != len(clients) {
 			t.Errorf("%s lists %s", c, body)
-		}
-	}
-}
-
-// eventually waits for something to become true.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain: %s", what)
 		}
 	}
 }
@@ -162,20 +126,8 @@ func TestWitanThroughEtcd(t *testing.T) {
 	}
 }
 
-// ready waits for members and returns their client URLs.
-func ready(t *testing.T, members []*process) []string {
-	t.Helper()
-	urls := make([]string, len(members))
-	for i, m := range members {
-		m.await(t)
-		urls[i] = m.url
-	}
-	return urls
-}
-
-// TestWitanThroughWitan lets members find each other through another one. One
-// of them is killed when it has registered, comes back and is still one of the
-// three. Whoever comes later ends or becomes a gateway.
+// TestWitanThroughWitan uses witan as the discovery service. One of three members is killed after
+// it has registered, and keeps its place. Later members exit or become gateways.
 func TestWitanThroughWitan(t *testing.T) {
 	service := startProcess(t, t.TempDir())
 	u := newToken(t, service.url, "3")
@@ -244,8 +196,8 @@ func TestLostDataThroughDiscovery(t *testing.T) {
 	checkCluster(t, []string{members[0].url, ready(t, []*process{replaced})[0], members[2].url})
 }
 
-// TestStopWhileDiscovering ends a member that waits for others, and one whose
-// service is not there.
+// TestStopWhileDiscovering stops a member that waits for others, and one whose discovery service is
+// down.
 func TestStopWhileDiscovering(t *testing.T) {
 	service := startProcess(t, t.TempDir())
 	for u, said := range map[string]string{
@@ -267,9 +219,8 @@ func TestStopWhileDiscovering(t *testing.T) {
 	}
 }
 
-// TestDiscoveryFaults starts members that cannot find each other, and reads
-// the line that says so.
-func TestDiscoveryFaults(t *testing.T) {
+// TestDiscoveryErrors checks the exit status and the message when discovery fails.
+func TestDiscoveryErrors(t *testing.T) {
 	service := startProcess(t, t.TempDir())
 	u := newToken(t, service.url, "many")
 	for flags, want := range map[string]string{
@@ -347,8 +298,8 @@ func TestDiscoverySRV(t *testing.T) {
 	}
 }
 
-// srvResolver asks a DNS server that knows the peer URLs, with localhost for
-// their host, as the members of example.com, and nothing else.
+// srvResolver returns a resolver whose only records are SRV records of example.com, for localhost
+// and the ports of peers.
 func srvResolver(t *testing.T, peers []string) *net.Resolver {
 	t.Helper()
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -400,7 +351,7 @@ func portOf(raw string) uint16 {
 	return uint16(port)
 }
 
-// discoveredID is the id of a member with one peer URL, as it is written.
+// discoveredID returns the hexadecimal ID of a member with one peer URL.
 func discoveredID(peer, token string) string {
 	return strconv.FormatUint(cluster.MemberID([]string{peer}, token), 16)
 }

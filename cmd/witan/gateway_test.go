@@ -19,26 +19,7 @@ import (
 	"time"
 )
 
-// threeMembers starts a cluster of three and returns its members, their flags
-// and data directories, and the value of --initial-cluster.
-func threeMembers(t *testing.T) (members []*process, flags [][]string, dirs []string, initial string) {
-	t.Helper()
-	var all []string
-	for _, name := range []string{"a", "b", "c"} {
-		f := append(peerFlags(t, name), clientFlags(t)...)
-		all = append(all, name+"="+f[3])
-		flags, dirs = append(flags, f), append(dirs, t.TempDir())
-	}
-	initial = strings.Join(all, ",")
-	for i := range flags {
-		flags[i] = append(flags[i], "--initial-cluster", initial)
-		members = append(members, launch(t, dirs[i], flags[i]...))
-	}
-	ready(t, members)
-	return members, flags, dirs, initial
-}
-
-// endpointsOf returns the members a gateway sends requests to, the first first.
+// endpointsOf returns the members that a gateway uses, in order of preference.
 func endpointsOf(t *testing.T, gateway string) []string {
 	t.Helper()
 	var answer struct{ Endpoints []string }
@@ -59,18 +40,17 @@ func memberAt(t *testing.T, flags [][]string, u string) int {
 	return i
 }
 
-// writer counts a key up through a gateway, one write after the other, and
-// keeps what was acknowledged.
+// writer writes increasing numbers to one key through a gateway. Only acked may be read while it
+// runs.
 type writer struct {
-	acked    atomic.Int64    // the last write that was
-	all      []int64         // all that were; of run's goroutine until it has ended
-	troubles map[string]bool // answers to the others; likewise
+	acked    atomic.Int64    // the last acknowledged number
+	all      []int64         // all acknowledged numbers
+	failures map[string]bool // responses to failed writes
 }
 
-// run writes until stop. An answer that is not one of those documented for a
-// cluster in trouble is an error.
+// run writes until stop is closed. An undocumented error response fails the test.
 func (w *writer) run(t *testing.T, base string, stop <-chan struct{}) {
-	w.troubles = map[string]bool{}
+	w.failures = map[string]bool{}
 	for n := 1; ; n++ {
 		select {
 		case <-stop:
@@ -82,14 +62,14 @@ func (w *writer) run(t *testing.T, base string, stop <-chan struct{}) {
 			ErrorCode int
 			Cause     string
 		}
-		_ = json.Unmarshal([]byte(body), &e) // what is no JSON is no documented answer either
+		_ = json.Unmarshal([]byte(body), &e) // invalid JSON ends in the default case
 		switch {
 		case status == http.StatusOK || status == http.StatusCreated:
 			w.acked.Store(int64(n))
 			w.all = append(w.all, int64(n))
 		case status == http.StatusInternalServerError && e.ErrorCode == 300,
 			status == http.StatusBadGateway && strings.HasPrefix(e.Cause, "proxy: "):
-			w.troubles[fmt.Sprint(status, " ", e.ErrorCode, " ", e.Cause)] = true
+			w.failures[fmt.Sprint(status, " ", e.ErrorCode, " ", e.Cause)] = true
 		default:
 			t.Errorf("write %d: %d %s", n, status, body)
 			return
@@ -97,8 +77,8 @@ func (w *writer) run(t *testing.T, base string, stop <-chan struct{}) {
 	}
 }
 
-// follow watches the writer's key by long polls through a gateway and hands
-// over every value, until the one that is last.
+// follow long-polls the writer's key through a gateway and passes each value to seen, until the
+// value "last".
 func follow(t *testing.T, base string, seen func(int64)) {
 	for index := uint64(1); ; {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
@@ -140,17 +120,18 @@ func follow(t *testing.T, base string, seen func(int64)) {
 	}
 }
 
-// TestGatewayUnderLoad kills each member while the gateway uses it, under
-// writes and watches: nobody sees more than documented errors, and no event is
-// missed or seen twice.
+// TestGatewayUnderLoad kills the member that the gateway uses, three times, during writes and
+// watches. Clients must see only documented errors, and each event exactly once.
 func TestGatewayUnderLoad(t *testing.T) {
-	members, flags, dirs, initial := threeMembers(t)
+	flags, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	members := startMembers(t, flags, dirs)
+	initial := flags[0][len(flags[0])-1] // of --initial-cluster
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", initial, "--proxy-refresh-interval", "500", "--proxy-failure-wait", "500")
 	eventually(t, "the gateway knows all members", func() bool { return len(endpointsOf(t, g.url)) == 3 })
 	eventually(t, "the log says that endpoints were found", func() bool { return strings.Contains(g.logged(), "proxy: endpoints found [") })
 
 	var w writer
-	var values []int64 // of follow's goroutine until it has ended
+	var values []int64 // read only after followed is closed
 	stop, written, followed := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() { defer close(written); w.run(t, g.url, stop) }()
 	go func() { defer close(followed); follow(t, g.url, func(n int64) { values = append(values, n) }) }()
@@ -159,7 +140,7 @@ func TestGatewayUnderLoad(t *testing.T) {
 		from := w.acked.Load()
 		eventually(t, "writes "+what, func() bool { return w.acked.Load() > from+20 })
 	}
-	progress("in peace")
+	progress("with all members")
 	for range 3 {
 		i := memberAt(t, flags, endpointsOf(t, g.url)[0])
 		members[i].stop(t, syscall.SIGKILL)
@@ -183,14 +164,14 @@ func TestGatewayUnderLoad(t *testing.T) {
 	if last := strconv.FormatInt(values[len(values)-1], 10); !strings.Contains(body, `"value":"`+last+`"`) {
 		t.Errorf("the last event was %s, the key says %s", last, body)
 	}
-	for answer := range w.troubles {
+	for answer := range w.failures {
 		t.Logf("a write got: %s", answer)
 	}
 	t.Logf("%d writes acknowledged, %d events", len(w.all), len(values))
 }
 
-// TestGatewayFollows replaces the only member of a cluster by another, through
-// the gateway, and starts the gateway again with what it has remembered.
+// TestGatewayFollows replaces the only member of a cluster through the gateway, and restarts the
+// gateway from its saved list of members.
 func TestGatewayFollows(t *testing.T) {
 	first := append(peerFlags(t, "a"), clientFlags(t)...)
 	a := startProcess(t, t.TempDir(), first...)
@@ -205,9 +186,8 @@ func TestGatewayFollows(t *testing.T) {
 	b := startProcess(t, t.TempDir(), append(second, "--initial-cluster", "a="+first[3]+",b="+second[3], "--initial-cluster-state", "existing")...)
 	eventually(t, "the gateway knows both", func() bool { return len(endpointsOf(t, g.url)) == 2 })
 
-	var id string
+	id := idOf(t, g.url, "a") // once: a DELETE that fails may still have removed it
 	eventually(t, "a is removed", func() bool {
-		id = idOf(t, g.url, "a")
 		code, _ := send(t, http.MethodDelete, g.url+"/v2/members/"+id)
 		return code == http.StatusNoContent || code == http.StatusGone
 	})
@@ -231,25 +211,6 @@ func TestGatewayFollows(t *testing.T) {
 	}
 }
 
-func post(t *testing.T, u, body string) (int, string) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, u, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.Header.Set("Content-Type", "application/json")
-	return do(t, req)
-}
-
-func send(t *testing.T, method, u string) (int, string) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, u, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return do(t, req)
-}
-
 func idOf(t *testing.T, base, name string) string {
 	t.Helper()
 	var list struct{ Members []struct{ ID, Name string } }
@@ -266,7 +227,6 @@ func idOf(t *testing.T, base, name string) string {
 	return ""
 }
 
-// TestReadOnlyGateway has a gateway that lets nobody write.
 func TestReadOnlyGateway(t *testing.T) {
 	f := append(peerFlags(t, "a"), clientFlags(t)...)
 	a := startProcess(t, t.TempDir(), f...)
@@ -325,8 +285,7 @@ func TestGatewayAccessFlags(t *testing.T) {
 	}
 }
 
-// TestGatewayTellsSystemd waits for the line that a service manager waits for,
-// with no member there, and stops before one comes.
+// A gateway notifies systemd even if no member is reachable.
 func TestGatewayTellsSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
@@ -355,7 +314,7 @@ func TestGatewayTellsSystemd(t *testing.T) {
 	}
 }
 
-// TestGatewayMistakes starts gateways that cannot be.
+// TestGatewayMistakes starts gateways with invalid settings.
 func TestGatewayMistakes(t *testing.T) {
 	busy := startProcess(t, t.TempDir())
 	broken := t.TempDir()

@@ -64,7 +64,7 @@ func TestZones(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The listener's own word for it may lack the zone.
+	// The listener's Addr may lack the zone.
 	conn, err := net.Dial("tcp", strings.TrimSuffix(address(raw), "0")+port)
 	if err != nil {
 		t.Fatal(err)

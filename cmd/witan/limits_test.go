@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 )
 
-// TestLimitFlags meets the limits at a member, and at a gateway whose own are lower.
+// TestLimitFlags exceeds the limits of a member, and the lower limits of a gateway.
 func TestLimitFlags(t *testing.T) {
 	t.Parallel()
 	peer := freeURL(t)
@@ -84,8 +84,8 @@ func TestRatePerUser(t *testing.T) {
 	}
 }
 
-// TestTimeoutFlags sets one time to its least and the others to an hour. The
-// connection must end before the default would end it.
+// TestTimeoutFlags sets one timeout to its minimum and the others to an hour. The connection must
+// be closed before the default timeout.
 func TestTimeoutFlags(t *testing.T) {
 	t.Parallel()
 	for name, sent := range map[string]string{

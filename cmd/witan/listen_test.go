@@ -1,13 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"net/http"
+	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/witan-kv/witan/internal/freeport"
 )
 
 func TestListenSaysWhichAddressIsTaken(t *testing.T) {
@@ -30,15 +30,8 @@ func TestListenSaysWhichAddressIsTaken(t *testing.T) {
 	_ = again[0].Close()
 }
 
-// freeURL returns a URL nobody listens on at the moment.
-func freeURL(t *testing.T) string {
-	t.Helper()
-	return "http://" + freeport.Address(t)
-}
-
-// TestChecksHaveTheirOwnAddress asks where --listen-metrics-urls says, which etcd
-// set-ups have for their probes, at a member and at a gateway.
-func TestChecksHaveTheirOwnAddress(t *testing.T) {
+// At --listen-metrics-urls, members and gateways serve probes but not keys.
+func TestMetricsURLs(t *testing.T) {
 	at, atGateway, peers := freeURL(t), freeURL(t), freeURL(t)
 	startProcess(t, t.TempDir(), "--listen-metrics-urls", at, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers)
 	startProcess(t, t.TempDir(), "--proxy=on", "--initial-cluster", "default="+peers, "--listen-metrics-urls", atGateway)
@@ -47,5 +40,19 @@ func TestChecksHaveTheirOwnAddress(t *testing.T) {
 		if status, _ := get(t, u+"/v2/keys"); status != http.StatusNotFound {
 			t.Errorf("%s/v2/keys: %d", u, status)
 		}
+	}
+}
+
+// TestPortInUse starts a member where another one listens.
+func TestPortInUse(t *testing.T) {
+	p := startProcess(t, t.TempDir())
+	out, err := exec.Command("witan", "--data-dir", t.TempDir(), "--listen-peer-urls", "http://127.0.0.1:0",
+		"--listen-client-urls", p.url, "--advertise-client-urls", p.url).CombinedOutput()
+	var exit *exec.ExitError
+	if !errors.As(err, &exit) || exit.ExitCode() != exitFailed {
+		t.Fatalf("got %v", err)
+	}
+	if want := "--listen-client-urls: " + p.url + ": "; !bytes.Contains(out, []byte(want)) {
+		t.Errorf("the address is not named:\n%s", out)
 	}
 }

@@ -18,8 +18,8 @@ import (
 // logsPage explains every warning and every error of the log to people on call.
 const logsPage = "docs/logs.md"
 
-// passesOn lists the files that also log texts of others: notes on the settings,
-// what libraries and net/http say. The page speaks of those as a whole.
+// passesOn lists the files that log variable texts: warnings about settings, and messages of
+// libraries. The page explains those as groups.
 func passesOn() []string {
 	return []string{"cmd/witan/run.go", "cluster/logger.go", "httpapi/httpserver/server.go", "store/logger.go"}
 }
@@ -69,8 +69,7 @@ func explainedLines(t *testing.T) map[string]bool {
 	return explained
 }
 
-// warning is a line of the log of level warn or above. Where it has something
-// different each time, text has "…".
+// warning is a log message of level warn or above. In text, "…" replaces the variable parts.
 type warning struct{ text, where string }
 
 // warnings finds the warnings and errors that the product can log.
@@ -158,7 +157,7 @@ func method(call *ast.CallExpr) string {
 	return ""
 }
 
-// textOf returns the value of a string literal or of several added up.
+// textOf returns the value of a string literal or of a concatenation of literals.
 func textOf(e ast.Expr) (text string, ok bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"witan": main, "stubborn": stubborn})
 }
 
-// stubborn is a program that will not stop when it is told to.
+// stubborn is a program that keeps running after the first signal.
 func stubborn() {
 	ctx, release := catchSignals(context.Background())
 	defer release()

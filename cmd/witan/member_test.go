@@ -7,19 +7,19 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
-// TestProgram runs a member in this process, as main does.
-func TestProgram(t *testing.T) {
+// TestMemberInProcess runs a member in this process, as main does.
+func TestMemberInProcess(t *testing.T) {
 	leaks := goleak.IgnoreCurrent()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -48,7 +48,7 @@ func TestProgram(t *testing.T) {
 	goleak.VerifyNone(t, leaks)
 }
 
-// TestStopWhileStarting ends a member that waits for one that never comes.
+// TestStopWhileStarting stops a member that is waiting for a second one.
 func TestStopWhileStarting(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -74,7 +74,7 @@ func TestStopWhileStarting(t *testing.T) {
 	}
 }
 
-// waitForListener returns when somebody listens at the URL.
+// waitForListener waits until the URL accepts connections.
 func waitForListener(t *testing.T, u string) {
 	t.Helper()
 	for end := time.Now().Add(testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
@@ -102,12 +102,21 @@ func testConfig(t *testing.T) config.Config {
 	return c
 }
 
-// address returns the HOST:PORT that a member listens on for a valid URL.
-func address(raw string) string {
-	ports, _ := cluster.Ports([]string{raw})
-	return ports[0].Address
-}
-
 func testService(t *testing.T, c config.Config) *service {
 	return &service{cfg: &c, log: newLogger(zerolog.NewTestWriter(t), "warn"), observer: observe.New(observe.Config{})}
+}
+
+// TestReadyLines checks the log lines that other projects' test suites wait for (contract §5.9).
+func TestReadyLines(t *testing.T) {
+	p := startProcess(t, t.TempDir(), "--name", "infra1")
+	for _, line := range []string{
+		"etcdserver: published {Name:infra1 ClientURLs:[http://127.0.0.1:2379]} to cluster ",
+		"etcdserver: set the initial cluster version to 2.3",
+		"enabled capabilities for version 2.3",
+		"ready to serve client requests",
+	} {
+		if !strings.Contains(p.logged(), line) {
+			t.Errorf("the log lacks %q", line)
+		}
+	}
 }

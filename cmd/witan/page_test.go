@@ -11,10 +11,8 @@ import (
 	"testing"
 )
 
-// TestConfigurationPage runs what docs/configuration.md shows, in order, beside
-// a cluster of three of which one has lost its data. In what the commands
-// should print, a line "…" stands for any lines, and "…" elsewhere for anything
-// on the line.
+// TestConfigurationPage runs the examples of docs/configuration.md against a cluster of three, one
+// of which has lost its data. See matchesLines for "…" in the expected output.
 func TestConfigurationPage(t *testing.T) {
 	shown := shownCluster(t)
 	dir := t.TempDir()
@@ -41,7 +39,7 @@ func TestConfigurationPage(t *testing.T) {
 	}
 }
 
-// shownStatus is what the page says of the status of a command that prints out.
+// shownStatus returns the exit status that belongs to the output shown on a page.
 func shownStatus(out string) int {
 	if strings.Contains(out, "\nusage: ") {
 		return exitUsage
@@ -88,7 +86,7 @@ func TestMatchesLines(t *testing.T) {
 // names translates between the URLs of the page and those of this test.
 type names struct{ real, page *strings.Replacer }
 
-// shownCluster starts the cluster of the page and takes the data of infra3.
+// shownCluster starts the cluster of the page and stops infra3.
 func shownCluster(t *testing.T) names {
 	t.Helper()
 	var real, page []string
@@ -112,7 +110,7 @@ func shownCluster(t *testing.T) names {
 	members[2].stop(t, syscall.SIGTERM)
 	const client = "http://127.0.0.1:2379"
 	real, page = append(real, client, members[0].url), append(page, members[0].url, client)
-	// What a member says of a socket has no "http://", and bare addresses stay as they are.
+	// Only URLs are replaced. Bare addresses in socket errors stay as they are.
 	return names{strings.NewReplacer(real...), strings.NewReplacer(page...)}
 }
 

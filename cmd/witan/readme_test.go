@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// example is a command of README.md and what it says the command prints.
+// example is a command in a document, with its expected output.
 type example struct{ command, want string }
 
 // TestReadme runs the examples of README.md, in order, against a new member.
@@ -32,7 +32,7 @@ func runCurlPage(t *testing.T, page string) {
 	}
 }
 
-// runExample runs an example of a document against another server than it shows.
+// runExample runs an example after it has replaced the URLs in it.
 func runExample(t *testing.T, e example, real *strings.Replacer) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil {

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// Of what the torture suite takes hold of a member by, nothing is in a release
-// (reliability SEC-D4), and all is in the build that is made for it.
+// The fault-injection code must be in the torture build and absent from a release.
 func TestE2EReleaseHasNoSeam(t *testing.T) {
 	marks := [][]byte{[]byte("TORTURE_LISTEN"), []byte("main.newFakeClock"), []byte("cluster.(*Node).Snapshot"), []byte("store.(*Store).Compact")}
 	for _, build := range []struct {

@@ -2,7 +2,10 @@ package main
 
 import (
 	"bufio"
+	"net/http"
 	"os/exec"
+	"os/signal"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -40,5 +43,32 @@ func TestInterruptInBackground(t *testing.T) {
 	p.await(t)
 	if status := p.stop(t, syscall.SIGINT); status.ExitStatus() != exitOK {
 		t.Errorf("it ended with %v", p.cmd.ProcessState)
+	}
+}
+
+// TestGracefulShutdown expects a clean stop that the parent sees as death by
+// the signal, and the data to be there at the next start.
+func TestGracefulShutdown(t *testing.T) {
+	// Children inherit an ignored SIGINT ("make test &"), but not one that is caught.
+	_, restore := signal.NotifyContext(t.Context(), syscall.SIGINT)
+	defer restore()
+	dir := t.TempDir()
+	for i, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
+		p := startProcess(t, dir, "--initial-cluster-state", []string{"new", "existing"}[i])
+		if i > 0 {
+			if code, body := get(t, p.url+"/v2/keys/kept"); code != http.StatusOK || !strings.Contains(body, `"value":"yes"`) {
+				t.Errorf("after the restart: %d %s", code, body)
+			}
+		}
+		if code, body := put(t, p.url, "/kept", "yes"); code/100 != 2 {
+			t.Fatalf("PUT: %d %s", code, body)
+		}
+		status := p.stop(t, s)
+		if !status.Signaled() || status.Signal() != s {
+			t.Errorf("%v: ended with %v", s, p.cmd.ProcessState)
+		}
+		if !strings.Contains(p.logged(), "witan has stopped") {
+			t.Errorf("%v: the member was not closed in order", s)
+		}
 	}
 }

@@ -28,10 +28,9 @@ var (
 	storyServer = flag.String("story-server", "witan", "the `program` that plays the members; etcd shows what differs from it")
 )
 
-// TestStory plays the operations guide's story (contract §6.4, §6.5, appendix
-// C) with etcd's own command line client: members that are set up by nothing
-// but ETCD_* variables come, move and go. testdata/story.txt has all that is
-// typed and printed, with names for addresses and ids.
+// TestStory follows the operations guide (contract §6.4, §6.5, appendix C) with etcdctl: it adds,
+// moves and removes members that are configured only by ETCD_* variables. testdata/story.txt is the
+// expected transcript, with placeholders for addresses and IDs.
 func TestStory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
@@ -43,10 +42,10 @@ func TestStory(t *testing.T) {
 	first := []string{"etcd_node1", "etcd_node2", "etcd_node3"}
 	s.remark("Three members, by their environment alone.")
 	for _, name := range first {
-		s.start(name, s.founding(name, first)...)
+		s.start(name, s.initialEnv(name, first)...)
 	}
 	s.ready(first...)
-	s.rest()
+	s.waitForEtcd()
 	s.ctl("member", "list")
 	s.ctl("cluster-health")
 	s.ctl("set", "/story", "once upon a time")
@@ -57,12 +56,12 @@ func TestStory(t *testing.T) {
 	s.ctl("cluster-health")
 
 	s.remark("It starts with the lines that \"member add\" has printed.")
-	s.start("etcd_node4", append(s.places("etcd_node4"), joining...)...)
+	s.start("etcd_node4", append(s.addressEnv("etcd_node4"), joining...)...)
 	s.ready("etcd_node4")
 	s.ctl("member", "list")
 	s.ctl("cluster-health")
 	s.ctl("--endpoints", s.node("etcd_node4").client, "get", "/story")
-	s.rest()
+	s.waitForEtcd()
 	s.ctl("member", "add", "etcd_node5", s.node("etcd_node2").peer)
 
 	s.remark("It moves to another address; what it was once told about joining may stay.")
@@ -70,7 +69,7 @@ func TestStory(t *testing.T) {
 	s.ctl("member", "update", s.id("etcd_node4"), s.node("etcd_node4").peer)
 	s.ctl("member", "list")
 	s.stop("etcd_node4")
-	s.start("etcd_node4", append(s.places("etcd_node4"), joining...)...)
+	s.start("etcd_node4", append(s.addressEnv("etcd_node4"), joining...)...)
 	s.ready("etcd_node4")
 	s.ctl("cluster-health")
 
@@ -78,23 +77,23 @@ func TestStory(t *testing.T) {
 	gone := s.id("etcd_node1")
 	s.ctl("member", "remove", "etcd_node1")
 	s.ctl("member", "remove", gone)
-	s.ends("etcd_node1")
-	s.rest()
+	s.awaitRemoval("etcd_node1")
+	s.waitForEtcd()
 	s.ctl("member", "list")
 	s.ctl("cluster-health")
 	s.ctl("member", "remove", gone)
-	s.start("etcd_node1", s.founding("etcd_node1", first)...)
-	s.ends("etcd_node1")
+	s.start("etcd_node1", s.initialEnv("etcd_node1", first)...)
+	s.awaitRemoval("etcd_node1")
 	s.ctl("get", "/story")
 	s.finish()
 }
 
-// story is the state of the test: the members, and what was typed and printed.
+// story holds the members and the transcript.
 type story struct {
 	t     *testing.T
 	dir   string
 	nodes map[string]*storyNode
-	names map[string]string // for what differs from run to run, in the transcript
+	names map[string]string // placeholders for values that differ between runs
 	out   strings.Builder
 }
 
@@ -133,22 +132,22 @@ func (s *story) node(name string) *storyNode { return s.nodes[name] }
 
 func (s *story) remark(text string) { fmt.Fprintf(&s.out, "\n# %s\n", text) }
 
-// founding returns the settings of one of the first members as its environment
-// file has them: with remarks, which are not meant to be there.
-func (s *story) founding(name string, all []string) []string {
+// initialEnv returns the environment of an initial member, with the trailing comments that the
+// guide's file has by mistake.
+func (s *story) initialEnv(name string, all []string) []string {
 	var members []string
 	for _, other := range all {
 		members = append(members, other+"="+s.node(other).peer)
 	}
-	return append([]string{"ETCD_NAME=" + name + "  // differs on every host"}, append(s.places(name),
+	return append([]string{"ETCD_NAME=" + name + "  // differs on every host"}, append(s.addressEnv(name),
 		"ETCD_INITIAL_CLUSTER="+strings.Join(members, ","),
 		"ETCD_INITIAL_CLUSTER_STATE=new\t// existing when it is started again",
 		"ETCD_INITIAL_CLUSTER_TOKEN=story",
 	)...)
 }
 
-// places returns the settings that say where a member is.
-func (s *story) places(name string) []string {
+// addressEnv returns the variables for a member's directory and URLs.
+func (s *story) addressEnv(name string) []string {
 	n := s.node(name)
 	return []string{
 		"ETCD_DATA_DIR=" + filepath.Join(s.dir, name),
@@ -171,7 +170,7 @@ func (s *story) start(name string, env ...string) {
 	n.log.Reset()
 	n.process = exec.Command(*storyServer)
 	n.process.Env = append(env, "PATH="+os.Getenv("PATH"), "GOCOVERDIR="+os.Getenv("GOCOVERDIR"))
-	if *storyServer != "witan" { // it knows neither remarks nor v2 by itself
+	if *storyServer != "witan" { // etcd does not strip comments, and its v2 API is off by default
 		for i, line := range n.process.Env {
 			n.process.Env[i] = remarks.ReplaceAllString(line, "")
 		}
@@ -182,7 +181,7 @@ func (s *story) start(name string, env ...string) {
 		s.t.Fatal(err)
 	}
 	go func(p *exec.Cmd, done chan struct{}) {
-		_ = p.Wait() // ends looks at ProcessState
+		_ = p.Wait() // the test checks ProcessState
 		close(done)
 	}(n.process, n.done)
 	s.t.Cleanup(func() {
@@ -199,7 +198,7 @@ func (s *story) ready(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
 		n := s.node(name)
-		s.eventually(name+" serves clients", func() bool {
+		eventually(s.t, name+" serves clients", func() bool {
 			select {
 			case <-n.done:
 				s.t.Fatalf("%s has ended: %v", name, n.process.ProcessState)
@@ -208,7 +207,7 @@ func (s *story) ready(names ...string) {
 			return s.answers(n.local + "/v2/keys/?quorum=true")
 		})
 	}
-	s.learn()
+	s.syncMembers()
 }
 
 func (s *story) answers(url string) bool {
@@ -226,17 +225,27 @@ func (s *story) answers(url string) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// rest waits until etcd believes that its members are connected for good.
-func (s *story) rest() {
+// waitForEtcd waits until etcd considers its members healthy enough for a membership change.
+func (s *story) waitForEtcd() {
 	if *storyServer != "witan" {
 		time.Sleep(7 * time.Second)
 	}
 }
 
-// learn gives the ids of all members names.
-func (s *story) learn() {
+// syncMembers waits until all serving members list the same members, because etcdctl may ask any of them
+// next. Then it assigns placeholders to the IDs.
+func (s *story) syncMembers() {
 	s.t.Helper()
-	_, body := get(s.t, s.node("etcd_node2").client+"/v2/members")
+	var body string
+	eventually(s.t, "all members list the same members", func() bool {
+		_, body = get(s.t, s.node("etcd_node2").client+"/v2/members")
+		for _, n := range s.nodes {
+			if other, ok := tryGet(s.t, n.client+"/v2/members"); ok && other != body {
+				return false
+			}
+		}
+		return true
+	})
 	var list struct {
 		Members []struct {
 			ID       string
@@ -272,19 +281,19 @@ func (s *story) move(name string) {
 	n.peer = s.address("10.0.0.%d:2380", len(s.nodes)+5)
 }
 
-// ctl runs etcdctl, writes down what it prints and returns that.
+// ctl runs etcdctl, adds its output to the transcript and returns it.
 func (s *story) ctl(args ...string) string {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), testTimeout)
 	defer cancel()
-	ctl := exec.CommandContext(ctx, "etcdctl", args...)
+	ctl := exec.CommandContext(ctx, "etcdctl", append([]string{"--timeout=30s", "--total-timeout=30s"}, args...)...)
 	ctl.Env = []string{"ETCDCTL_API=2", "ETCDCTL_ENDPOINTS=" + s.node("etcd_node2").client + "," + s.node("etcd_node3").client}
 	out, err := ctl.CombinedOutput()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		s.t.Fatalf("etcdctl: %v", err)
 	}
-	s.learn()
+	s.syncMembers()
 	fmt.Fprintf(&s.out, "$ etcdctl %s\n%s", s.masked(strings.Join(args, " ")), s.sorted(string(out)))
 	if err != nil {
 		fmt.Fprintf(&s.out, "(%v)\n", err)
@@ -308,7 +317,7 @@ func (s *story) settings(printed string) []string {
 	return env
 }
 
-// stop stops a member in order.
+// stop stops a member with SIGTERM.
 func (s *story) stop(name string) {
 	s.t.Helper()
 	n := s.node(name)
@@ -319,9 +328,8 @@ func (s *story) stop(name string) {
 	fmt.Fprintf(&s.out, "%s is stopped\n", name)
 }
 
-// ends waits until a member ends by itself, and writes down how, and what it
-// says of having been removed.
-func (s *story) ends(name string) {
+// awaitRemoval waits until a removed member exits, and records its status and its message.
+func (s *story) awaitRemoval(name string) {
 	s.t.Helper()
 	s.await(name)
 	n := s.node(name)
@@ -344,16 +352,7 @@ func (s *story) await(name string) {
 	}
 }
 
-func (s *story) eventually(what string, condition func() bool) {
-	s.t.Helper()
-	for deadline := time.Now().Add(testTimeout); !condition(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("waited too long until %s", what)
-		}
-	}
-}
-
-// masked puts names for what differs from run to run.
+// masked inserts the placeholders.
 func (s *story) masked(text string) string {
 	for known, name := range s.names {
 		text = strings.ReplaceAll(text, known, name)
@@ -366,8 +365,8 @@ var (
 	leads   = regexp.MustCompile(`isLeader=(true|false)`)
 )
 
-// sorted masks what etcdctl printed and puts in order what it lists by id. One
-// member of a list leads, whichever it is.
+// sorted masks the output of etcdctl and sorts its lists of members. Exactly one member must be the
+// leader, no matter which.
 func (s *story) sorted(printed string) string {
 	s.t.Helper()
 	if leads.MatchString(printed) && strings.Count(printed, "isLeader=true") != 1 {
@@ -382,7 +381,7 @@ func (s *story) sorted(printed string) string {
 	return strings.Join(lines, "")
 }
 
-// byName puts the members of a setting in order, which is that of their ids.
+// byName sorts the entries of ETCD_INITIAL_CLUSTER, which etcdctl prints in order of ID.
 func byName(line string) string {
 	name, list, ok := strings.Cut(line, "ETCD_INITIAL_CLUSTER=")
 	if !ok {

@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// requestTimeout bounds the wait for one answer beyond the end of a load.
+// requestTimeout limits the wait for a response after a load has ended.
 const requestTimeout = 15 * time.Second
 
-// client is one connection that sends one request after the other.
+// client is a connection with at most one request in flight.
 type client struct {
-	conn    net.Conn
-	answers *responses
-	cycle   []request // sent one after the other, again and again
-	turn    int       // the one of cycle that comes next
-	pick    picker
+	conn      net.Conn
+	responses *responseReader
+	cycle     []request // sent in a loop
+	position  int       // index in cycle of the next request
+	pick      picker
 
-	latency histogram // of the answers with a status of 200 to 299
-	refused int       // other answers
-	example int       // the status of the last of them
+	latency       histogram // of 2xx responses
+	refused       int       // number of other responses
+	refusedStatus int       // the status of the last of them
 }
 
 func dial(ctx context.Context, addr string) (*client, error) {
@@ -30,33 +30,34 @@ func dial(ctx context.Context, addr string) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &client{conn: conn, answers: newResponses(conn)}, nil
+	return &client{conn: conn, responses: newResponseReader(conn)}, nil
 }
 
-// do sends r as it is and returns the status of the answer.
+// do sends r and returns the status of the response.
 func (c *client) do(r request) (status int, err error) {
 	if _, err := c.conn.Write(r.bytes); err != nil {
 		return 0, err
 	}
-	return c.answers.next()
+	return c.responses.next()
 }
 
-// next returns the next request of the cycle, for a key of its own choice.
+// next returns the next request of the cycle, with a key from c.pick.
 func (c *client) next() (r request, more bool) {
 	key, more := c.pick()
-	r = c.cycle[c.turn]
-	c.turn = (c.turn + 1) % len(c.cycle)
+	r = c.cycle[c.position]
+	c.position = (c.position + 1) % len(c.cycle)
 	r.setKey(key)
 	return r, more
 }
 
-// run sends requests until the given time or until there is no key left. The
-// end of one is the beginning of the next, so the clock is read once for each.
+// run sends requests until the given time or until no key is left. It reads the clock once per
+// request: the end of one is the start of the next.
 func (c *client) run(until time.Time) error {
 	if err := c.conn.SetDeadline(until.Add(requestTimeout)); err != nil {
 		return err
 	}
-	for now := time.Now(); now.Before(until); {
+	// Send at least one request, so that a round on a stalled machine is not empty.
+	for now, first := time.Now(), true; first || now.Before(until); first = false {
 		r, more := c.next()
 		if !more {
 			return nil
@@ -72,18 +73,18 @@ func (c *client) run(until time.Time) error {
 	return nil
 }
 
-// count enters an answer that took so long.
+// count records a response and its latency.
 func (c *client) count(status int, took time.Duration) {
 	if status/100 == 2 {
 		c.latency.add(took)
 		return
 	}
 	c.refused++
-	c.example = status
+	c.refusedStatus = status
 }
 
-// once sends a request of its own and wants it accepted.
-func (c *client) once(s shape, key uint64, valueSize int) error {
+// once sends one request outside of the cycle. Any status but 2xx is an error.
+func (c *client) once(s requestTemplate, key uint64, valueSize int) error {
 	r := s.requestTo(c.conn.RemoteAddr().String(), valueSize)
 	r.setKey(key)
 	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
@@ -113,24 +114,23 @@ func dialAll(ctx context.Context, addrs []string, n int) (clients, error) {
 	return all, nil
 }
 
-// prepare sets what the connections will send. They begin at different places
-// of the cycle unless it has to be kept from its beginning.
-func (cs clients) prepare(cycle []shape, inOrder bool, valueSize int, pickerOf func(i int) picker) {
+// prepare sets the requests of the connections. Unless inOrder is set, they start at different
+// positions of the cycle.
+func (cs clients) prepare(cycle []requestTemplate, inOrder bool, valueSize int, pickerOf func(i int) picker) {
 	for i, c := range cs {
 		c.cycle = nil
 		for _, s := range cycle {
 			c.cycle = append(c.cycle, s.requestTo(c.conn.RemoteAddr().String(), valueSize))
 		}
-		c.turn = 0
+		c.position = 0
 		if !inOrder {
-			c.turn = i % len(cycle)
+			c.position = i % len(cycle)
 		}
 		c.pick = pickerOf(i)
 	}
 }
 
-// run drives all connections until the given time and returns what they saw.
-// The counts of an earlier run are forgotten.
+// run resets the counters, sends on all connections until the given time and returns the totals.
 func (cs clients) run(ctx context.Context, until time.Time) (outcome, error) {
 	stop := context.AfterFunc(ctx, cs.close)
 	defer stop()
@@ -138,7 +138,7 @@ func (cs clients) run(ctx context.Context, until time.Time) (outcome, error) {
 	var wg sync.WaitGroup
 	started := time.Now()
 	for i, c := range cs {
-		c.forget()
+		c.resetCounters()
 		wg.Go(func() { errs[i] = c.run(until) })
 	}
 	wg.Wait()
@@ -152,32 +152,32 @@ func (cs clients) run(ctx context.Context, until time.Time) (outcome, error) {
 	return o, nil
 }
 
-// outcome sums up what the connections have counted.
+// outcome adds up the counters of all connections.
 func (cs clients) outcome(elapsed time.Duration) outcome {
 	o := outcome{elapsed: elapsed}
 	for _, c := range cs {
 		o.latency.merge(&c.latency)
 		o.refused += c.refused
 		if c.refused > 0 {
-			o.example = c.example
+			o.refusedStatus = c.refusedStatus
 		}
 	}
 	return o
 }
 
-// forget sets the counts to zero.
-func (c *client) forget() { c.latency, c.refused = histogram{}, 0 }
+// resetCounters sets the counters to zero.
+func (c *client) resetCounters() { c.latency, c.refused = histogram{}, 0 }
 
 func (cs clients) close() {
 	for _, c := range cs {
-		_ = c.conn.Close() // it has done its duty
+		_ = c.conn.Close()
 	}
 }
 
-// outcome is what connections saw in one run.
+// outcome holds the totals of one run.
 type outcome struct {
-	elapsed time.Duration
-	latency histogram
-	refused int
-	example int // a status that was counted in refused
+	elapsed       time.Duration
+	latency       histogram
+	refused       int
+	refusedStatus int // a status that was counted in refused
 }

@@ -16,8 +16,7 @@ import (
 // floorCommand is the sub-command that serves the floor.
 const floorCommand = "floor"
 
-// floorAnswer looks like etcd's answer to a PUT of a 64-byte value over
-// another one.
+// floorAnswer looks like etcd's response to a PUT that replaces a 64-byte value.
 const floorAnswer = `{"action":"set","node":{"key":"/bench-0/key-000000000000",` +
 	`"value":"vvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvv","modifiedIndex":1000000,"createdIndex":1000000},` +
 	`"prevNode":{"key":"/bench-0/key-000000000000",` +

@@ -5,13 +5,12 @@ import (
 	"time"
 )
 
-// A histogram's buckets are as wide as 1/128 of the values in them, which is
-// finer than the noise of any clock, and cost no memory per value.
+// The width of a bucket is at most 1/128 of its values, which is below the measurement noise.
 const (
-	subBits    = 7
-	subBuckets = 1 << subBits
-	longest    = 1<<40 - 1 // ns, 18 minutes
-	bucketN    = (40 - subBits + 1) * subBuckets
+	subBits     = 7
+	subBuckets  = 1 << subBits
+	maxDuration = 1<<40 - 1 // ns, 18 minutes
+	bucketN     = (40 - subBits + 1) * subBuckets
 )
 
 // histogram counts durations. The zero histogram is empty. It is not safe for
@@ -33,8 +32,7 @@ func (h *histogram) merge(other *histogram) {
 	h.total += other.total
 }
 
-// quantile returns the duration that the share q of all durations do not
-// exceed, 0 if there are none. It is off by half a bucket at most.
+// quantile returns the q-quantile, or 0 for an empty histogram. The error is at most half a bucket.
 func (h *histogram) quantile(q float64) time.Duration {
 	rank := uint64(q * float64(h.total))
 	var seen uint64
@@ -50,7 +48,7 @@ func (h *histogram) quantile(q float64) time.Duration {
 // bucketOf returns the bucket of d: itself below subBuckets, then subBuckets
 // buckets for every doubling.
 func bucketOf(d time.Duration) int {
-	v := uint64(min(max(d, 0), longest))
+	v := uint64(min(max(d, 0), maxDuration))
 	if v < subBuckets {
 		return int(v)
 	}

@@ -12,25 +12,25 @@ import (
 	"time"
 )
 
-// host says where and with what the figures were taken.
+// host describes the machine and the software of a run.
 type host struct {
 	CPU      string            `json:"cpu"`
 	Cores    int               `json:"cores"`
 	Kernel   string            `json:"kernel"`
-	Go       string            `json:"go"` // that this program was made with
+	Go       string            `json:"go"` // version that built this program
 	Versions map[string]string `json:"versions"`
 	Commit   string            `json:"commit"`
 	Date     string            `json:"date"`
 	Fsync    fsyncTimes        `json:"fsync_us"` // of the disk, before the first measurement
 }
 
-// fsyncTimes are how long it takes to append 512 bytes and sync them, µs.
+// fsyncTimes holds the time to append 512 bytes and sync them, in µs.
 type fsyncTimes struct {
 	P50 float64 `json:"p50"`
 	P99 float64 `json:"p99"`
 }
 
-// describeHost looks around. dir is on the disk to measure.
+// describeHost collects the description of the host. dir is on the disk to measure.
 func describeHost(ctx context.Context, products []product, dir string) (host, error) {
 	h := host{
 		CPU:      cpuModel(),
@@ -55,8 +55,7 @@ func describeHost(ctx context.Context, products []product, dir string) (host, er
 	return h, err
 }
 
-// versionOf finds the version of a product, and of the Go it was made with, in
-// what it says of itself in lines like "etcd Version: 3.4.23".
+// versionOf extracts the version of a product and its Go version from the output of --version.
 func versionOf(product, text string) string {
 	found := make(map[string]string)
 	for line := range strings.Lines(text) {
@@ -73,8 +72,7 @@ func versionOf(product, text string) string {
 	return fmt.Sprintf("%s, made with %s", found[product], found["go"])
 }
 
-// shortVersion returns the first two numbers of a kernel's version. The rest
-// says who built it.
+// shortVersion returns the major and minor version of a kernel, without the vendor's suffix.
 func shortVersion(release string) string {
 	parts := strings.SplitN(release, ".", 3)
 	return strings.Join(parts[:min(len(parts), 2)], ".")
@@ -102,8 +100,7 @@ func cpuModel() string {
 	return "unknown"
 }
 
-// measureFsync finds out how fast the disk below dir is: it decides over the
-// latency of a single writer.
+// measureFsync measures the fsync latency in dir, which determines the latency of a single writer.
 func measureFsync(dir string) (times fsyncTimes, err error) {
 	file, err := os.Create(filepath.Join(dir, "fsync"))
 	if err != nil {

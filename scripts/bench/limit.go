@@ -5,11 +5,11 @@ import (
 	"syscall"
 )
 
-// spareFiles is how many files a server has open beside its connections.
+// spareFiles is how many files a server needs in addition to its connections.
 const spareFiles = 1000
 
-// allowConnections lets this program, and the servers it starts from now on,
-// have n connections.
+// allowConnections raises the limit of open files for n connections, in this program and in the
+// servers that it starts later.
 func allowConnections(n int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -19,8 +19,7 @@ func allowConnections(n int) error {
 	if limit.Max < wanted {
 		return fmt.Errorf("%d connections need %d open files and the system allows %d (ulimit -Hn)", n, wanted, limit.Max)
 	}
-	// Servers inherit what is set here. What the Go runtime has raised for this
-	// process alone, they do not.
+	// Children inherit an explicit limit, but not the one that the Go runtime raises by itself.
 	limit.Cur = limit.Max
 	return syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
 }

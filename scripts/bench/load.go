@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// setUp is what a measurement is made with, beside the workload.
-type setUp struct {
+// setup holds the parameters of a measurement other than the workload.
+type setup struct {
 	Members   int `json:"members"`
 	Groups    int `json:"groups"`     // of witan
 	ValueSize int `json:"value_size"` // bytes
@@ -20,17 +20,17 @@ type setUp struct {
 type loadSample struct {
 	Workload    string `json:"workload"`
 	Connections int    `json:"connections"`
-	setUp
-	turn
+	setup
+	sampleID
 	Requests uint64  `json:"requests"` // with a status of 200 to 299
 	Refused  int     `json:"refused"`  // with another status
-	Rate     float64 `json:"rate"`     // requests a second
+	Rate     float64 `json:"rate"`     // requests per second
 	latencies
 	costs
 	Memory memory `json:"memory"` // of all members, right after the load
 }
 
-// latencies are quantiles, µs.
+// latencies holds quantiles in µs.
 type latencies struct {
 	P50  float64 `json:"p50_us"`
 	P99  float64 `json:"p99_us"`
@@ -45,21 +45,21 @@ func (h *histogram) latencies() latencies {
 	}
 }
 
-// costs are what something took of the machine's CPUs.
+// costs holds the CPU usage during a measurement.
 type costs struct {
 	CPU       float64 `json:"cpu_us"`        // of all members, for each request or delivery
 	ClientCPU float64 `json:"client_cpu_us"` // of this program, likewise
 	Others    float64 `json:"others"`        // share of the machine that other processes took, 0 to 1
-	Stolen    float64 `json:"stolen"`        // share of the machine that its host withheld, 0 to 1
+	Stolen    float64 `json:"stolen"`        // share of steal time, 0 to 1
 }
 
-// meter reads the CPU times that a measurement is reckoned from.
-type meter struct {
+// cpuTimes is a reading of cumulative CPU times.
+type cpuTimes struct {
 	servers, client time.Duration
 	machine         machineTimes
 }
 
-func (c *cluster) meter() (m meter, err error) {
+func (c *cluster) cpuTimes() (m cpuTimes, err error) {
 	if m.servers, err = c.cpu(); err != nil {
 		return m, err
 	}
@@ -70,18 +70,17 @@ func (c *cluster) meter() (m meter, err error) {
 	return m, err
 }
 
-// since returns what was used after before.
-func (m meter) since(before meter) meter {
-	return meter{m.servers - before.servers, m.client - before.client, machineTimes{
+// since returns the difference between two readings.
+func (m cpuTimes) since(before cpuTimes) cpuTimes {
+	return cpuTimes{m.servers - before.servers, m.client - before.client, machineTimes{
 		busy:   m.machine.busy - before.machine.busy,
 		stolen: m.machine.stolen - before.machine.stolen,
 	}}
 }
 
-// costs divides what was used by the number of things done with it. Kernel
-// work for a connection is not always counted to its process, so a little of
-// what others took is the servers'.
-func (m meter) costs(done uint64, elapsed time.Duration) costs {
+// costs divides the CPU times by the number of operations done. The kernel does not charge all
+// network work to its process, so Others includes a little of the servers' time.
+func (m cpuTimes) costs(done uint64, elapsed time.Duration) costs {
 	all := float64(elapsed) * float64(runtime.NumCPU())
 	return costs{
 		CPU:       microseconds(m.servers) / float64(done),
@@ -91,47 +90,47 @@ func (m meter) costs(done uint64, elapsed time.Duration) costs {
 	}
 }
 
-// target is a running cluster and the keys that were made in it.
+// target is a running cluster under load.
 type target struct {
 	*cluster
-	lastKey atomic.Uint64 // the number of the key made last
+	lastKey atomic.Uint64 // number of the last key created
 }
 
 func (t *target) String() string { return t.product.name }
 
-// fillConnections is how many connections keys are made over.
+// fillConnections is the number of connections used to create keys.
 const fillConnections = 256
 
-// fill makes the keys after the last one up to and with last.
+// fill creates the keys from t.lastKey+1 through last.
 func (t *target) fill(ctx context.Context, last uint64) error {
 	err := t.fillWith(ctx, putKey(), &t.lastKey, last)
 	t.lastKey.Store(last) // every connection counted one too many
 	return err
 }
 
-// fillWith sends s for the numbers after made up to and with last.
-func (t *target) fillWith(ctx context.Context, s shape, made *atomic.Uint64, last uint64) error {
+// fillWith sends s for the key numbers from made+1 through last.
+func (t *target) fillWith(ctx context.Context, s requestTemplate, made *atomic.Uint64, last uint64) error {
 	cs, err := dialAll(ctx, t.addrs(), fillConnections)
 	if err != nil {
 		return err
 	}
 	defer cs.close()
-	cs.prepare([]shape{s}, true, t.setUp.ValueSize, func(int) picker { return countUp(made, last) })
+	cs.prepare([]requestTemplate{s}, true, t.setup.ValueSize, func(int) picker { return countUp(made, last) })
 	o, err := cs.run(ctx, time.Now().Add(15*time.Minute))
 	if err == nil && o.refused > 0 {
-		err = fmt.Errorf("%s refused %d of %d keys, with status %d", t.product.name, o.refused, last, o.example)
+		err = fmt.Errorf("%s refused %d of %d keys, with status %d", t.product.name, o.refused, last, o.refusedStatus)
 	}
 	return err
 }
 
-// dialFor opens n connections that will send w. Rounds differ in the keys they
-// ask for, products of one round do not.
+// dialFor opens n connections that will send w. The random keys depend on the round, but not on the
+// product.
 func (t *target) dialFor(ctx context.Context, w workload, n, round int) (clients, error) {
 	cs, err := dialAll(ctx, t.addrs(), n)
 	if err != nil {
 		return nil, err
 	}
-	cs.prepare(w.cycle, w.first != nil, t.setUp.ValueSize, func(i int) picker {
+	cs.prepare(w.cycle, w.first != nil, t.setup.ValueSize, func(i int) picker {
 		switch w.keys {
 		case fresh:
 			return countUp(&t.lastKey, ^uint64(0))
@@ -143,7 +142,7 @@ func (t *target) dialFor(ctx context.Context, w workload, n, round int) (clients
 	})
 	if w.first != nil {
 		for i, c := range cs {
-			if err := c.once(*w.first, uint64(i), t.setUp.ValueSize); err != nil {
+			if err := c.once(*w.first, uint64(i), t.setup.ValueSize); err != nil {
 				cs.close()
 				return nil, err
 			}
@@ -152,14 +151,14 @@ func (t *target) dialFor(ctx context.Context, w workload, n, round int) (clients
 	return cs, nil
 }
 
-// pace is how long a load lasts.
-type pace struct {
+// timing is the number and length of the rounds of a measurement.
+type timing struct {
 	rounds           int
 	warmUp, duration time.Duration
 }
 
-// load drives w over n connections and measures t under it.
-func (t *target) load(ctx context.Context, w workload, n int, p pace, round int) (loadSample, error) {
+// load sends w over n connections and measures t.
+func (t *target) load(ctx context.Context, w workload, n int, p timing, round int) (loadSample, error) {
 	cs, err := t.dialFor(ctx, w, n, round)
 	if err != nil {
 		return loadSample{}, err
@@ -171,30 +170,30 @@ func (t *target) load(ctx context.Context, w workload, n int, p pace, round int)
 	}
 	s := newLoadSample(out, used)
 	s.Workload, s.Connections = w.name, n
-	s.turn = turn{t.product.name, round}
-	s.setUp = t.setUp
+	s.sampleID = sampleID{t.product.name, round}
+	s.setup = t.setup
 	s.Memory, err = t.memory()
 	return s, err
 }
 
-// drive runs cs at pace p and returns what they saw and what it took.
-func (t *target) drive(ctx context.Context, cs clients, p pace) (out outcome, used meter, err error) {
+// drive warms up, then runs one round, and returns its totals and the CPU time used.
+func (t *target) drive(ctx context.Context, cs clients, p timing) (out outcome, used cpuTimes, err error) {
 	if _, err := cs.run(ctx, time.Now().Add(p.warmUp)); err != nil {
 		return out, used, err
 	}
-	before, err := t.meter()
+	before, err := t.cpuTimes()
 	if err != nil {
 		return out, used, err
 	}
 	if out, err = cs.run(ctx, time.Now().Add(p.duration)); err != nil {
 		return out, used, err
 	}
-	after, err := t.meter()
+	after, err := t.cpuTimes()
 	return out, after.since(before), err
 }
 
-// newLoadSample reckons the figures of an outcome and the CPU time it took.
-func newLoadSample(o outcome, used meter) loadSample {
+// newLoadSample computes a sample from the results of drive.
+func newLoadSample(o outcome, used cpuTimes) loadSample {
 	return loadSample{
 		Requests:  o.latency.total,
 		Refused:   o.refused,
@@ -205,3 +204,47 @@ func newLoadSample(o outcome, used meter) loadSample {
 }
 
 func microseconds(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+
+// runLoad measures all products under w.
+func (s *session) runLoad(ctx context.Context, w workload) error {
+	for _, u := range s.setups(w) {
+		products := s.stores()
+		if w.main && u.Members == s.base().Members && u.Groups == s.base().Groups {
+			products = s.products // with the floor, which costs the same in all other cases
+		}
+		if len(products) == 0 {
+			return nil
+		}
+		err := s.withTargets(ctx, products, u, func(targets []*target) error {
+			for _, t := range targets {
+				if err := t.fill(ctx, presetKeys); err != nil {
+					return err
+				}
+			}
+			for _, n := range s.connectionsFor(u) {
+				if err := s.runLoadOver(ctx, targets, w, n); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runLoadOver measures targets under w over n connections.
+func (s *session) runLoadOver(ctx context.Context, targets []*target, w workload, n int) error {
+	u := targets[0].setup
+	p := s.timing(w.main && u == s.base() && n <= usualConnections)
+	what := fmt.Sprintf("%s, %d connections, %d bytes, members %d, groups %d", w.name, n, u.ValueSize, u.Members, u.Groups)
+	return alternate(s, what, p.rounds, targets, func(t *target, round int) error {
+		sample, err := t.load(ctx, w, n, p, round)
+		if err != nil {
+			return err
+		}
+		return record(s, &s.found.loads, "load", sample)
+	})
+}

@@ -26,8 +26,8 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the program without its globals. Servers it has started are gone and
-// their data is removed when it returns.
+// run runs the program and returns its exit status. Before it returns, it stops all servers and
+// deletes their data.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 && args[0] == floorCommand {
 		return status(serveFloor(ctx, args[1:], stderr), stderr)
@@ -69,7 +69,7 @@ func measure(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	}
 	err = s.runAll(ctx)
 	if cause := context.Cause(ctx); cause != nil {
-		err = cause // what failed, failed because of it
+		err = cause // the cancellation caused any other error
 	}
 	if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
 		return err

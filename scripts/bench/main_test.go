@@ -102,8 +102,7 @@ func TestEtcdIsMeasured(t *testing.T) {
 	}
 }
 
-// TestStopsWhenTold cancels a long measurement and sees that the server ends
-// with it.
+// TestStopsWhenTold cancels a long measurement and checks that the server exits.
 func TestStopsWhenTold(t *testing.T) {
 	needProc(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -128,7 +127,7 @@ func TestStopsWhenTold(t *testing.T) {
 		}
 		pids <- c.Members[0].Pid()
 		close(began)
-		_, err = (&target{cluster: c}).load(ctx, workloads()[0], 2, o.pace(true), 0)
+		_, err = (&target{cluster: c}).load(ctx, workloads()[0], 2, o.timing(true), 0)
 		ended <- errors.Join(err, c.remove())
 	}()
 	<-began

@@ -19,8 +19,8 @@ type options struct {
 	workloads      []string
 	connections    []int
 	valueSizes     []int         // bytes
-	rounds         int           // 0 = as many as a workload is worth
-	duration       time.Duration // 0 = as long as a workload is worth
+	rounds         int           // 0 = the workload's default
+	duration       time.Duration // 0 = the workload's default
 	warmUp         time.Duration
 	members        []int
 	groups         []int
@@ -28,14 +28,14 @@ type options struct {
 	scaleKeys      []int
 	startKeys      []int
 	startValueSize int // bytes
-	etcdKeys       int // more are not put into etcd
+	etcdKeys       int // etcd is left out of measurements with more keys
 	dir            string
-	args           []string // as they were given
+	args           []string // the command line, for the report
 	json, write    bool
 	timeout        time.Duration
 }
 
-// defaultOptions are measured if no flag says otherwise.
+// defaultOptions returns the defaults of the flags that take lists.
 func defaultOptions() options {
 	return options{
 		workloads:   measurementNames(),
@@ -63,8 +63,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 		fs.Func(name, usage+" (default "+joined(*into)+")", numbers(into))
 	}
 	list("connections", &o.connections, "a comma-separated `list` of connection counts")
-	// Of the next three the first is what everything is measured with; with the
-	// others only what depends on them.
+	// In the next three lists, the first value is used for all workloads. The other values are used
+	// only for the workloads that depend on them.
 	list("value-size", &o.valueSizes, "a comma-separated `list` of the sizes of values, bytes: everything with the first, PUT and GET with the others")
 	list("members", &o.members, "a comma-separated `list` of the sizes of clusters, 1 or 3: everything with the first, PUT, GET and both mixed with the others")
 	list("groups", &o.groups, "a comma-separated `list` of witan's numbers of key groups, used likewise")
@@ -92,7 +92,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	return o, o.validate()
 }
 
-// defaultServers are measured unless --servers names others.
+// defaultServers returns the default of --servers.
 func defaultServers(against string) []string {
 	if against != "" {
 		return []string{otherName, witanName}
@@ -100,7 +100,7 @@ func defaultServers(against string) []string {
 	return []string{etcdName, witanName, floorName}
 }
 
-// validate returns all that is wrong with the flags.
+// validate returns all errors in the flags.
 func (o options) validate() error {
 	var errs []error
 	check := func(ok bool, format string, args ...any) {
@@ -138,9 +138,10 @@ func (o options) validate() error {
 	return errors.Join(errs...)
 }
 
-// pace is how thoroughly something is measured; main is what targets depend on.
-func (o options) pace(main bool) pace {
-	p := pace{rounds: 3, warmUp: o.warmUp, duration: time.Second}
+// timing returns the rounds of a measurement. main selects more and longer ones, for the measurements
+// that have a performance target.
+func (o options) timing(main bool) timing {
+	p := timing{rounds: 3, warmUp: o.warmUp, duration: time.Second}
 	if main {
 		p.rounds, p.duration = 5, 2*time.Second
 	}
@@ -153,15 +154,15 @@ func (o options) pace(main bool) pace {
 	return p
 }
 
-// base is the set-up that everything is measured with.
-func (o options) base() setUp {
-	return setUp{Members: o.members[0], Groups: o.groups[0], ValueSize: o.valueSizes[0]}
+// base returns the setup that is used for all workloads.
+func (o options) base() setup {
+	return setup{Members: o.members[0], Groups: o.groups[0], ValueSize: o.valueSizes[0]}
 }
 
-// setUps are those that w is measured with, the base first.
-func (o options) setUps(w workload) []setUp {
-	list := []setUp{o.base()}
-	add := func(more []int, change func(*setUp, int)) {
+// setups returns the setups for w, starting with the base.
+func (o options) setups(w workload) []setup {
+	list := []setup{o.base()}
+	add := func(more []int, change func(*setup, int)) {
 		for _, n := range more[1:] {
 			s := o.base()
 			change(&s, n)
@@ -169,23 +170,23 @@ func (o options) setUps(w workload) []setUp {
 		}
 	}
 	if w.sized {
-		add(o.valueSizes, func(s *setUp, n int) { s.ValueSize = n })
+		add(o.valueSizes, func(s *setup, n int) { s.ValueSize = n })
 	}
 	if w.wide {
-		add(o.members, func(s *setUp, n int) { s.Members = n })
-		add(o.groups, func(s *setUp, n int) { s.Groups = n })
+		add(o.members, func(s *setup, n int) { s.Members = n })
+		add(o.groups, func(s *setup, n int) { s.Groups = n })
 	}
 	return list
 }
 
-// The connections and watchers that comparisons are made with.
+// The numbers of connections and watchers for measurements that use only one number.
 const (
 	usualConnections = 64
 	usualWatchers    = 2000
 )
 
-// connectionsFor are those that a set-up is measured with: all with the base.
-func (o options) connectionsFor(s setUp) []int {
+// connectionsFor returns the numbers of connections for a setup: all for the base, otherwise one.
+func (o options) connectionsFor(s setup) []int {
 	if s == o.base() {
 		return o.connections
 	}
@@ -225,7 +226,7 @@ func numbers(into *[]int) func(string) error {
 	}
 }
 
-// joined is a list as numbers reads it.
+// joined formats a list with commas.
 func joined(list []int) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(list), "[]"), " ", ",")
 }

@@ -13,10 +13,10 @@ import (
 // clockTick is the unit of CPU times in /proc, the same on all of Linux.
 const clockTick = 10 * time.Millisecond
 
-// memory is what a process has of its own and maps from files, bytes.
+// memory is the resident memory of a process, in bytes.
 type memory struct {
 	RSS  int64 `json:"rss"`
-	Anon int64 `json:"anon"` // the part of RSS that is not pages of files
+	Anon int64 `json:"anon"` // the part of RSS that is not backed by files
 }
 
 // processCPU returns the user and system time that a process has used.
@@ -31,7 +31,7 @@ func processCPU(pid int) (time.Duration, error) {
 func parseProcessCPU(stat []byte) (time.Duration, error) {
 	// The second field is the name in parentheses, which may hold anything.
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	const user, system = 14 - 3, 15 - 3 // as proc(5) numbers them, less the two before
+	const user, system = 14 - 3, 15 - 3 // proc(5) numbers them 14 and 15; fields starts at number 3
 	if len(fields) <= system {
 		return 0, errors.New("stat of a process is too short")
 	}
@@ -80,8 +80,8 @@ func parseProcessMemory(status string) (m memory, err error) {
 
 // machineTimes are CPU times of the whole machine since it started.
 type machineTimes struct {
-	busy   time.Duration // used by anybody
-	stolen time.Duration // withheld by the host it runs on
+	busy   time.Duration // used by any process
+	stolen time.Duration // steal time
 }
 
 func machineCPU() (machineTimes, error) {

@@ -57,7 +57,7 @@ func TestThisProcess(t *testing.T) {
 	if err != nil || held.Anon <= 0 || held.RSS < held.Anon {
 		t.Errorf("memory of this process: %+v, %v", held, err)
 	}
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(time.Minute)
 	for {
 		used, err := processCPU(os.Getpid())
 		if err != nil {

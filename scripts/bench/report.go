@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// What --write writes, and the page beside it that people write.
+// The page that --write generates, and the hand-written page that it links to.
 const (
 	reportFile = "docs/performance.md"
 	notesFile  = "performance-notes.md"
 )
 
-// report shows what was found.
+// report formats the results of a run.
 type report struct {
 	options options
 	host    host
 	found   samples
 }
 
-// text prints everything for people.
+// text prints the report as plain text.
 func (r report) text(w io.Writer) error {
 	for _, line := range r.facts() {
 		fmt.Fprintf(w, "%-12s %s\n", line[0], line[1])
@@ -37,7 +37,7 @@ func (r report) text(w io.Writer) error {
 	return nil
 }
 
-// facts are the circumstances of the run.
+// facts returns the conditions of the run as pairs of name and value.
 func (r report) facts() [][2]string {
 	h := r.host
 	facts := [][2]string{
@@ -61,7 +61,7 @@ func (r report) facts() [][2]string {
 	return facts
 }
 
-// costs returns those of all samples that have them.
+// costs returns the CPU usage of all samples that record it.
 func (r report) costs() (list []costs) {
 	for _, s := range r.found.loads {
 		list = append(list, s.costs)
@@ -78,7 +78,7 @@ func (r report) costs() (list []costs) {
 	return list
 }
 
-// noise says what else ran on the machine.
+// noise describes the unrelated load on the machine.
 func (r report) noise() string {
 	others := spreadOf(each(r.costs(), func(c costs) float64 { return c.Others }))
 	stolen := spreadOf(each(r.costs(), func(c costs) float64 { return c.Stolen }))
@@ -86,7 +86,7 @@ func (r report) noise() string {
 		" and its host withheld " + withRange(stolen, percent) + " while it measured"
 }
 
-// filter returns the elements of list that keep says yes to.
+// filter returns the elements of list for which keep is true.
 func filter[T any](list []T, keep func(T) bool) []T {
 	var kept []T
 	for _, e := range list {
@@ -97,7 +97,7 @@ func filter[T any](list []T, keep func(T) bool) []T {
 	return kept
 }
 
-// each returns one figure of every element.
+// each applies figure to every element.
 func each[T any](list []T, figure func(T) float64) []float64 {
 	figures := make([]float64, len(list))
 	for i, e := range list {
@@ -138,7 +138,7 @@ func (r report) writeFile(path string) error {
 	return os.WriteFile(path, b.Bytes(), 0o644)
 }
 
-// command is how to get the same tables again.
+// command returns the command line that repeats this run.
 func (r report) command() string {
 	return strings.Join(append([]string{"go run ./scripts/bench"}, r.options.args...), " ")
 }

@@ -18,8 +18,8 @@ func TestFormats(t *testing.T) {
 		{whole(1000), "1,000"},
 		{whole(1234567.8), "1,234,568"},
 		{whole(math.NaN()), "–"},
-		{figures(1)(53.24), "53.2"},
-		{figures(2)(math.Inf(1)), "–"},
+		{decimals(1)(53.24), "53.2"},
+		{decimals(2)(math.Inf(1)), "–"},
 		{percent(0.256), "26 %"},
 		{mebibytes(30 << 20), "30"},
 		{withRange(spread{2, 1, 3}, whole), "2 (1–3)"},
@@ -35,7 +35,7 @@ func TestFormats(t *testing.T) {
 
 func TestPage(t *testing.T) {
 	sample := func(server string, rate, cpu float64) loadSample {
-		return loadSample{Workload: "put", Connections: 64, setUp: setUp{1, 1, 64}, turn: turn{Server: server}, Rate: rate,
+		return loadSample{Workload: "put", Connections: 64, setup: setup{1, 1, 64}, sampleID: sampleID{Server: server}, Rate: rate,
 			costs: costs{CPU: cpu, Others: 0.1, Stolen: 0.3}, latencies: latencies{P50: 100, P99: 200, P999: 300},
 			Memory: memory{RSS: 30 << 20}}
 	}
@@ -54,9 +54,9 @@ func TestPage(t *testing.T) {
 				sample(etcdName, 900, 40), sample(witanName, 1800, 28),
 			},
 			starts: []startSample{
-				{Workload: startEmpty, turn: turn{Server: etcdName}, Write: 400, Read: 410},
-				{Workload: startEmpty, turn: turn{Server: witanName}, Write: 200, Read: 205},
-				{Workload: startLoaded, Keys: 20, turn: turn{Server: witanName}, Write: 300, Read: 305},
+				{Workload: startEmpty, sampleID: sampleID{Server: etcdName}, Write: 400, Read: 410},
+				{Workload: startEmpty, sampleID: sampleID{Server: witanName}, Write: 200, Read: 205},
+				{Workload: startLoaded, Keys: 20, sampleID: sampleID{Server: witanName}, Write: 300, Read: 305},
 			},
 		},
 	}

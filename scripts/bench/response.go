@@ -8,26 +8,25 @@ import (
 	"strconv"
 )
 
-// maxHeader is the longest answer head that is read, bytes.
+// maxHeader is the maximum size of a response's status line and headers, in bytes.
 const maxHeader = 16 << 10
 
-// responses reads the answers to GET, PUT, POST and DELETE requests from one
-// HTTP/1.1 connection. It finds status and end of each and drops the rest:
-// the client shares the machine with the server it measures.
-type responses struct {
+// responseReader reads HTTP/1.1 responses from one connection. It parses only the status and the length,
+// to save CPU: the client shares the machine with the server. HEAD is not supported.
+type responseReader struct {
 	from io.Reader
 	buf  []byte // buf[pos:end] is read and not yet used
 	pos  int
 	end  int
 
-	// Of an answer that is read event by event:
+	// State of nextEvent.
 	inChunk bool   // the end of a chunk has not been read yet
 	left    int64  // bytes of that chunk that were not read
 	event   []byte // the event read last
 }
 
-func newResponses(from io.Reader) *responses {
-	return &responses{from: from, buf: make([]byte, maxHeader)}
+func newResponseReader(from io.Reader) *responseReader {
+	return &responseReader{from: from, buf: make([]byte, maxHeader)}
 }
 
 var (
@@ -40,7 +39,7 @@ var (
 )
 
 // next reads one answer to its end and returns its status.
-func (r *responses) next() (status int, err error) {
+func (r *responseReader) next() (status int, err error) {
 	head, err := r.head()
 	if err != nil {
 		return 0, err
@@ -65,9 +64,8 @@ func (r *responses) next() (status int, err error) {
 	return 0, errLength
 }
 
-// open reads the head of an answer whose body comes little by little, which
-// nextEvent and drain read.
-func (r *responses) open() error {
+// open reads the headers of a watch response. nextEvent and drain read its body.
+func (r *responseReader) open() error {
 	head, err := r.head()
 	if err != nil {
 		return err
@@ -83,9 +81,9 @@ func (r *responses) open() error {
 	return nil
 }
 
-// nextEvent returns the next line of the answer, with its end. It is valid
-// until the next read.
-func (r *responses) nextEvent() ([]byte, error) {
+// nextEvent returns the next line of the body, including the newline. It is valid until the next
+// read.
+func (r *responseReader) nextEvent() ([]byte, error) {
 	r.event = r.event[:0]
 	for {
 		if err := r.enterChunk(); err != nil {
@@ -110,8 +108,8 @@ func (r *responses) nextEvent() ([]byte, error) {
 	}
 }
 
-// enterChunk goes on to the next chunk if nothing is left of the one before.
-func (r *responses) enterChunk() error {
+// enterChunk advances to the next chunk if the current one is used up.
+func (r *responseReader) enterChunk() error {
 	if r.left > 0 {
 		return nil
 	}
@@ -132,8 +130,8 @@ func (r *responses) enterChunk() error {
 	return nil
 }
 
-// drain reads an answer that was opened to its end.
-func (r *responses) drain() error {
+// drain discards the rest of a response that open has started.
+func (r *responseReader) drain() error {
 	if r.inChunk {
 		if err := errors.Join(r.skip(r.left), r.chunkEnd()); err != nil {
 			return err
@@ -144,7 +142,7 @@ func (r *responses) drain() error {
 
 // head returns the status line and the headers with their line ends. They
 // are valid until the next read.
-func (r *responses) head() ([]byte, error) {
+func (r *responseReader) head() ([]byte, error) {
 	searched := 0
 	for {
 		unread := r.buf[r.pos:r.end]
@@ -163,9 +161,9 @@ func (r *responses) head() ([]byte, error) {
 	}
 }
 
-// fill reads once. What is unread moves to the front if there is no room
-// behind it.
-func (r *responses) fill() error {
+// fill reads once from the connection. If the buffer is full, it first moves the unread bytes to
+// the front.
+func (r *responseReader) fill() error {
 	if r.pos == r.end {
 		r.pos, r.end = 0, 0
 	}
@@ -179,7 +177,7 @@ func (r *responses) fill() error {
 	n, err := r.from.Read(r.buf[r.end:])
 	r.end += n
 	if n > 0 {
-		return nil // an error will come again
+		return nil // the next read repeats any error
 	}
 	if err == nil {
 		err = io.ErrNoProgress
@@ -188,7 +186,7 @@ func (r *responses) fill() error {
 }
 
 // skip drops n bytes.
-func (r *responses) skip(n int64) error {
+func (r *responseReader) skip(n int64) error {
 	for {
 		have := min(n, int64(r.end-r.pos))
 		r.pos += int(have)
@@ -202,7 +200,7 @@ func (r *responses) skip(n int64) error {
 	}
 }
 
-func (r *responses) fillBody() error {
+func (r *responseReader) fillBody() error {
 	err := r.fill()
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -211,7 +209,7 @@ func (r *responses) fillBody() error {
 }
 
 // skipChunks drops a chunked body. Trailers are not expected.
-func (r *responses) skipChunks() error {
+func (r *responseReader) skipChunks() error {
 	for {
 		n, err := r.chunkSize()
 		if err != nil {
@@ -226,7 +224,7 @@ func (r *responses) skipChunks() error {
 	}
 }
 
-func (r *responses) chunkSize() (int64, error) {
+func (r *responseReader) chunkSize() (int64, error) {
 	line, err := r.line()
 	if err != nil {
 		return 0, err
@@ -239,7 +237,7 @@ func (r *responses) chunkSize() (int64, error) {
 	return n, nil
 }
 
-func (r *responses) chunkEnd() error {
+func (r *responseReader) chunkEnd() error {
 	end, err := r.line()
 	if err == nil && len(end) > 0 {
 		err = fmt.Errorf("%w: it ends with %q", errChunk, end)
@@ -248,7 +246,7 @@ func (r *responses) chunkEnd() error {
 }
 
 // line returns a line without its end. It is valid until the next read.
-func (r *responses) line() ([]byte, error) {
+func (r *responseReader) line() ([]byte, error) {
 	for {
 		unread := r.buf[r.pos:r.end]
 		if i := bytes.Index(unread, []byte("\r\n")); i >= 0 {
@@ -282,8 +280,7 @@ func isChunked(head []byte) bool {
 	return bytes.EqualFold(coding, []byte("chunked"))
 }
 
-// modifiedIndex returns the index of an event: that of its node, which comes
-// first.
+// modifiedIndex returns the first modifiedIndex in an event, which is that of its node.
 func modifiedIndex(event []byte) (uint64, error) {
 	_, after, ok := bytes.Cut(event, []byte(`"modifiedIndex":`))
 	digits := 0
@@ -309,7 +306,7 @@ func headerValue(head []byte, name string) (value []byte, ok bool) {
 	return nil, false
 }
 
-// equalLower says whether text is lower but for the case of ASCII letters.
+// equalLower reports whether text, with its ASCII letters in lower case, equals lower.
 func equalLower(text []byte, lower string) bool {
 	for i, c := range text {
 		if 'A' <= c && c <= 'Z' {

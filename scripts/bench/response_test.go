@@ -38,7 +38,7 @@ func TestResponses(t *testing.T) {
 		{"status of letters", "HTTP/1.1 2x0 OK\r\n\r\n", nil, errHeader},
 		{"endless head", "HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 2*maxHeader), nil, errHeader},
 	}
-	// The wire comes in pieces of any size.
+	// Reads may return any number of bytes.
 	pieces := map[string]func(io.Reader) io.Reader{
 		"at once":             func(r io.Reader) io.Reader { return r },
 		"halves":              iotest.HalfReader,
@@ -48,7 +48,7 @@ func TestResponses(t *testing.T) {
 	for _, tt := range tests {
 		for name, split := range pieces {
 			t.Run(tt.name+"/"+name, func(t *testing.T) {
-				r := newResponses(split(strings.NewReader(tt.wire)))
+				r := newResponseReader(split(strings.NewReader(tt.wire)))
 				for i, want := range tt.statuses {
 					if got, err := r.next(); got != want || err != nil {
 						t.Fatalf("answer %d: got %d, %v, want %d", i, got, err, want)
@@ -64,7 +64,7 @@ func TestResponses(t *testing.T) {
 
 func TestResponsesDoNotAllocate(t *testing.T) {
 	wire := strings.Repeat(sized, 1000)
-	r := newResponses(strings.NewReader(wire))
+	r := newResponseReader(strings.NewReader(wire))
 	if n := testing.AllocsPerRun(900, func() {
 		if _, err := r.next(); err != nil {
 			t.Fatal(err)
@@ -101,7 +101,7 @@ func TestEvents(t *testing.T) {
 	for _, tt := range tests {
 		for name, split := range pieces {
 			t.Run(tt.name+"/"+name, func(t *testing.T) {
-				r := &responses{from: split(strings.NewReader(head + tt.body)), buf: make([]byte, watcherBuffer)}
+				r := &responseReader{from: split(strings.NewReader(head + tt.body)), buf: make([]byte, watcherBuffer)}
 				if err := r.open(); err != nil {
 					t.Fatal(err)
 				}
@@ -125,7 +125,7 @@ func TestEventsOneAfterTheOther(t *testing.T) {
 		once = head + "4\r\none\n\r\n0\r\n\r\n"
 		more = head + "8\r\none\ntwo\n\r\n3\r\nxxx\r\n0\r\n\r\n"
 	)
-	r := newResponses(iotest.OneByteReader(strings.NewReader(once + more + once + sized)))
+	r := newResponseReader(iotest.OneByteReader(strings.NewReader(once + more + once + sized)))
 	for range 3 {
 		if err := r.open(); err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
-// The names of what is measured.
+// Names of the products.
 const (
 	etcdName  = "etcd"
 	witanName = "witan"
@@ -25,7 +25,7 @@ type product struct {
 	binary string
 }
 
-// productsOf returns what o asks for, in the order of their turns.
+// productsOf finds the binaries of --servers.
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
@@ -56,12 +56,12 @@ func productsOf(o options) ([]product, error) {
 type cluster struct {
 	*procs.Cluster
 	product product
-	setUp   setUp
+	setup   setup
 	dir     string
 }
 
 // newCluster prepares a cluster with its data below dir, but does not start it.
-func newCluster(p product, s setUp, dir string) (*cluster, error) {
+func newCluster(p product, s setup, dir string) (*cluster, error) {
 	dir, err := os.MkdirTemp(dir, p.name+"-")
 	if err != nil {
 		return nil, err
@@ -78,11 +78,11 @@ func newCluster(p product, s setUp, dir string) (*cluster, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &cluster{Cluster: c, product: p, setUp: s, dir: dir}, nil
+	return &cluster{Cluster: c, product: p, setup: s, dir: dir}, nil
 }
 
 // startReady starts a fresh cluster and waits until it serves.
-func startReady(ctx context.Context, p product, s setUp, dir string) (*cluster, error) {
+func startReady(ctx context.Context, p product, s setup, dir string) (*cluster, error) {
 	c, err := newCluster(p, s, dir)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func startReady(ctx context.Context, p product, s setUp, dir string) (*cluster, 
 	return c, nil
 }
 
-// addrs returns where clients connect.
+// addrs returns the client addresses of the members.
 func (c *cluster) addrs() []string {
 	var list []string
 	for _, m := range c.Members {

@@ -12,7 +12,7 @@ import (
 // startSample is one start of a cluster, with empty directories or after kill -9.
 type startSample struct {
 	Workload string `json:"workload"`
-	turn
+	sampleID
 	Keys      int     `json:"keys"`
 	ValueSize int     `json:"value_size"`
 	Round     int     `json:"round"`
@@ -21,19 +21,20 @@ type startSample struct {
 	Memory    memory  `json:"memory"`         // a second after both
 }
 
-// settle is the pause after which a started or loaded server is asked for its
-// memory.
-const settle = time.Second
+// settleTime is the pause before the memory of a server is read.
+const settleTime = time.Second
 
-// retryPause lies between two attempts to reach a server that starts. It is
-// the resolution of start times.
+// retryPause is the time between two attempts to reach a starting server, and so the resolution of
+// start times.
 const retryPause = time.Millisecond
 
-func quorumRead() shape { return shape{method: "GET", path: keyPath + "?quorum=true"} }
+func quorumRead() requestTemplate {
+	return requestTemplate{method: "GET", path: keyPath + "?quorum=true"}
+}
 
 // firstAnswer repeats the request s for key 0 until m answers it, and returns the time of the
 // answer. For a GET, 404 counts as an answer.
-func (c *cluster) firstAnswer(ctx context.Context, m *procs.Member, s shape) (time.Time, error) {
+func (c *cluster) firstAnswer(ctx context.Context, m *procs.Member, s requestTemplate) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	err := m.Await(ctx, retryPause, func(ctx context.Context) error {
@@ -50,7 +51,7 @@ func (c *cluster) firstAnswer(ctx context.Context, m *procs.Member, s shape) (ti
 }
 
 // sendOnce sends one request over a connection of its own.
-func sendOnce(ctx context.Context, addr string, s shape) (status int, err error) {
+func sendOnce(ctx context.Context, addr string, s requestTemplate) (status int, err error) {
 	c, err := dial(ctx, addr)
 	if err != nil {
 		return 0, err
@@ -82,7 +83,7 @@ func (c *cluster) timedStart(ctx context.Context) (s startSample, err error) {
 	s.Server = c.product.name
 	s.Write = microseconds(written.Sub(started)) / 1000
 	s.Read = microseconds(read.Sub(started)) / 1000
-	if err := pause(ctx, settle); err != nil {
+	if err := pause(ctx, settleTime); err != nil {
 		return s, err
 	}
 	s.Memory, err = c.memory()
@@ -97,4 +98,72 @@ func pause(ctx context.Context, d time.Duration) error {
 	case <-time.After(d):
 		return nil
 	}
+}
+
+// runStartEmpty times the start of members without data.
+func (s *session) runStartEmpty(ctx context.Context) error {
+	rounds := s.timing(false).rounds
+	for round := range rounds {
+		for _, p := range s.stores() {
+			s.logf("%s of %s, round %d of %d", startEmpty, p.name, round+1, rounds)
+			c, err := newCluster(p, s.base(), s.dir)
+			if err != nil {
+				return err
+			}
+			sample, err := c.timedStart(ctx)
+			if err := errors.Join(err, c.remove()); err != nil {
+				return err
+			}
+			sample.Workload, sample.Round = startEmpty, round
+			if err := record(s, &s.found.starts, "start", sample); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// runStartLoaded times the start of members with data, after kill -9.
+func (s *session) runStartLoaded(ctx context.Context) error {
+	for _, keys := range s.startKeys {
+		for _, p := range s.stores() {
+			if !s.canFill(p, keys) {
+				continue
+			}
+			if err := s.startFull(ctx, p, keys); err != nil {
+				return fmt.Errorf("%s: %w", p.name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// startFull fills a cluster of p and times several restarts after kill -9. No other product runs
+// meanwhile.
+func (s *session) startFull(ctx context.Context, p product, keys int) error {
+	u := s.base()
+	u.ValueSize = s.startValueSize
+	return s.withTargets(ctx, []product{p}, u, func(targets []*target) error {
+		t := targets[0]
+		s.logf("%s of %s, %d keys", startLoaded, p.name, keys)
+		if err := t.fill(ctx, uint64(keys)); err != nil {
+			return err
+		}
+		if err := s.measureMemory(ctx, t, keys); err != nil {
+			return err
+		}
+		return alternate(s, fmt.Sprintf("%s of %s, %d keys", startLoaded, p.name, keys), s.timing(false).rounds, targets,
+			func(t *target, round int) error {
+				if err := t.Kill(); err != nil {
+					return err
+				}
+				sample, err := t.timedStart(ctx)
+				if err != nil {
+					return err
+				}
+				sample.Workload, sample.Round = startLoaded, round
+				sample.Keys, sample.ValueSize = keys, t.setup.ValueSize
+				return record(s, &s.found.starts, "start", sample)
+			})
+	})
 }

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// spread is what several rounds of one measurement said.
+// spread summarizes the rounds of one measurement.
 type spread struct {
 	Median float64 `json:"median"`
 	Min    float64 `json:"min"`
 	Max    float64 `json:"max"`
 }
 
-// spreadOf returns the spread of values; of none, all three are NaN.
+// spreadOf returns the spread of values. Without values, all fields are NaN.
 func spreadOf(values []float64) spread {
 	if len(values) == 0 {
 		return spread{math.NaN(), math.NaN(), math.NaN()}
@@ -26,9 +26,8 @@ func spreadOf(values []float64) spread {
 	return spread{Median: median, Min: sorted[0], Max: sorted[len(sorted)-1]}
 }
 
-// ratioOf returns how a compares to b: the ratio of the medians, with the
-// lowest and highest ratio of a round. Values of one round stand at the same
-// place in a and b, which are equally long.
+// ratioOf returns the ratio of the medians of a and b, with the lowest and highest ratio within a
+// round. a[i] and b[i] belong to round i.
 func ratioOf(a, b []float64) spread {
 	rounds := make([]float64, min(len(a), len(b)))
 	for i := range rounds {

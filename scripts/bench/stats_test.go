@@ -128,7 +128,7 @@ func TestNewLoadSample(t *testing.T) {
 	for range 1000 {
 		o.latency.add(100 * time.Microsecond)
 	}
-	used := meter{servers: 50 * time.Millisecond, client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
+	used := cpuTimes{servers: 50 * time.Millisecond, client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
 	s := newLoadSample(o, used)
 	if s.Rate != 500 || s.CPU != 50 || s.ClientCPU != 10 || s.Requests != 1000 || s.Refused != 3 {
 		t.Errorf("got %+v", s)

@@ -18,7 +18,7 @@ type table struct {
 
 func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
-// text prints the table for people.
+// text prints the table as plain text.
 func (t *table) text(w io.Writer) error {
 	fmt.Fprintf(w, "\n%s\n", strings.ReplaceAll(t.title, "`", ""))
 	tabs := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
@@ -28,7 +28,7 @@ func (t *table) text(w io.Writer) error {
 	return tabs.Flush()
 }
 
-// markdown prints the table for a page.
+// markdown prints the table as Markdown.
 func (t *table) markdown(w io.Writer) {
 	fmt.Fprintf(w, "\n### %s\n\n", t.title)
 	line := func(row []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(row, " | ")) }
@@ -68,7 +68,7 @@ func withRange(s spread, format func(float64) string) string {
 	return fmt.Sprintf("%s (%s–%s)", format(s.Median), format(s.Min), format(s.Max))
 }
 
-// whole shows a figure without decimals, in groups of three digits.
+// whole formats a number without decimals and with thousands separators.
 func whole(v float64) string {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return "–"
@@ -80,25 +80,25 @@ func whole(v float64) string {
 	return digits
 }
 
-// figures returns a format with so many decimals.
-func figures(decimals int) func(float64) string {
+// decimals returns a formatter with the given number of decimals.
+func decimals(n int) func(float64) string {
 	return func(v float64) string {
 		if math.IsNaN(v) || math.IsInf(v, 0) {
 			return "–"
 		}
-		return strconv.FormatFloat(v, 'f', decimals, 64)
+		return strconv.FormatFloat(v, 'f', n, 64)
 	}
 }
 
-func ratio(v float64) string { return figures(2)(v) }
+func ratio(v float64) string { return decimals(2)(v) }
 
-func percent(v float64) string { return figures(0)(100*v) + " %" }
+func percent(v float64) string { return decimals(0)(100*v) + " %" }
 
-func kibibytes(bytes float64) string { return figures(1)(bytes / (1 << 10)) }
-func mebibytes(bytes float64) string { return figures(0)(bytes / (1 << 20)) }
+func kibibytes(bytes float64) string { return decimals(1)(bytes / (1 << 10)) }
+func mebibytes(bytes float64) string { return decimals(0)(bytes / (1 << 20)) }
 
 // Formats that name their unit.
 func inKibibytes(bytes float64) string { return kibibytes(bytes) + " KiB" }
 func inMebibytes(bytes float64) string { return mebibytes(bytes) + " MiB" }
 func inMilliseconds(v float64) string  { return whole(v) + " ms" }
-func inPercent(v float64) string       { return figures(1)(v) + " %" }
+func inPercent(v float64) string       { return decimals(1)(v) + " %" }

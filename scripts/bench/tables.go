@@ -4,8 +4,8 @@ import (
 	"fmt"
 )
 
-// figure is a column of a table of samples.
-type figure[T any] struct {
+// column is a column of a table of samples.
+type column[T any] struct {
 	name    string
 	of      func(T) float64
 	format  func(float64) string
@@ -13,12 +13,12 @@ type figure[T any] struct {
 	compare bool // show the ratio
 }
 
-// bases are what witan is compared with, those that were measured.
-func bases() []string { return []string{etcdName, otherName} }
+// baselines returns the servers that witan is compared with, if they were measured.
+func baselines() []string { return []string{etcdName, otherName} }
 
-// addSamples adds a row for each server that has samples in list, and the
-// ratios of witan to others. label stands before the servers.
-func addSamples[T interface{ server() string }](t *table, label []string, list []T, figures []figure[T]) {
+// addSamples adds a row for each server that has samples in list, and rows with the ratios of witan
+// to the baselines. label fills the first columns.
+func addSamples[T interface{ server() string }](t *table, label []string, list []T, columns []column[T]) {
 	of := func(server string) []T {
 		return filter(list, func(s T) bool { return s.server() == server })
 	}
@@ -26,19 +26,19 @@ func addSamples[T interface{ server() string }](t *table, label []string, list [
 	for _, server := range []string{etcdName, otherName, witanName, floorName} {
 		if mine := of(server); len(mine) > 0 {
 			cells := row(server)
-			for _, f := range figures {
+			for _, f := range columns {
 				cells = append(cells, f.show(spreadOf(each(mine, f.of)), f.format))
 			}
 			t.add(cells...)
 		}
 	}
-	for _, base := range bases() {
+	for _, base := range baselines() {
 		ours, theirs := of(witanName), of(base)
 		if len(ours) == 0 || len(theirs) == 0 {
 			continue
 		}
 		cells, any := row(witanName+"/"+base), false
-		for _, f := range figures {
+		for _, f := range columns {
 			cell := ""
 			if f.compare {
 				cell, any = f.show(ratioOf(each(ours, f.of), each(theirs, f.of)), ratio), true
@@ -52,19 +52,19 @@ func addSamples[T interface{ server() string }](t *table, label []string, list [
 }
 
 // header returns the names of columns.
-func header[T any](label []string, figures []figure[T]) []string {
+func header[T any](label []string, columns []column[T]) []string {
 	names := append(append([]string(nil), label...), "server")
-	for _, f := range figures {
+	for _, f := range columns {
 		names = append(names, f.name)
 	}
 	return names
 }
 
-// tables returns everything that was measured, but the targets.
+// tables returns all non-empty tables except the table of targets.
 func (r report) tables() []*table {
 	var list []*table
 	for _, w := range workloads() {
-		for _, u := range r.options.setUps(w) {
+		for _, u := range r.options.setups(w) {
 			list = append(list, r.loadTable(w, u))
 		}
 	}
@@ -80,52 +80,52 @@ func (r report) tables() []*table {
 	return filter(list, func(t *table) bool { return len(t.rows) > 0 })
 }
 
-// costFigures are columns that show costs.
-func costFigures[T any](of func(T) costs) []figure[T] {
-	return []figure[T]{
-		{"client CPU, µs", func(s T) float64 { return of(s).ClientCPU }, figures(1), onlyMedian, false},
+// costColumns are columns that show costs.
+func costColumns[T any](of func(T) costs) []column[T] {
+	return []column[T]{
+		{"client CPU, µs", func(s T) float64 { return of(s).ClientCPU }, decimals(1), onlyMedian, false},
 		{"others", func(s T) float64 { return of(s).Others }, percent, onlyMedian, false},
 		{"withheld", func(s T) float64 { return of(s).Stolen }, percent, onlyMedian, false},
 	}
 }
 
-// latencyFigures are columns that show latencies.
-func latencyFigures[T any](of func(T) latencies) []figure[T] {
-	return []figure[T]{
+// latencyColumns are columns that show latencies.
+func latencyColumns[T any](of func(T) latencies) []column[T] {
+	return []column[T]{
 		{"p50, µs", func(s T) float64 { return of(s).P50 }, whole, withRange, true},
 		{"p99, µs", func(s T) float64 { return of(s).P99 }, whole, onlyMedian, true},
 		{"p99.9, µs", func(s T) float64 { return of(s).P999 }, whole, onlyMedian, true},
 	}
 }
 
-func loadFigures() []figure[loadSample] {
-	list := []figure[loadSample]{
+func loadColumns() []column[loadSample] {
+	list := []column[loadSample]{
 		{"requests/s", loadRate, whole, withRange, true},
-		{"server CPU, µs", loadCPU, figures(1), withRange, true},
+		{"server CPU, µs", loadCPU, decimals(1), withRange, true},
 	}
-	list = append(list, latencyFigures(func(s loadSample) latencies { return s.latencies })...)
-	list = append(list, figure[loadSample]{"RSS, MiB", func(s loadSample) float64 { return float64(s.Memory.RSS) }, mebibytes, onlyMedian, true})
-	return append(list, costFigures(func(s loadSample) costs { return s.costs })...)
+	list = append(list, latencyColumns(func(s loadSample) latencies { return s.latencies })...)
+	list = append(list, column[loadSample]{"RSS, MiB", func(s loadSample) float64 { return float64(s.Memory.RSS) }, mebibytes, onlyMedian, true})
+	return append(list, costColumns(func(s loadSample) costs { return s.costs })...)
 }
 
 func loadRate(s loadSample) float64 { return s.Rate }
 func loadCPU(s loadSample) float64  { return s.CPU }
 
 // loadTable returns the table of w under u.
-func (r report) loadTable(w workload, u setUp) *table {
+func (r report) loadTable(w workload, u setup) *table {
 	label := []string{"connections"}
-	t := &table{title: "`" + w.name + "`: " + w.about + r.unlikeBase(u), header: header(label, loadFigures())}
+	t := &table{title: "`" + w.name + "`: " + w.about + r.unlikeBase(u), header: header(label, loadColumns())}
 	for _, n := range r.options.connectionsFor(u) {
 		list := filter(r.found.loads, func(s loadSample) bool {
-			return s.Workload == w.name && s.Connections == n && s.setUp == u
+			return s.Workload == w.name && s.Connections == n && s.setup == u
 		})
-		addSamples(t, []string{fmt.Sprint(n)}, list, loadFigures())
+		addSamples(t, []string{fmt.Sprint(n)}, list, loadColumns())
 	}
 	return t
 }
 
-// unlikeBase says what u does not share with the base, for a title.
-func (r report) unlikeBase(u setUp) string {
+// unlikeBase describes how u differs from the base setup, for a title.
+func (r report) unlikeBase(u setup) string {
 	b := r.options.base()
 	text := ""
 	if u.ValueSize != b.ValueSize {
@@ -141,10 +141,10 @@ func (r report) unlikeBase(u setUp) string {
 }
 
 func (r report) openTable() *table {
-	list := []figure[openSample]{{"requests/s", func(s openSample) float64 { return s.Rate }, whole, onlyMedian, false}}
-	list = append(list, latencyFigures(func(s openSample) latencies { return s.latencies })...)
-	list = append(list, figure[openSample]{"server CPU, µs", func(s openSample) float64 { return s.CPU }, figures(1), withRange, true})
-	list = append(list, costFigures(func(s openSample) costs { return s.costs })...)
+	list := []column[openSample]{{"requests/s", func(s openSample) float64 { return s.Rate }, whole, onlyMedian, false}}
+	list = append(list, latencyColumns(func(s openSample) latencies { return s.latencies })...)
+	list = append(list, column[openSample]{"server CPU, µs", func(s openSample) float64 { return s.CPU }, decimals(1), withRange, true})
+	list = append(list, costColumns(func(s openSample) costs { return s.costs })...)
 	t := &table{
 		title: fmt.Sprintf("`%s`: sent on a schedule over %d connections, at half of what the slower server can do; "+
 			"latency counted from when a request was due", openName, usualConnections),
@@ -157,12 +157,12 @@ func (r report) openTable() *table {
 }
 
 func (r report) watchTable(k fanOutKind) *table {
-	list := []figure[watchSample]{
+	list := []column[watchSample]{
 		{"deliveries/s", func(s watchSample) float64 { return s.Rate }, whole, withRange, true},
-		{"server CPU for each, µs", watchCPU, figures(1), withRange, true},
+		{"server CPU for each, µs", watchCPU, decimals(1), withRange, true},
 	}
-	list = append(list, latencyFigures(func(s watchSample) latencies { return s.latencies })...)
-	list = append(list, costFigures(func(s watchSample) costs { return s.costs })...)
+	list = append(list, latencyColumns(func(s watchSample) latencies { return s.latencies })...)
+	list = append(list, costColumns(func(s watchSample) costs { return s.costs })...)
 	t := &table{
 		title:  "`" + k.name + "`: " + k.about + "; latency from sending the write to having the event",
 		header: header([]string{"watchers"}, list),
@@ -177,8 +177,8 @@ func (r report) watchTable(k fanOutKind) *table {
 func watchCPU(s watchSample) float64 { return s.CPU }
 
 func (r report) watcherTable() *table {
-	list := []figure[watcherSample]{
-		{"RSS for each, KiB", watcherSample.each, kibibytes, withRange, true},
+	list := []column[watcherSample]{
+		{"RSS for each, KiB", watcherSample.perWatcher, kibibytes, withRange, true},
 		{"RSS before, MiB", func(s watcherSample) float64 { return float64(s.Before.RSS) }, mebibytes, onlyMedian, false},
 		{"RSS with them, MiB", func(s watcherSample) float64 { return float64(s.After.RSS) }, mebibytes, onlyMedian, false},
 	}
@@ -193,14 +193,14 @@ func (r report) watcherTable() *table {
 }
 
 func (r report) scaleTable(kind string) *table {
-	list := []figure[scaleSample]{
+	list := []column[scaleSample]{
 		{"requests/s", func(s scaleSample) float64 { return s.Rate }, whole, withRange, true},
-		{"server CPU, µs", scaleCPU, figures(1), withRange, true},
+		{"server CPU, µs", scaleCPU, decimals(1), withRange, true},
 	}
 	if kind == readList {
-		list = append(list, figure[scaleSample]{"server CPU for each key, µs", scaleCPUPerKey, figures(2), withRange, true})
+		list = append(list, column[scaleSample]{"server CPU for each key, µs", scaleCPUPerKey, decimals(2), withRange, true})
 	}
-	list = append(list, costFigures(func(s scaleSample) costs { return s.costs })...)
+	list = append(list, costColumns(func(s scaleSample) costs { return s.costs })...)
 	t := &table{title: "`" + scaleName + "`: " + kind, header: header([]string{"so many"}, list)}
 	seen := make(map[int]bool)
 	for _, s := range r.found.scales {
@@ -217,7 +217,7 @@ func (r report) scaleTable(kind string) *table {
 	return t
 }
 
-// addLeftOut says why a table has no figures of etcd for so many keys.
+// addLeftOut adds a row that explains why etcd is missing, if keys exceeds --etcd-keys.
 func (r report) addLeftOut(t *table, label []string, keys int) {
 	if _, measured := r.host.Versions[etcdName]; measured && keys > r.options.etcdKeys {
 		row := append(append([]string(nil), label...), etcdName, "not filled with so many")
@@ -232,8 +232,8 @@ func scaleCPU(s scaleSample) float64       { return s.CPU }
 func scaleCPUPerKey(s scaleSample) float64 { return s.CPU / float64(s.Size) }
 
 func (r report) idleTable() *table {
-	list := []figure[idleSample]{
-		{"CPU, share of a core, %", idleCPU, figures(1), withRange, false},
+	list := []column[idleSample]{
+		{"CPU, share of a core, %", idleCPU, decimals(1), withRange, false},
 		{"RSS, MiB", func(s idleSample) float64 { return float64(s.Memory.RSS) }, mebibytes, withRange, false},
 		{"of it not file pages, MiB", func(s idleSample) float64 { return float64(s.Memory.Anon) }, mebibytes, withRange, false},
 	}
@@ -245,7 +245,7 @@ func (r report) idleTable() *table {
 func idleCPU(s idleSample) float64 { return 100 * s.CPU }
 
 func (r report) fullTable() *table {
-	list := []figure[fullSample]{
+	list := []column[fullSample]{
 		{"RSS, MiB", func(s fullSample) float64 { return float64(s.Memory.RSS) }, mebibytes, onlyMedian, true},
 		{"of it not file pages, MiB", func(s fullSample) float64 { return float64(s.Memory.Anon) }, mebibytes, onlyMedian, true},
 		{"RSS half a minute later, MiB", func(s fullSample) float64 { return float64(s.Rested.RSS) }, mebibytes, onlyMedian, true},
@@ -268,7 +268,7 @@ func (r report) fullTable() *table {
 
 // startTable has the starts with empty directories, then those after kill -9.
 func (r report) startTable() *table {
-	list := []figure[startSample]{
+	list := []column[startSample]{
 		{"first accepted PUT, ms", func(s startSample) float64 { return s.Write }, whole, withRange, true},
 		{"first quorum GET, ms", startRead, whole, withRange, true},
 		{"RSS a second later, MiB", func(s startSample) float64 { return float64(s.Memory.RSS) }, mebibytes, withRange, false},

@@ -10,14 +10,13 @@ import (
 	"time"
 )
 
-// fanOutKind is a way to tell many watchers of writes. All watchers are
-// waiting when the keys are written, each key once; when all of them have got
-// their event and are waiting again, it begins anew.
+// fanOutKind is a watch workload. In each cycle every key is written once while all watchers wait.
+// The next cycle starts when all watchers have their event and wait again.
 type fanOutKind struct {
 	name, about string
-	perKey      bool // each watcher has a key of its own, else all have one
+	perKey      bool // one key per watcher, instead of one key for all
 	stream      bool
-	scaled      bool // with all numbers of watchers
+	scaled      bool // measured with every value of --watchers
 }
 
 func fanOuts() []fanOutKind {
@@ -32,9 +31,9 @@ func fanOuts() []fanOutKind {
 type watchSample struct {
 	Workload string `json:"workload"`
 	Watchers int    `json:"watchers"`
-	turn
+	sampleID
 	Deliveries uint64  `json:"deliveries"`
-	Rate       float64 `json:"rate"` // deliveries a second
+	Rate       float64 `json:"rate"` // deliveries per second
 	latencies          // from sending the write to having the event
 	costs              // for each delivery, with its share of the write and the next long poll
 }
@@ -48,14 +47,14 @@ func (s *session) runFanOut(ctx context.Context, k fanOutKind) error {
 	return s.withTargets(ctx, s.stores(), s.base(), func(targets []*target) error {
 		for _, n := range counts {
 			what := fmt.Sprintf("%s, %d watchers", k.name, n)
-			p := s.pace(false)
-			err := inTurn(s, what, p.rounds, targets, func(t *target, round int) error {
+			p := s.timing(false)
+			err := alternate(s, what, p.rounds, targets, func(t *target, round int) error {
 				sample, err := t.fanOut(ctx, k, n, p)
 				if err != nil {
 					return err
 				}
 				sample.Round = round
-				return keep(s, &s.found.watches, "watch", sample)
+				return record(s, &s.found.watches, "watch", sample)
 			})
 			if err != nil {
 				return err
@@ -65,8 +64,8 @@ func (s *session) runFanOut(ctx context.Context, k fanOutKind) error {
 	})
 }
 
-// fanOut drives n watchers of t and measures it under them.
-func (t *target) fanOut(ctx context.Context, k fanOutKind, n int, p pace) (sample watchSample, err error) {
+// fanOut measures t with n watchers.
+func (t *target) fanOut(ctx context.Context, k fanOutKind, n int, p timing) (sample watchSample, err error) {
 	f, err := t.newFanOut(ctx, k, n)
 	if err != nil {
 		return sample, err
@@ -76,21 +75,21 @@ func (t *target) fanOut(ctx context.Context, k fanOutKind, n int, p pace) (sampl
 		return sample, err
 	}
 	f.latency = histogram{}
-	before, err := t.meter()
+	before, err := t.cpuTimes()
 	if err != nil {
 		return sample, err
 	}
 	started := time.Now()
-	if err := f.run(ctx, started.Add(p.duration), leastWrites); err != nil {
+	if err := f.run(ctx, started.Add(p.duration), minCycles); err != nil {
 		return sample, err
 	}
 	elapsed := time.Since(started)
-	after, err := t.meter()
+	after, err := t.cpuTimes()
 	if err != nil {
 		return sample, err
 	}
 	return watchSample{
-		Workload: k.name, Watchers: n, turn: turn{Server: t.product.name},
+		Workload: k.name, Watchers: n, sampleID: sampleID{Server: t.product.name},
 		Deliveries: f.latency.total,
 		Rate:       float64(f.latency.total) / elapsed.Seconds(),
 		latencies:  f.latency.latencies(),
@@ -98,7 +97,7 @@ func (t *target) fanOut(ctx context.Context, k fanOutKind, n int, p pace) (sampl
 	}, nil
 }
 
-// fanOut is the watchers of a target and those who write for them.
+// fanOut holds the watchers and writers of one measurement.
 type fanOut struct {
 	kind     fanOutKind
 	watchers []*watcher
@@ -113,11 +112,11 @@ type fanOut struct {
 
 	pending atomic.Int64  // how many watchers are not waiting yet
 	all     chan struct{} // has one element when pending has become 0
-	failed  chan error    // what ended a watcher
+	failed  chan error    // errors of watchers
 	wg      sync.WaitGroup
 }
 
-// newFanOut connects n watchers and waits until all are heard.
+// newFanOut connects n watchers and waits until the server has accepted all watches.
 func (t *target) newFanOut(ctx context.Context, k fanOutKind, n int) (f *fanOut, err error) {
 	f = &fanOut{
 		kind: k, keys: 1, started: time.Now(), arrived: make([]time.Duration, n),
@@ -136,7 +135,7 @@ func (t *target) newFanOut(ctx context.Context, k fanOutKind, n int) (f *fanOut,
 	if f.writers, err = dialAll(ctx, t.addrs(), writers); err != nil {
 		return f, err
 	}
-	f.writers.prepare([]shape{putKey()}, true, t.setUp.ValueSize, func(int) picker { return always(0) })
+	f.writers.prepare([]requestTemplate{putKey()}, true, t.setup.ValueSize, func(int) picker { return always(0) })
 	if f.watchers, err = dialWatchers(ctx, t.addrs(), n, f.keys, k.stream); err != nil {
 		return f, err
 	}
@@ -154,12 +153,10 @@ func (f *fanOut) close() {
 	f.wg.Wait()
 }
 
-// leastWrites is how often the keys are written in a measurement, however long
-// that takes.
-const leastWrites = 3
+// minCycles is the minimum number of cycles in a measurement.
+const minCycles = 3
 
-// run has the keys written again and again, at least so often and until the
-// given time.
+// run repeats the cycle until the given time, but no fewer than least times.
 func (f *fanOut) run(ctx context.Context, until time.Time, least int) error {
 	for n := 0; n < least || time.Now().Before(until); n++ {
 		f.pending.Store(int64(len(f.watchers)))
@@ -221,9 +218,9 @@ func (f *fanOut) wait(ctx context.Context) error {
 
 // watcher is one connection that waits for events of one key.
 type watcher struct {
-	conn    net.Conn
-	answers *responses
-	request request
+	conn      net.Conn
+	responses *responseReader
+	request   request
 }
 
 // watcherBuffer is enough for the head of an answer and a short event, bytes.
@@ -231,7 +228,7 @@ const watcherBuffer = 2 << 10
 
 // dialWatchers connects n watchers, watcher i for key i mod keys.
 func dialWatchers(ctx context.Context, addrs []string, n, keys int, stream bool) (list []*watcher, err error) {
-	s := shape{method: "GET", path: keyPath + "?wait=true&waitIndex={i}"}
+	s := requestTemplate{method: "GET", path: keyPath + "?wait=true&waitIndex={i}"}
 	if stream {
 		s.path = keyPath + "?wait=true&stream=true"
 	}
@@ -243,9 +240,9 @@ func dialWatchers(ctx context.Context, addrs []string, n, keys int, stream bool)
 			return nil, err
 		}
 		w := &watcher{
-			conn:    conn,
-			answers: &responses{from: conn, buf: make([]byte, watcherBuffer)},
-			request: s.requestTo(addr, 0),
+			conn:      conn,
+			responses: &responseReader{from: conn, buf: make([]byte, watcherBuffer)},
+			request:   s.requestTo(addr, 0),
 		}
 		w.request.setKey(uint64(i % keys))
 		list = append(list, w)
@@ -255,24 +252,24 @@ func dialWatchers(ctx context.Context, addrs []string, n, keys int, stream bool)
 
 func closeWatchers(list []*watcher) {
 	for _, w := range list {
-		_ = w.conn.Close() // it has done its duty
+		_ = w.conn.Close()
 	}
 }
 
 // run waits for one event after the other until the connection ends.
 func (w *watcher) run(f *fanOut, i int) error {
-	if err := w.ask(); err != nil {
+	if err := w.startWatch(); err != nil {
 		return err
 	}
 	f.ready()
 	for {
-		event, err := w.answers.nextEvent()
+		event, err := w.responses.nextEvent()
 		if err != nil {
 			return err
 		}
 		f.arrived[i] = time.Since(f.started)
 		if !f.kind.stream {
-			if err := w.again(event); err != nil {
+			if err := w.pollAgain(event); err != nil {
 				return err
 			}
 		}
@@ -280,58 +277,58 @@ func (w *watcher) run(f *fanOut, i int) error {
 	}
 }
 
-// ask sends the request and returns when the server has accepted it.
-func (w *watcher) ask() error {
+// startWatch sends the request and returns when the server has accepted it.
+func (w *watcher) startWatch() error {
 	if _, err := w.conn.Write(w.request.bytes); err != nil {
 		return err
 	}
-	return w.answers.open()
+	return w.responses.open()
 }
 
-// again asks for what comes after event.
-func (w *watcher) again(event []byte) error {
+// pollAgain starts the next long poll, at the index after event.
+func (w *watcher) pollAgain(event []byte) error {
 	index, err := modifiedIndex(event)
 	if err != nil {
 		return err
 	}
-	if err := w.answers.drain(); err != nil {
+	if err := w.responses.drain(); err != nil {
 		return err
 	}
 	w.request.setIndex(index + 1)
-	return w.ask()
+	return w.startWatch()
 }
 
-// watcherSample is what a server holds for those who wait.
+// watcherSample is a server's memory without and with idle watchers.
 type watcherSample struct {
-	turn
+	sampleID
 	Watchers int    `json:"watchers"`
 	Before   memory `json:"before"`
 	After    memory `json:"after"`
 }
 
-// each is the memory for one watcher, bytes.
-func (s watcherSample) each() float64 {
+// perWatcher returns the memory per watcher, in bytes.
+func (s watcherSample) perWatcher() float64 {
 	return float64(s.After.RSS-s.Before.RSS) / float64(s.Watchers)
 }
 
-// runWatchIdle weighs watchers for whom nothing happens. Servers are fresh
-// each time, for they do not give back what they once had.
+// runWatchIdle measures the memory of idle watchers. Each round uses new servers, because a server
+// keeps memory that it has once used.
 func (s *session) runWatchIdle(ctx context.Context) error {
 	most := 0
 	for _, n := range s.watchers {
 		most = max(most, n)
 	}
-	rounds := s.pace(false).rounds
+	rounds := s.timing(false).rounds
 	for round := range rounds {
 		for _, p := range s.stores() {
-			s.say("%s of %s, round %d of %d", watchIdle, p.name, round+1, rounds)
+			s.logf("%s of %s, round %d of %d", watchIdle, p.name, round+1, rounds)
 			err := s.withTargets(ctx, []product{p}, s.base(), func(targets []*target) error {
-				sample, err := targets[0].weighWatchers(ctx, most)
+				sample, err := targets[0].measureWatcherMemory(ctx, most)
 				if err != nil {
 					return fmt.Errorf("%s: %w", p.name, err)
 				}
 				sample.Round = round
-				return keep(s, &s.found.watchers, "watchers", sample)
+				return record(s, &s.found.watchers, "watchers", sample)
 			})
 			if err != nil {
 				return err
@@ -341,13 +338,13 @@ func (s *session) runWatchIdle(ctx context.Context) error {
 	return nil
 }
 
-// weighWatchers connects n watchers, each for a key of its own.
-func (t *target) weighWatchers(ctx context.Context, n int) (sample watcherSample, err error) {
-	sample = watcherSample{turn: turn{Server: t.product.name}, Watchers: n}
+// measureWatcherMemory measures the memory before and after it connects n watchers, each on its own key.
+func (t *target) measureWatcherMemory(ctx context.Context, n int) (sample watcherSample, err error) {
+	sample = watcherSample{sampleID: sampleID{Server: t.product.name}, Watchers: n}
 	if err := t.fill(ctx, presetKeys); err != nil {
 		return sample, err
 	}
-	if err := pause(ctx, settle); err != nil {
+	if err := pause(ctx, settleTime); err != nil {
 		return sample, err
 	}
 	if sample.Before, err = t.memory(); err != nil {
@@ -359,11 +356,11 @@ func (t *target) weighWatchers(ctx context.Context, n int) (sample watcherSample
 	}
 	defer closeWatchers(list)
 	for _, w := range list {
-		if err := errors.Join(w.conn.SetDeadline(time.Now().Add(requestTimeout)), w.ask()); err != nil {
+		if err := errors.Join(w.conn.SetDeadline(time.Now().Add(requestTimeout)), w.startWatch()); err != nil {
 			return sample, fmt.Errorf("watcher: %w", err)
 		}
 	}
-	if err := pause(ctx, settle); err != nil {
+	if err := pause(ctx, settleTime); err != nil {
 		return sample, err
 	}
 	sample.After, err = t.memory()

@@ -10,10 +10,9 @@ import (
 // presetKeys is how many keys there are before any load, numbered from 1.
 const presetKeys = 1000
 
-// shape is a kind of request. In it {d} stands for the digit of a directory,
-// {n} for the number of a key, {i} for an index to wait for, {v} and {w} for
-// two values.
-type shape struct {
+// requestTemplate describes a request. Its placeholders are {d} for the digit of a directory, {n} for the
+// number of a key, {i} for an index to wait for, and {v} and {w} for two values.
+type requestTemplate struct {
 	method string
 	path   string // below /v2/keys, with its query
 	form   string // the body; "" = none
@@ -22,19 +21,22 @@ type shape struct {
 // Directories are on the top level, so that they spread over groups.
 const keyPath = "/bench-{d}/key-{n}"
 
-func putKey() shape { return shape{method: "PUT", path: keyPath, form: "value={v}"} }
-func getKey() shape { return shape{method: "GET", path: keyPath} }
+func putKey() requestTemplate {
+	return requestTemplate{method: "PUT", path: keyPath, form: "value={v}"}
+}
+func getKey() requestTemplate { return requestTemplate{method: "GET", path: keyPath} }
 
-// workload is requests sent over and over.
+// workload is a closed-loop load: each connection sends its next request when the last one is
+// answered.
 type workload struct {
 	name  string
 	about string // for the report
 
-	cycle []shape // sent one after the other, again and again
-	first *shape  // sent once on each connection, before anything is measured
+	cycle []requestTemplate // sent in a loop
+	first *requestTemplate  // sent once on each connection, before anything is measured
 	keys  keyChoice
 
-	main  bool // targets depend on it: more rounds than others
+	main  bool // has a performance target, and so gets more rounds
 	sized bool // measured with all value sizes
 	wide  bool // measured with all numbers of members and groups
 }
@@ -44,55 +46,51 @@ type keyChoice int
 
 const (
 	preset keyChoice = iota // any of the preset keys
-	fresh                   // keys that are not there
+	fresh                   // new keys
 	own                     // one for each connection
 )
 
-// workloads lists the workloads that are driven by requests, in the order in
-// which they run.
+// workloads returns the workloads in the order in which they run.
 func workloads() []workload {
 	put, get := putKey(), getKey()
-	lease := shape{"PUT", keyPath, "value={v}&ttl=60"}
+	lease := requestTemplate{"PUT", keyPath, "value={v}&ttl=60"}
 	return []workload{
-		{name: "put", cycle: []shape{put}, main: true, sized: true, wide: true,
+		{name: "put", cycle: []requestTemplate{put}, main: true, sized: true, wide: true,
 			about: "PUT over one of 1,000 keys in 10 directories"},
-		{name: "get", cycle: []shape{get}, main: true, sized: true, wide: true,
+		{name: "get", cycle: []requestTemplate{get}, main: true, sized: true, wide: true,
 			about: "GET of one of 1,000 keys in 10 directories"},
-		{name: "quorum-get", cycle: []shape{{method: "GET", path: keyPath + "?quorum=true"}}, main: true, wide: true,
+		{name: "quorum-get", cycle: []requestTemplate{{method: "GET", path: keyPath + "?quorum=true"}}, main: true, wide: true,
 			about: "The same GET with `quorum=true`"},
-		{name: "mixed", cycle: []shape{get, get, get, get, get, get, get, get, get, put}, wide: true,
+		{name: "mixed", cycle: []requestTemplate{get, get, get, get, get, get, get, get, get, put}, wide: true,
 			about: "GET, and every tenth request a PUT"},
-		{name: "create", cycle: []shape{put}, keys: fresh,
+		{name: "create", cycle: []requestTemplate{put}, keys: fresh,
 			about: "PUT of a key that was not there"},
 		{name: "cas", keys: own, first: &put,
-			cycle: []shape{{"PUT", keyPath, "value={w}&prevValue={v}"}, {"PUT", keyPath, "value={v}&prevValue={w}"}},
+			cycle: []requestTemplate{{"PUT", keyPath, "value={w}&prevValue={v}"}, {"PUT", keyPath, "value={v}&prevValue={w}"}},
 			about: "PUT with `prevValue`, each connection on a key of its own"},
-		{name: "post", cycle: []shape{{"POST", "/queue-{d}", "value={v}"}}, keys: fresh,
+		{name: "post", cycle: []requestTemplate{{"POST", "/queue-{d}", "value={v}"}}, keys: fresh,
 			about: "POST into one of 10 directories"},
 		{name: "refresh", keys: own, first: &lease,
-			cycle: []shape{{"PUT", keyPath, "ttl=60&refresh=true&prevExist=true"}},
+			cycle: []requestTemplate{{"PUT", keyPath, "ttl=60&refresh=true&prevExist=true"}},
 			about: "PUT with `refresh=true`, each connection on a key of its own that has a TTL"},
-		{name: "list", cycle: []shape{{method: "GET", path: "/?recursive=true"}},
+		{name: "list", cycle: []requestTemplate{{method: "GET", path: "/?recursive=true"}},
 			about: "Recursive GET of 1,000 keys"},
 	}
 }
 
-// numberDigits is the width of a number, so that all requests of a shape are
-// equally long and differ in those digits alone.
+// numberDigits is the fixed width of numbers in a request, so that they can be changed in place.
 const numberDigits = 12
 
-// request is a request in the bytes of the wire. Which key it is for is
-// written into it each time.
+// request is an encoded HTTP request. setKey and setIndex change it in place.
 type request struct {
 	bytes []byte
-	// Where the digit of the directory, the digits of the key and those of the
-	// index to wait for are; -1 if there are none.
+	// Offsets in bytes of {d}, {n} and {i}; -1 if absent.
 	directory, number, index int
 }
 
 // requestTo returns the request to the server at addr, with values of
 // valueSize bytes. It is for key 0.
-func (s shape) requestTo(addr string, valueSize int) request {
+func (s requestTemplate) requestTo(addr string, valueSize int) request {
 	var r request
 	head := s.method + " /v2/keys" + s.path
 	place := func(mark, digits string) int {
@@ -100,8 +98,7 @@ func (s shape) requestTo(addr string, valueSize int) request {
 		head = strings.Replace(head, mark, digits, 1)
 		return at
 	}
-	// In the order in which they may follow each other: a place moves when
-	// something before it is replaced.
+	// Replace from left to right, because each replacement shifts the offsets after it.
 	r.directory = place("{d}", "0")
 	r.number = place("{n}", strings.Repeat("0", numberDigits))
 	r.index = place("{i}", strings.Repeat("0", numberDigits))
@@ -136,8 +133,7 @@ func (r request) setDigits(at int, n uint64) {
 	}
 }
 
-// picker chooses the key of a connection's next request. more is false when
-// there is nothing left to ask for.
+// picker chooses the key of a connection's next request. more is false when no key is left.
 type picker func() (key uint64, more bool)
 
 // anyOf picks keys 1 to n at random, the same ones for the same seed.
@@ -151,8 +147,7 @@ func always(n uint64) picker {
 	return func() (uint64, bool) { return n, true }
 }
 
-// countUp picks the keys after last up to end, shared with all connections
-// that have the same last.
+// countUp picks the keys from last+1 through end. Several connections may share last.
 func countUp(last *atomic.Uint64, end uint64) picker {
 	return func() (uint64, bool) {
 		n := last.Add(1)

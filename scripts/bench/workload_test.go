@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestRequests has net/http read what is sent.
+// TestRequests parses the encoded requests with net/http.
 func TestRequests(t *testing.T) {
 	tests := map[string]struct{ method, target, form string }{
 		"put":        {"PUT", "/v2/keys/bench-7/key-000000001237", "value=vvvvv"},
@@ -47,10 +47,9 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// TestWatchRequest sees that the places of key and index do not move when a
-// number is written into the other.
+// TestWatchRequest checks that setKey and setIndex do not disturb each other.
 func TestWatchRequest(t *testing.T) {
-	r := shape{method: "GET", path: keyPath + "?wait=true&waitIndex={i}"}.requestTo("h", 0)
+	r := requestTemplate{method: "GET", path: keyPath + "?wait=true&waitIndex={i}"}.requestTo("h", 0)
 	r.setIndex(98)
 	r.setKey(1237)
 	r.setIndex(77)
@@ -60,7 +59,7 @@ func TestWatchRequest(t *testing.T) {
 	}
 }
 
-// TestCycle sees the requests of a connection in their order.
+// TestCycle checks the order of a connection's requests.
 func TestCycle(t *testing.T) {
 	mixed := workloads()[slices.IndexFunc(workloads(), func(w workload) bool { return w.name == "mixed" })]
 	local, remote := net.Pipe()
@@ -78,7 +77,7 @@ func TestCycle(t *testing.T) {
 	if want := [2]string{"GGGGGGGGGPGGGGGGGGGP", "GGGGGGGGPGGGGGGGGGPG"}; methods != want {
 		t.Errorf("got %v, want %v: one in ten, and not all connections at the same time", methods, want)
 	}
-	cs.prepare([]shape{putKey(), getKey()}, true, 5, func(int) picker { return always(3) })
+	cs.prepare([]requestTemplate{putKey(), getKey()}, true, 5, func(int) picker { return always(3) })
 	if r, _ := cs[1].next(); r.bytes[0] != 'P' {
 		t.Error("a cycle that has to be kept in order does not begin at its beginning")
 	}
@@ -86,13 +85,13 @@ func TestCycle(t *testing.T) {
 
 func TestSetUps(t *testing.T) {
 	o := defaultOptions()
-	base := setUp{1, 1, 64}
-	got := o.setUps(workload{sized: true, wide: true})
-	want := []setUp{base, {1, 1, 1 << 10}, {1, 1, 64 << 10}, {3, 1, 64}, {1, 4, 64}}
+	base := setup{1, 1, 64}
+	got := o.setups(workload{sized: true, wide: true})
+	want := []setup{base, {1, 1, 1 << 10}, {1, 1, 64 << 10}, {3, 1, 64}, {1, 4, 64}}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if got := o.setUps(workload{}); !slices.Equal(got, []setUp{base}) {
+	if got := o.setups(workload{}); !slices.Equal(got, []setup{base}) {
 		t.Errorf("of a workload that depends on nothing: %v", got)
 	}
 	if got := o.connectionsFor(base); !slices.Equal(got, o.connections) {

@@ -21,14 +21,14 @@ type comparer struct {
 	ordered bool   // siblings must come in the same order
 	reading bool   // the request was a read
 
-	prevIndex [2]string // what the request asked for on each side, as sent
+	prevIndex [2]string // the request's parameter on each side
 	waitIndex [2]string
 
 	diffs []difference
-	used  map[string]bool // deviations that the comparison itself allows for
+	used  map[string]bool // names of the deviations that the comparer has tolerated
 }
 
-// Tolerances for what depends on when exactly a request was served.
+// Tolerances for values that depend on the exact time of a request.
 const (
 	expirationTolerance = 2 * time.Second
 	ttlTolerance        = 1 // seconds
@@ -45,8 +45,8 @@ func (c *comparer) add(class, format string, args ...any) {
 	c.diffs = append(c.diffs, difference{class: class, detail: fmt.Sprintf(format, args...)})
 }
 
-// bodies compares two whole bodies: the same bytes, or compact JSON that says
-// the same in the same order.
+// bodies compares two bodies. They must be identical, or compact JSON with equivalent fields in the
+// same order.
 func (c *comparer) bodies(l, r string) {
 	if l == r && c.idx.constant && c.idx.offset == 0 {
 		return
@@ -92,8 +92,8 @@ func (c *comparer) objects(l, r tree) {
 	}
 }
 
-// withTTL puts in the ttl that is left out when it is 0, so that a node on the
-// point of expiring compares within the tolerance.
+// withTTL inserts "ttl":0, which the servers omit, so that a node about to expire is compared with
+// the tolerance.
 func withTTL(fields []field) []field {
 	i := slices.IndexFunc(fields, func(f field) bool { return f.name == "expiration" })
 	if i < 0 || i+1 < len(fields) && fields[i+1].name == "ttl" {
@@ -162,7 +162,7 @@ func (c *comparer) index(class, l, r string) {
 		return
 	}
 	if c.top == "" && !c.reading && !c.idx.constant {
-		return // which group refuses a write to the root is nobody's business
+		return // any group may refuse a write to the root
 	}
 	if err := c.idx.position(ln, rn, c.top); err != nil {
 		c.add(class, "%v", err)
@@ -222,8 +222,8 @@ func parseExpiration(raw string) (time.Time, bool) {
 	return t, err == nil && strings.HasSuffix(s, "Z") && t.Format(time.RFC3339Nano) == s
 }
 
-// paths compares two keys or causes that are keys: equal but for the names of
-// in-order keys, which are indexes.
+// paths compares two keys. They must be equal, except that names of in-order keys are compared as
+// indexes.
 func (c *comparer) paths(class, l, r string) {
 	if l == r && c.idx.constant && c.idx.offset == 0 {
 		return
@@ -273,8 +273,7 @@ func (c *comparer) causes(l, r string) {
 	lhead, loldest, lwait, lok := cutNumbers(ls, "/")
 	rhead, roldest, rwait, rok := cutNumbers(rs, "/")
 	if lok && rok && lwait == c.waitIndex[0] && rwait == c.waitIndex[1] && lhead == rhead {
-		// With several groups each has a history of its own, whose oldest
-		// index says nothing about another's.
+		// With several groups, each has its own history, so the oldest indexes cannot be compared.
 		if c.idx.constant {
 			c.eventIndex("cause", loldest, roldest)
 		}
@@ -285,7 +284,7 @@ func (c *comparer) causes(l, r string) {
 	}
 }
 
-// cutNumbers takes s apart that ends in "[A<sep>B]", A and B being numbers.
+// cutNumbers splits a string that ends in "[A<sep>B]", where A and B are numbers.
 func cutNumbers(s, sep string) (head, a, b string, ok bool) {
 	i := strings.LastIndexByte(s, '[')
 	if i < 0 || !strings.HasSuffix(s, "]") {

@@ -14,7 +14,7 @@ type exchange struct {
 	answers [2]answer
 }
 
-// comparerFor returns a comparer that knows what the exchange's request asked.
+// comparerFor returns a comparer for the answers to reqs.
 func (p *pair) comparerFor(reqs [2]request) *comparer {
 	c := &comparer{
 		idx:     p.idx,
@@ -34,8 +34,8 @@ func isTrue(value string) bool {
 	return err == nil && on
 }
 
-// compare returns all in which the two answers differ. withBody is false for
-// watches, whose bodies are compared event by event.
+// compare finds all differences between the two answers. withBody is false for watches, whose
+// bodies are compared event by event.
 func (p *pair) compare(x *exchange, withBody bool) *comparer {
 	c := p.comparerFor(x.reqs)
 	l, r := x.answers[left], x.answers[right]
@@ -64,9 +64,8 @@ func outcome(a answer) string {
 	return "status " + strconv.Itoa(a.status)
 }
 
-// headers compares all headers but Date and Content-Length: those that carry an index through the
-// map, those whose values are each server's own by form only, and the rest
-// literally.
+// headers compares all headers except Date and Content-Length. Indexes go through the index map,
+// server-specific values are checked only for their format, and the rest must be equal.
 func (p *pair) headers(c *comparer, x *exchange) {
 	l, r := x.answers[left], x.answers[right]
 	for _, name := range headerNames(l, r) {
@@ -90,7 +89,7 @@ func (p *pair) headers(c *comparer, x *exchange) {
 		case "X-Etcd-Cluster-Id":
 			p.clusterIDs(c, lv[0], rv[0])
 		default:
-			ls, rs := p.sides[left].memory.anonymous(strings.Join(lv, "\n")), p.sides[right].memory.anonymous(strings.Join(rv, "\n"))
+			ls, rs := p.sides[left].bindings.anonymize(strings.Join(lv, "\n")), p.sides[right].bindings.anonymize(strings.Join(rv, "\n"))
 			if ls != rs {
 				c.add("header:"+name, "%q against %q", ls, rs)
 			}
@@ -104,21 +103,20 @@ func (p *pair) headers(c *comparer, x *exchange) {
 	}
 }
 
-// eventOnly reports whether the answer to a write tells the index of its event
-// in X-Etcd-Index alone, because noValueOnSuccess left the event out.
+// eventOnly reports whether a write used noValueOnSuccess, so that only X-Etcd-Index has the index
+// of its event.
 func eventOnly(x *exchange) bool {
 	return isWrite(x.reqs[left].method) && x.answers[left].status < 300 && !strings.Contains(string(x.answers[left].body), `"node"`)
 }
 
-// straddle reports whether one body is just short enough for net/http to give
-// its length and the other, by the digits of an expiration, just too long.
+// straddle reports whether the bodies are on different sides of the size above which net/http uses
+// chunks. A few digits of an expiration can cause that.
 func straddle(l, r answer) bool {
 	const buffered = 2048
 	return (len(l.body) <= buffered) != (len(r.body) <= buffered)
 }
 
-// headerNames lists the headers that either answer has. Which of them say how
-// long the body is, is compared apart.
+// headerNames returns the headers of both answers, without Date and Content-Length.
 func headerNames(l, r answer) []string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(l.header)), maps.Keys(r.header))
 	all = slices.DeleteFunc(all, func(name string) bool { return name == "Date" || name == "Content-Length" })
@@ -139,15 +137,15 @@ func (p *pair) clusterIDs(c *comparer, ids ...string) {
 			c.add("header:X-Etcd-Cluster-Id", "%q is not lower-case hex", id)
 		}
 		s := p.sides[i]
-		if s.cluster != "" && s.cluster != id {
-			c.add("header:X-Etcd-Cluster-Id", "%s was %q before", id, s.cluster)
+		if s.clusterID != "" && s.clusterID != id {
+			c.add("header:X-Etcd-Cluster-Id", "%s was %q before", id, s.clusterID)
 		}
-		s.cluster = id
+		s.clusterID = id
 	}
 }
 
-// wholeBodies compares the bodies as far as their endpoint lets them be equal:
-// keys fully, statistics by their fields, metrics not at all.
+// wholeBodies compares the bodies by the rules of their endpoint: keys fully, statistics by their
+// fields, metrics not at all.
 func (p *pair) wholeBodies(c *comparer, x *exchange) {
 	l, r := string(x.answers[left].body), string(x.answers[right].body)
 	if x.reqs[left].method == "HEAD" {
@@ -166,12 +164,12 @@ func (p *pair) wholeBodies(c *comparer, x *exchange) {
 	case strings.HasPrefix(path, membersPrefix):
 		p.members(c, x.reqs[left].method, l, r)
 	default:
-		c.bodies(p.sides[left].memory.anonymous(l), p.sides[right].memory.anonymous(r))
+		c.bodies(p.sides[left].bindings.anonymize(l), p.sides[right].bindings.anonymize(r))
 	}
 }
 
-// headLengths checks that a HEAD says the length that GET sends, give or take
-// the digits of the ttls in it, and that both sides say one or both do not.
+// headLengths checks that both sides or neither send a Content-Length for HEAD, and that it matches
+// GET. Each ttl may differ by one digit.
 func (p *pair) headLengths(c *comparer, x *exchange) {
 	l, r := x.answers[left], x.answers[right]
 	if (l.length > 0) != (r.length > 0) {

@@ -12,7 +12,7 @@ func fakePair(groups int) *pair {
 	p := &pair{groups: groups, idx: newIndexMap(groups == 1, 0), journal: newJournal(), tops: make(map[string]bool)}
 	for i, member := range []string{"aaaa", "bbbb"} {
 		self := identity{member: member, client: "http://" + member + ":1", peer: "http://" + member + ":2"}
-		p.sides[i] = &side{server: &server{product: product{name: member}, self: self}, memory: newMemory([]identity{self}, 4)}
+		p.sides[i] = &side{server: &server{product: product{name: member}, self: self}, bindings: newBindings([]identity{self}, 4)}
 	}
 	return p
 }
@@ -174,7 +174,7 @@ func TestCompareRemembersTheClusterID(t *testing.T) {
 	}
 }
 
-// With several groups the right side's indexes are others, and must map.
+// With several groups the two sides have different indexes, which must map one to one.
 func TestCompareMapsIndexes(t *testing.T) {
 	p := fakePair(4)
 	put := func(key string, l, r string) *exchange {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// deviation is something in which witan is meant to differ from etcd.
+// deviation is an intended difference between witan and etcd.
 type deviation struct {
 	name  string
 	where string // the section that decides it
@@ -16,29 +16,27 @@ type deviation struct {
 	// explains reports whether d is exactly this deviation.
 	explains func(x *exchange, d difference) bool
 
-	// amend is for deviations after which the two servers would hold
-	// different trees, or where there is something to compare all the same:
-	// it says what to send instead, and to whom.
+	// amend recognizes a deviation that needs further requests, to keep the two trees equal or to get
+	// comparable answers.
 	amend func(x *exchange) (amendment, bool)
 
-	// watch reports whether the deviation explains why etcd sent events to a
-	// watcher that should have been others: those the journal says, which are
-	// what witan sent.
-	watch func(w watching, etcd, expected []string) bool
+	// watch reports whether the deviation explains why etcd's events differ from the expected ones,
+	// which the journal predicts and witan has sent.
+	watch func(w watchSpec, etcd, expected []string) bool
 }
 
-// amendment brings the comparison back on one road.
+// amendment holds the requests that make the two servers comparable again.
 type amendment struct {
-	// Ask side again with req; its answer takes the place of the first one.
+	// Send req to side. Its answer replaces the first one.
 	side int
 	req  request
-	// Or, with heal set: compare nothing, but send these to bring the trees
-	// and the indexes back together.
-	heal [2][]request
-	skip bool
+	// Or, if skip is set: compare nothing, and send these requests to make trees and indexes equal
+	// again.
+	repair [2][]request
+	skip   bool
 }
 
-// Names of the deviations that the comparison itself allows for.
+// Names of the deviations that the comparer itself tolerates.
 const (
 	devSorted      = "sorted-listings"
 	devNegativeTTL = "no-negative-ttl"
@@ -53,7 +51,7 @@ const (
 	maxDepth = 128
 )
 
-// deviations is the list of all that witan is meant to do differently.
+// deviations returns all intended differences.
 func deviations() []deviation {
 	return slices.Concat(requestDeviations(), answerDeviations(), memberDeviations(), watchDeviations(), []deviation{
 		{name: devSorted, where: "contract §1.7", why: "listings are always sorted; etcd's are in random order unless asked"},
@@ -109,8 +107,8 @@ func requestDeviations() []deviation {
 	}}
 }
 
-// amendPath recognises etcd's redirect to the clean path, and sends etcd what
-// the path means to us: cleaned below /v2/keys and never climbing out of it.
+// amendPath recognizes etcd's redirect to a clean path. It repeats the request to etcd with the
+// path as witan cleans it, which never leaves /v2/keys.
 func amendPath(x *exchange) (amendment, bool) {
 	l := x.answers[left]
 	if l.status != 301 && l.status != 307 || l.header.Get("Location") == "" {
@@ -128,8 +126,8 @@ func amendPath(x *exchange) (amendment, bool) {
 	return amendment{side: left, req: req}, req.target != x.reqs[left].target
 }
 
-// amendUnread recognises our 209 to what etcd does not read, and asks witan
-// again for what etcd has done.
+// amendUnread recognizes witan's error 209 for a body that etcd ignores. It sends witan the request
+// that etcd has in effect executed.
 func amendUnread(x *exchange) (amendment, bool) {
 	req, refusal := x.reqs[right], string(x.answers[right].body)
 	switch {
@@ -149,8 +147,8 @@ func amendUnread(x *exchange) (amendment, bool) {
 	return amendment{side: right, req: req}, true
 }
 
-// amendLengths recognises our 400 to a request that tells its length twice, and
-// asks witan again with the one that etcd has gone by.
+// amendLengths recognizes witan's refusal of a request with both Content-Length and
+// Transfer-Encoding. It repeats the request without Content-Length, which etcd ignores.
 func amendLengths(x *exchange) (amendment, bool) {
 	req := x.reqs[right]
 	if !req.has("Content-Length") || !req.has("Transfer-Encoding") || errorCode(x.answers[right]) != 210 {
@@ -163,8 +161,8 @@ func amendLengths(x *exchange) (amendment, bool) {
 	return amendment{side: right, req: req}, true
 }
 
-// amendTTL recognises our 202 to a ttl that etcd took for "no ttl", and asks
-// witan again without it.
+// amendTTL recognizes witan's error 202 for a ttl that etcd treats as no ttl, and repeats the
+// request without it.
 func amendTTL(x *exchange) (amendment, bool) {
 	req := x.reqs[right]
 	ttl := req.parameter("ttl")
@@ -177,17 +175,17 @@ func amendTTL(x *exchange) (amendment, bool) {
 	return amendment{side: right, req: req}, true
 }
 
-// amendValue recognises our 413 to a large value; etcd's key is deleted again,
-// and witan gets two writes of its own so that both have made two events.
+// amendValue recognizes witan's 413 for a large value. It deletes the key in etcd, and sends witan
+// two writes so that both have two events.
 func amendValue(x *exchange) (amendment, bool) {
 	l, r := x.answers[left], x.answers[right]
 	if len(x.reqs[right].parameter("value")) <= maxValue || l.status >= 300 || r.status != 413 || errorCode(r) != 210 {
 		return amendment{}, false
 	}
-	return amendment{skip: true, heal: undo(x, x.reqs[right].path())}, true
+	return amendment{skip: true, repair: undo(x, x.reqs[right].path())}, true
 }
 
-// amendKey recognises our 209 to a long key.
+// amendKey recognizes witan's error 209 for a long key.
 func amendKey(x *exchange) (amendment, bool) {
 	key, _ := keyOf(x.reqs[right])
 	if len(key) <= maxKey || errorCode(x.answers[right]) != 209 {
@@ -196,11 +194,11 @@ func amendKey(x *exchange) (amendment, bool) {
 	if x.answers[left].status >= 300 || !isWrite(x.reqs[left].method) {
 		return amendment{skip: true}, true
 	}
-	return amendment{skip: true, heal: undo(x, keysPrefix+"/conformance-undo")}, true
+	return amendment{skip: true, repair: undo(x, keysPrefix+"/conformance-undo")}, true
 }
 
-// amendDepth recognises our 209 to a deep key. What etcd made for it goes with its
-// first directory, which nothing else is in.
+// amendDepth recognizes witan's error 209 for a deep key. In etcd it deletes the key's top-level
+// directory, which holds nothing else.
 func amendDepth(x *exchange) (amendment, bool) {
 	key, _ := keyOf(x.reqs[right])
 	if strings.Count(key, "/") <= maxDepth || errorCode(x.answers[right]) != 209 {
@@ -212,10 +210,11 @@ func amendDepth(x *exchange) (amendment, bool) {
 	heal := undo(x, keysPrefix+"/conformance-undo")
 	first, _, _ := strings.Cut(key[1:], "/")
 	heal[left][0].target = keysPrefix + "/" + first + "?recursive=true"
-	return amendment{skip: true, heal: heal}, true
+	return amendment{skip: true, repair: heal}, true
 }
 
-// undo deletes what only etcd wrote and makes witan write and delete at path.
+// undo returns requests that delete the key that only etcd wrote, and that make witan write and
+// delete path.
 func undo(x *exchange, path string) [2][]request {
 	del := func(path string) request { return request{method: "DELETE", target: path} }
 	return [2][]request{
@@ -235,7 +234,7 @@ func errorCode(a answer) int {
 	return int(t.number("errorCode"))
 }
 
-// answerDeviations are about what answers look like.
+// answerDeviations are differences in the form of answers.
 func answerDeviations() []deviation {
 	return []deviation{{
 		name: "cors-off", where: "contract §4.9",
@@ -319,25 +318,25 @@ func watchDeviations() []deviation {
 	return []deviation{{
 		name: "stream-replay", where: "contract §2.4 item 1",
 		why: "a stream with an old waitIndex replays all and goes on; etcd sends one event and falls silent for ever",
-		watch: func(w watching, etcd, expected []string) bool {
+		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.stream && w.past && len(etcd) == 1 && len(expected) > 1 && etcd[0] == expected[0]
 		},
 	}, {
 		name: "no-duplicates", where: "contract §2.4 item 2",
 		why: "a stream sees the removal of its node once; etcd sends it twice",
-		watch: func(w watching, etcd, expected []string) bool {
+		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.stream && len(etcd) > len(expected) && slices.Equal(slices.Compact(slices.Clone(etcd)), expected)
 		},
 	}, {
 		name: "history-hidden", where: "contract §2.4 item 4",
 		why: "hidden keys stay hidden when the history is searched; etcd shows them",
-		watch: func(w watching, etcd, expected []string) bool {
+		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.recursive && w.past && len(etcd) > 0 && hiddenBelow(w.key, outlineKey(etcd[0]))
 		},
 	}, {
 		name: "history-ancestor", where: "contract §2.4 item 5",
 		why: "the removal of an ancestor is found in the history by whole components, and only if the key was there; etcd compares string prefixes",
-		watch: func(w watching, etcd, expected []string) bool {
+		watch: func(w watchSpec, etcd, expected []string) bool {
 			if !w.past || len(etcd) == 0 {
 				return false
 			}

@@ -115,7 +115,7 @@ func TestAmendLimits(t *testing.T) {
 	invalid := reply(400, "0", `{"errorCode":209,"message":"Invalid field","index":0}`)
 	for n, want := range map[int]bool{maxValue: false, maxValue + 1: true} {
 		a, ok := value(fakeExchange("PUT", "/v2/keys/a?value="+strings.Repeat("x", n), reply(201, "5", node5), tooLarge))
-		if ok != want || ok && (!a.skip || len(a.heal[left]) != 1 || len(a.heal[right]) != 2) {
+		if ok != want || ok && (!a.skip || len(a.repair[left]) != 1 || len(a.repair[right]) != 2) {
 			t.Errorf("value of %d: %t", n, ok)
 		}
 	}
@@ -127,11 +127,11 @@ func TestAmendLimits(t *testing.T) {
 	depth := find(t, "key-depth").amend
 	for n, want := range map[int]bool{maxDepth: false, maxDepth + 1: true} {
 		a, ok := depth(fakeExchange("PUT", "/v2/keys"+strings.Repeat("/d", n)+"?value=v", reply(201, "5", node5), invalid))
-		if ok != want || ok && a.heal[left][0].target != "/v2/keys/d?recursive=true" {
+		if ok != want || ok && a.repair[left][0].target != "/v2/keys/d?recursive=true" {
 			t.Errorf("%d parts: %t %+v", n, ok, a)
 		}
 	}
-	if a, ok := key(fakeExchange("GET", "/v2/keys/"+strings.Repeat("k", maxKey), reply(404, "5", lost), invalid)); !ok || a.heal[left] != nil {
+	if a, ok := key(fakeExchange("GET", "/v2/keys/"+strings.Repeat("k", maxKey), reply(404, "5", lost), invalid)); !ok || a.repair[left] != nil {
 		t.Error("a read of a long key needs no healing")
 	}
 }
@@ -178,14 +178,14 @@ func TestAmendOnlyWhatIsUnexplained(t *testing.T) {
 	if skip || pl.report.deviations["semicolons"] != 0 || x.reqs[left].target != "/v2/keys/a?x=1;y=2" {
 		t.Errorf("amended to %q", x.reqs[left].target)
 	}
-	if rest := pl.excuse(x, c); len(rest) > 0 || pl.report.deviations["cors-off"] != 1 {
+	if rest := pl.dropExplained(x, c); len(rest) > 0 || pl.report.deviations["cors-off"] != 1 {
 		t.Errorf("left over: %v, deviations %v", rest, pl.report.deviations)
 	}
 }
 
 func TestWatchDeviations(t *testing.T) {
 	hidden, ancestor := find(t, "history-hidden").watch, find(t, "history-ancestor").watch
-	past := watching{key: "/a/foobar", recursive: true, past: true}
+	past := watchSpec{key: "/a/foobar", recursive: true, past: true}
 	live := past
 	live.past = false
 	if !hidden(past, []string{"set /a/foobar/_h"}, nil) || hidden(past, []string{"set /a/foobar/h"}, nil) || hidden(live, []string{"set /a/foobar/_h"}, nil) {

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// generator makes random sequences. It knows nothing of the answers: the same
-// seed always gives the same steps. A small universe of keys and values makes
-// them meet, and templates stand for the indexes the servers will give.
+// generator makes random scripts. It does not see the answers, so a seed always gives the same
+// steps; templates stand for the servers' indexes. It uses few keys and values, so that requests
+// collide.
 type generator struct {
 	*rand.Rand
 	groups int
 	steps  []step
 	left   int // requests still to make
-	serial int // names of watches and of directories for expiry
+	serial int // counter for the names of watches
 }
 
-// generate returns the random script of a seed with so many requests.
+// generate returns the script for a seed, with about the given number of requests.
 func generate(seed uint64, requests, groups int) script {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), groups: groups, left: requests}
 	for g.left > 0 {
@@ -45,7 +45,7 @@ func (g *generator) emit(s step) {
 	}
 }
 
-// key returns a key of the universe, decoded.
+// key returns a random key, not URL-encoded.
 func (g *generator) key() string {
 	if g.chance(3) {
 		return "/"
@@ -62,8 +62,7 @@ func (g *generator) key() string {
 	return b.String()
 }
 
-// path spells the raw path of a key, mostly plainly, now and then as oddly as
-// clients have been seen to.
+// path returns the raw path of a key, sometimes in an unusual spelling that real clients use.
 func (g *generator) path(key string) string {
 	p := (&url.URL{Path: key}).EscapedPath()
 	switch g.IntN(40) {
@@ -96,14 +95,14 @@ func (g *generator) value() string {
 	return g.pick("v0", "v0", "v1", "v1", "v2", "", "a b", "<&>", "é\u2028", "\"\\\n\t", "\xff\xfe", "x+y=z&", "null", strings.Repeat("long ", 300))
 }
 
-// params collects parameters on their way to the query or the body.
+// params collects the parameters of a request's query and body.
 type params struct {
 	g           *generator
 	query, form []string
 }
 
-// put adds a parameter to one of the two, sometimes to both, with another
-// value in the query that the body's must override.
+// put adds a parameter to the query or the body. Sometimes it adds both, with a different value in
+// the query, which the body must override.
 func (p *params) put(name, value string) {
 	pair := name + "=" + escapeParameter(value)
 	switch n := p.g.IntN(20); {
@@ -121,7 +120,7 @@ func (p *params) inQuery(name, value string) {
 	p.query = append(p.query, name+"="+escapeParameter(value))
 }
 
-// escapeParameter escapes a value but for the templates in it.
+// escapeParameter URL-encodes a value unless it is a template.
 func escapeParameter(value string) string {
 	if strings.HasPrefix(value, "${") {
 		return value
@@ -145,7 +144,7 @@ func (g *generator) boolean(on bool) string {
 	return g.pick("false", "false", "0", "f", "F", "FALSE", "False")
 }
 
-// index returns something to compare modifiedIndex with.
+// index returns a value for prevIndex.
 func (g *generator) index(key string) string {
 	switch g.IntN(8) {
 	case 0:
@@ -187,7 +186,7 @@ func (g *generator) request() {
 	g.emit(step{req: r})
 }
 
-// write makes a PUT of one of its four meanings.
+// write makes a PUT: set, create, update or compare-and-swap.
 func (g *generator) write(p *params, key string) request {
 	if g.chance(85) {
 		p.put("value", g.value())
@@ -209,7 +208,7 @@ func (g *generator) write(p *params, key string) request {
 	return p.request("PUT", g.path(key))
 }
 
-// options adds what PUT and POST have in common, and now and then nonsense.
+// options adds the parameters that PUT and POST share, and sometimes invalid ones.
 func (g *generator) options(p *params) {
 	if g.chance(12) {
 		p.put("dir", g.boolean(g.chance(80)))
@@ -224,7 +223,7 @@ func (g *generator) options(p *params) {
 	if g.chance(3) {
 		p.put("noValueOnSuccess", g.boolean(g.chance(80)))
 	}
-	g.nonsense(p)
+	g.invalidParameters(p)
 }
 
 func (g *generator) remove(p *params, key string) request {
@@ -241,7 +240,7 @@ func (g *generator) remove(p *params, key string) request {
 	if g.chance(5) { // a body is ignored
 		p.form = append(p.form, "recursive=true&prevValue=nothing")
 	}
-	g.nonsense(p)
+	g.invalidParameters(p)
 	return p.request("DELETE", g.path(key))
 }
 
@@ -258,7 +257,7 @@ func (g *generator) read(p *params, key string) request {
 	if g.chance(5) {
 		p.inQuery("wait", g.boolean(false))
 	}
-	g.nonsense(p)
+	g.invalidParameters(p)
 	method := "GET"
 	if g.chance(7) {
 		method = "HEAD"
@@ -266,9 +265,9 @@ func (g *generator) read(p *params, key string) request {
 	return p.request(method, g.path(key))
 }
 
-// nonsense adds, rarely, parameters that are wrong, empty, unknown or in the
+// invalidParameters adds, rarely, parameters that are wrong, empty, unknown or in the
 // wrong place.
-func (g *generator) nonsense(p *params) {
+func (g *generator) invalidParameters(p *params) {
 	if !g.chance(6) {
 		return
 	}
@@ -289,8 +288,7 @@ func (g *generator) nonsense(p *params) {
 	}
 }
 
-// headers gives some requests what clients send, and some bodies a type that
-// makes the server ignore them.
+// headers sometimes adds common client headers, or a header that changes how the body is read.
 func (g *generator) headers(r *request) {
 	add := func(line string) { r.header = append(r.header, line) }
 	if g.chance(3) {
@@ -337,8 +335,8 @@ func (g *generator) watchBatch() {
 	g.emit(step{verb: "close", names: open})
 }
 
-// waitIndex returns an index in the past, the present or the near future. With
-// several groups indexes have holes, so only such are used as follow an event.
+// waitIndex returns an index in the past, the present or the near future. With several groups
+// indexes have gaps, so it uses only indexes at or right after an event.
 func (g *generator) waitIndex(key string) string {
 	back := g.IntN(40)
 	switch n := g.IntN(12); {
@@ -361,11 +359,9 @@ func (g *generator) waitIndex(key string) string {
 	}
 }
 
-// expiry makes a few keys with short lives in a directory, under the eyes of a
-// watcher, and waits for each to go. They are made in the order of their names,
-// so that both servers expire them in one order, and live long enough for
-// nothing to expire while the others are still being made; the one with ttl=0
-// comes last.
+// expiry creates keys with short TTLs in a watched directory, and waits until each has expired.
+// They are created in name order, so that both servers expire them in the same order. None may
+// expire before all are created, so the key with ttl=0 comes last.
 func (g *generator) expiry() {
 	g.serial++
 	name := fmt.Sprintf("e%d", g.serial)

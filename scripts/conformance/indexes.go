@@ -6,21 +6,20 @@ import (
 	"sort"
 )
 
-// indexMap follows the two servers' indexes: which of etcd's (left) is which of
-// ours (right).
+// indexMap maps etcd's indexes (left) to witan's (right).
 //
 // With one key group and no restart both count the same things, so the
 // difference between the two is one constant, learned once from the idle
 // servers: 0 for fresh members, since both start at 2M+1 (contract §1.13).
 //
-// With several groups our indexes have holes, and the rules are weaker:
+// With several groups witan's indexes have gaps, and the rules are weaker:
 //
 //   - Indexes of events (modifiedIndex, createdIndex, names of in-order keys)
 //     map one to one and in order: a pair seen once holds for ever, and a
 //     higher index on the left is a higher one on the right. One client that
 //     waits for each answer must see that even over several groups, because
 //     each proposal's floor is above all its member has seen (design §3).
-//   - X-Etcd-Index and the index of an error are on our side the frontier of
+//   - X-Etcd-Index and the index of an error are in witan the frontier of
 //     the group of the key's top-level directory (for `/`, the closed index).
 //     That may be above the last event, so it maps to nothing; but it is not
 //     below any event seen in that directory, does not go back, and every
@@ -44,8 +43,8 @@ func newIndexMap(constant bool, offset int64) *indexMap {
 	}
 }
 
-// plain checks the pairs that need no map: zeros, and all where the indexes
-// differ by a constant. done says that the pair was one of them.
+// plain checks the pairs that need no map: zeros, and all pairs if the offset is constant. done
+// reports whether it has checked the pair.
 func (m *indexMap) plain(left, right uint64) (done bool, err error) {
 	switch {
 	case left == 0 && right == 0:
@@ -86,8 +85,8 @@ func (m *indexMap) event(left, right uint64, top string) error {
 	return nil
 }
 
-// position checks what X-Etcd-Index or the index of an error said for a
-// request on the top-level directory top ("" for the root).
+// position checks X-Etcd-Index or the index of an error, for a request in the top-level directory
+// top ("" for the root).
 func (m *indexMap) position(left, right uint64, top string) error {
 	if done, err := m.plain(left, right); done {
 		return err

@@ -6,20 +6,19 @@ import (
 	"strings"
 )
 
-// journal is the list of events as the answers of the left server told them,
-// in its indexes. It says which events a watcher must see by the rules of the
-// contract (§2.2, with every [DECIDE] of §2.4), for the watches where etcd
-// itself does not keep them.
+// journal records the events in the left server's answers. It predicts the events that a watcher
+// must get (contract §2.2 and contract §2.4), for the cases in which etcd itself breaks those
+// rules.
 type journal struct {
 	entries []entry
-	exists  map[string]bool // the keys that are there, directories included
+	exists  map[string]bool // existing keys and directories
 }
 
 type entry struct {
 	index   uint64
 	key     string
 	silent  bool            // a TTL refresh
-	removed map[string]bool // the keys below that went away with this one
+	removed map[string]bool // the keys that this event deleted
 	event   tree
 }
 
@@ -27,8 +26,7 @@ func (e entry) compare(index uint64) int { return cmp.Compare(e.index, index) }
 
 func newJournal() *journal { return &journal{exists: make(map[string]bool)} }
 
-// add puts in an event, once. Events come in order but for those of keys that
-// expire while others are waited for.
+// add records an event unless it is known. Only expirations can arrive out of order.
 func (j *journal) add(event tree, silent bool) {
 	node, ok := event.get("node")
 	if !ok {
@@ -61,9 +59,8 @@ func (j *journal) remove(key string) map[string]bool {
 	return gone
 }
 
-// seenBy returns the events a watcher of w must have been sent by now, w.from
-// being the first index it asked for.
-func (j *journal) seenBy(w watching) []tree {
+// seenBy returns the events that the watch w must have received by now.
+func (j *journal) seenBy(w watchSpec) []tree {
 	var events []tree
 	start, _ := slices.BinarySearchFunc(j.entries, w.from, entry.compare)
 	for _, e := range j.entries[start:] {
@@ -78,16 +75,16 @@ func (j *journal) seenBy(w watching) []tree {
 	return events
 }
 
-// watching says what a watcher asked for.
-type watching struct {
+// watchSpec holds the parameters of a watch.
+type watchSpec struct {
 	key       string
 	recursive bool
 	stream    bool
 	from      uint64 // the first index, in the left server's numbers
-	past      bool   // from lay in the past when the watch was accepted
+	past      bool   // from was in the past when the watch was accepted
 }
 
-func (w watching) wants(e entry) bool {
+func (w watchSpec) wants(e entry) bool {
 	if e.key == w.key || e.removed[w.key] {
 		return true
 	}

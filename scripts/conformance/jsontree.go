@@ -7,12 +7,11 @@ import (
 	"strings"
 )
 
-// tree is a JSON value that keeps everything the bytes said but their
-// whitespace, of which there must be none: the order of fields, the spelling
-// of numbers and the escapes of strings. Equal trees mean equal bytes.
+// tree is a parsed compact JSON value. It keeps the order of fields, the spelling of numbers and
+// the escapes in strings, so equal values mean equal bytes.
 type tree struct {
 	kind   byte   // '{', '[', '"', or 'v' for numbers, true, false and null
-	raw    string // scalars: the text as it stood, strings with their quotes
+	raw    string // source text of a scalar, including quotes
 	fields []field
 	items  []tree
 }
@@ -107,7 +106,7 @@ func parseArray(s string) (tree, string, error) {
 	}
 }
 
-// separator takes a comma, or the closing bracket (end is then true).
+// separator consumes a comma, or the closing bracket (end is then true).
 func separator(s string, closing byte) (rest string, end bool, err error) {
 	if s == "" || s[0] != ',' && s[0] != closing {
 		return "", false, errNotCompact
@@ -146,7 +145,7 @@ func (t tree) text(name string) string {
 		return ""
 	}
 	s, err := strconv.Unquote(v.raw)
-	if err != nil { // JSON has escapes that Go has not; none of them matters here
+	if err != nil { // an escape that only JSON has; none of them matters here
 		return strings.Trim(v.raw, `"`)
 	}
 	return s

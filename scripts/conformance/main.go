@@ -99,7 +99,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 // compareAll runs all scripts and seeds and prints the report. found says
 // whether there were differences.
 func compareAll(ctx context.Context, o options, stdout io.Writer) (found bool, err error) {
-	work, err := workOf(o)
+	work, err := scriptsToRun(o)
 	if err != nil {
 		return false, err
 	}
@@ -150,8 +150,8 @@ func feedQueue(ctx context.Context, queue chan<- script, work []script) {
 	}
 }
 
-// workOf lists what the flags ask for: scripts first, then seeds.
-func workOf(o options) ([]script, error) {
+// scriptsToRun returns the scripts to run: files first, then generated ones.
+func scriptsToRun(o options) ([]script, error) {
 	if o.seed != 0 {
 		return []script{generate(o.seed, o.requests, o.groups)}, nil
 	}

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// etcd compared with itself must show no difference: what it does by chance is
-// known.
+// etcd compared with itself must show no difference: the comparison allows for all its
+// nondeterminism.
 func TestSelfCheck(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")

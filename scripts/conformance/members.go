@@ -12,9 +12,9 @@ const (
 	machinesPath  = "/v2/machines"
 )
 
-// learnMember remembers the id of a member that was added. It is made of the
-// time, so each server makes another.
-func (m *memory) learnMember(method string, a answer) {
+// learnMember records the ID of an added member. IDs depend on the time, so they differ between the
+// servers.
+func (m *bindings) learnMember(method string, a answer) {
 	if method != "POST" || a.status != 201 {
 		return
 	}
@@ -24,7 +24,7 @@ func (m *memory) learnMember(method string, a answer) {
 }
 
 // nthMember returns one of the members that the cluster began with, counted from 1.
-func (m *memory) nthMember(n string) identity {
+func (m *bindings) nthMember(n string) identity {
 	if n == "" {
 		return m.members[0]
 	}
@@ -34,29 +34,27 @@ func (m *memory) nthMember(n string) identity {
 	return identity{name: "none", member: "none", client: "none", peer: "none"}
 }
 
-// nthAdded returns the id of the n-th member from the end of those added.
-func (m *memory) nthAdded(n int) string {
+// nthAdded returns the ID of an added member; 0 is the last one added.
+func (m *bindings) nthAdded(n int) string {
 	if n >= len(m.added) {
 		return "none"
 	}
 	return m.added[len(m.added)-1-n]
 }
 
-// memberPause is how long etcd is left alone before the next membership change.
-// Its leader drops a change that comes before it is done with the last one,
-// which is a moment after that was answered, and the client waits for 7 s.
+// memberPause is the pause before a membership change. etcd's leader finishes a change shortly
+// after it has answered it. It drops a change that arrives earlier, and that client waits for 7 s.
 const memberPause = 50 * time.Millisecond
 
-// settleMembers makes sure that no change is lost on a cluster.
+// settleMembers waits for memberPause if the clusters have several members.
 func (p *pair) settleMembers() {
 	if len(p.sides[left].others) > 0 {
 		time.Sleep(memberPause)
 	}
 }
 
-// lostChange is how long etcd takes to answer a change that its leader has
-// dropped, a second less: for that, even one that comes long after the last is
-// dropped on a machine that is slow for a moment.
+// A membership change that fails after more than lostChange was dropped by etcd's leader. On a slow
+// machine this happens in spite of memberPause.
 const lostChange = 6 * time.Second
 
 // changeMembers sends a membership change to both servers, and to etcd once
@@ -71,16 +69,16 @@ func (p *pair) changeMembers(reqs [2]request) [2]answer {
 	return answers
 }
 
-// members compares answers about members. Ids stand for the members they were
-// given to; a list must be in the order of its ids, which differ.
+// members compares answers of /v2/members. IDs differ between the servers, so they are replaced by
+// placeholders, and lists are sorted again.
 func (p *pair) members(c *comparer, method, l, r string) {
 	bodies := [2]string{l, r}
 	for i, s := range p.sides {
 		if method == "POST" {
-			// The id in it is not known before; whether it is one is asked by shape.
+			// The new ID is not known yet, so only its format is checked.
 			bodies[i] = maskNewID(c, bodies[i])
 		}
-		bodies[i] = s.memory.anonymous(inOneOrder(c, bodies[i], s.memory))
+		bodies[i] = s.bindings.anonymize(sortMembers(c, bodies[i], s.bindings))
 	}
 	c.bodies(bodies[left], bodies[right])
 }
@@ -98,9 +96,8 @@ func maskNewID(c *comparer, body string) string {
 	return strings.Replace(body, id, "<new>", 1)
 }
 
-// inOneOrder checks that a list of members is in the order of the ids, and
-// puts it in that of the peer URLs.
-func inOneOrder(c *comparer, body string, m *memory) string {
+// sortMembers checks that a list of members is sorted by ID, and returns it sorted by peer URLs.
+func sortMembers(c *comparer, body string, m *bindings) string {
 	t, err := parseTree(strings.TrimSuffix(body, "\n"))
 	list, ok := t.get("members")
 	if err != nil || !ok {
@@ -110,14 +107,14 @@ func inOneOrder(c *comparer, body string, m *memory) string {
 		c.add("body:members", "not in the order of ids: %s", clip(body))
 	}
 	slices.SortFunc(list.items, func(a, b tree) int {
-		return strings.Compare(m.anonymous(urls(a)), m.anonymous(urls(b)))
+		return strings.Compare(m.anonymize(urls(a)), m.anonymize(urls(b)))
 	})
 	return t.String() + body[len(strings.TrimSuffix(body, "\n")):]
 }
 
 func compareIDs(a, b string) int {
 	if d := len(a) - len(b); d != 0 {
-		return d // without leading zeros
+		return d // IDs have no leading zeros
 	}
 	return strings.Compare(a, b)
 }
@@ -127,7 +124,7 @@ func urls(member tree) string {
 	return u.String()
 }
 
-// machines compares lists of client URLs, which are in an order of their own.
+// machines compares two lists of client URLs, each of which must be sorted.
 func (p *pair) machines(c *comparer, l, r string) {
 	lists := [2][]string{strings.Split(l, ", "), strings.Split(r, ", ")}
 	for i, s := range p.sides {
@@ -135,7 +132,7 @@ func (p *pair) machines(c *comparer, l, r string) {
 			c.add("body:text", "%s: not sorted: %v", s.name, lists[i])
 		}
 		for j, u := range lists[i] {
-			lists[i][j] = s.memory.anonymous(u)
+			lists[i][j] = s.bindings.anonymize(u)
 		}
 		slices.Sort(lists[i])
 	}
@@ -144,8 +141,7 @@ func (p *pair) machines(c *comparer, l, r string) {
 	}
 }
 
-// memberDeviations are about what is told of membership changes, and which are
-// refused.
+// memberDeviations are differences in which membership changes are refused, and with which message.
 func memberDeviations() []deviation {
 	return []deviation{{
 		name: "reason-told", where: "contract §4.1",
@@ -174,7 +170,7 @@ func memberDeviations() []deviation {
 
 func ofMembers(x *exchange) bool { return strings.HasPrefix(x.reqs[left].path(), membersPrefix) }
 
-// tellsReason recognises the reasons we give.
+// tellsReason recognizes witan's specific messages where etcd says "Internal Server Error".
 func tellsReason(x *exchange, d difference) bool {
 	l, r := x.answers[left], x.answers[right]
 	if !ofMembers(x) || d.class != "body:message" || r.status != 500 || messageOf(l) != "Internal Server Error" {
@@ -184,8 +180,8 @@ func tellsReason(x *exchange, d difference) bool {
 		strings.HasPrefix(messageOf(r), "Member permanently removed: ")
 }
 
-// amendMember recognises our refusal of a member that etcd has added, and
-// removes that again.
+// amendMember recognizes witan's refusal of a member that etcd has added, and removes the member
+// from etcd.
 func amendMember(x *exchange) (amendment, bool) {
 	l, r := x.answers[left], x.answers[right]
 	if !ofMembers(x) || x.reqs[left].method != "POST" || l.status != 201 || r.status != 400 && r.status != 413 {
@@ -203,7 +199,7 @@ func amendMember(x *exchange) (amendment, bool) {
 		return amendment{}, false
 	}
 	remove := request{method: "DELETE", target: membersPrefix + "/" + t.text("id")}
-	return amendment{skip: true, heal: [2][]request{left: {remove}}}, true
+	return amendment{skip: true, repair: [2][]request{left: {remove}}}, true
 }
 
 // messageOf returns the message of an answer outside the key space, or "".

@@ -13,16 +13,16 @@ func jsonReply(status int, body string) answer {
 	return answer{status: status, header: h, length: int64(len(body)), body: []byte(body)}
 }
 
-// memberPair is a pair of clusters of two, to each of which one was added.
+// memberPair returns a pair of clusters with two initial members and one added member each.
 func memberPair() *pair {
 	p := fakePair(1)
 	for i, ids := range [2][]string{{"a1", "2", "e3"}, {"b1", "c2", "3"}} {
 		base := ids[0]
-		p.sides[i].memory.members = []identity{
+		p.sides[i].bindings.members = []identity{
 			{name: "m1", member: ids[0], client: "http://" + base + ":1", peer: "http://" + base + ":2"},
 			{name: "m2", member: ids[1], client: "http://" + base + ":3", peer: "http://" + base + ":4"},
 		}
-		p.sides[i].memory.added = []string{ids[2]}
+		p.sides[i].bindings.added = []string{ids[2]}
 	}
 	return p
 }
@@ -100,7 +100,7 @@ func TestAmendMember(t *testing.T) {
 	added := jsonReply(201, `{"id":"abc","name":"","peerURLs":["unix://x:1"],"clientURLs":[]}`+"\n")
 	unix := jsonReply(400, `{"message":"members talk to each other by http or https, not by unix: unix://x:1"}`)
 	a, ok := amend(fakeExchange("POST", "/v2/members", added, unix))
-	if !ok || !a.skip || len(a.heal[left]) != 1 || a.heal[left][0].target != "/v2/members/abc" || a.heal[right] != nil {
+	if !ok || !a.skip || len(a.repair[left]) != 1 || a.repair[left][0].target != "/v2/members/abc" || a.repair[right] != nil {
 		t.Errorf("%t %+v", ok, a)
 	}
 	for name, x := range map[string]*exchange{

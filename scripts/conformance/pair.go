@@ -18,21 +18,20 @@ const (
 	right = 1 // witan, or etcd again in the self-check
 )
 
-// pair is the two servers with all that is known about them. It is for one
-// goroutine.
+// pair holds the two servers and the state of their comparison. It is not safe for concurrent use.
 type pair struct {
 	sides   [2]*side
 	groups  int
 	idx     *indexMap
 	journal *journal
-	tops    map[string]bool // top-level directories that requests spoke of
+	tops    map[string]bool // top-level directories used by requests
 }
 
 type side struct {
 	*server
-	memory  *memory
-	conn    conn
-	cluster string // X-Etcd-Cluster-Id, once seen
+	bindings  *bindings
+	conn      conn
+	clusterID string // X-Etcd-Cluster-Id, once seen
 }
 
 // newPair starts both servers.
@@ -50,10 +49,10 @@ func newPair(ctx context.Context, products [2]product, groups int) (*pair, error
 	}
 	err := errors.Join(<-started, <-started)
 	if err == nil {
-		err = p.forget()
+		err = p.reset()
 	}
 	if err == nil && groups == 1 && p.idx.offset != 0 {
-		// Reported as a difference would be, but nothing else can be trusted then.
+		// This is fatal, because all later index comparisons depend on it.
 		err = fmt.Errorf("fresh members should start at the same index; the difference is %d", p.idx.offset)
 	}
 	if err != nil {
@@ -73,9 +72,9 @@ func (p *pair) stop() error {
 	return errors.Join(errs...)
 }
 
-// forget starts anew with two servers whose trees are equal: it drops what was
-// learned and measures how far apart their indexes are.
-func (p *pair) forget() error {
+// reset clears the recorded state and measures the offset between the servers' indexes. Their
+// trees must be equal.
+func (p *pair) reset() error {
 	var at [2]uint64
 	for i, s := range p.sides {
 		a := s.do(request{method: "GET", target: "/v2/keys/"})
@@ -84,18 +83,17 @@ func (p *pair) forget() error {
 			return fmt.Errorf("%s: index: %w", s.name, err)
 		}
 		at[i] = n
-		s.memory = newMemory(s.identities(), n+1)
+		s.bindings = newBindings(s.identities(), n+1)
 	}
 	p.idx = newIndexMap(p.groups == 1, int64(at[right])-int64(at[left]))
 	p.journal = newJournal()
 	return nil
 }
 
-// wipe removes all keys from both servers and starts anew, after a difference
-// that left them with different trees.
+// wipe removes all keys and added members from both servers, and resets the comparison.
 func (p *pair) wipe() error {
 	for _, s := range p.sides {
-		for _, id := range s.memory.added {
+		for _, id := range s.bindings.added {
 			s.do(request{method: "DELETE", target: membersPrefix + "/" + id})
 		}
 		for top := range p.tops {
@@ -115,12 +113,11 @@ func (p *pair) wipe() error {
 			s.do(request{method: "DELETE", target: "/v2/keys" + (&url.URL{Path: n.text("key")}).EscapedPath() + "?recursive=true"})
 		}
 	}
-	return p.forget()
+	return p.reset()
 }
 
-// Time limits for an answer. One that waits for a key to expire takes as long
-// as the TTL and what the servers may be late by; a membership change has 7 s
-// in etcd.
+// Time limits for an answer. The longer one is for watches, which may wait for a TTL, and for
+// membership changes, which time out after 7 s in etcd.
 const (
 	answerTimeout = 5 * time.Second
 	waitTimeout   = 10 * time.Second
@@ -148,7 +145,7 @@ func (p *pair) both(reqs [2]request) [2]answer {
 	for i, s := range p.sides {
 		answers[i].err = s.conn.send(reqs[i], timeoutOf(reqs[i]))
 	}
-	// At the same time too, or the time one side needs would be taken from the other.
+	// Read concurrently, so that a slow side does not use up the other side's deadline.
 	var wg sync.WaitGroup
 	for i, s := range p.sides {
 		if answers[i].err == nil {
@@ -164,7 +161,7 @@ func (p *pair) both(reqs [2]request) [2]answer {
 func (p *pair) expand(r request) [2]request {
 	var reqs [2]request
 	for i, s := range p.sides {
-		reqs[i] = s.memory.expandRequest(r)
+		reqs[i] = s.bindings.expandRequest(r)
 	}
 	if top := topOf(reqs[left]); top != "" {
 		p.tops[top] = true
@@ -174,8 +171,7 @@ func (p *pair) expand(r request) [2]request {
 
 const keysPrefix = "/v2/keys"
 
-// keyOf returns the key a request speaks of, cleaned; ok is false if its path
-// is not one of a key.
+// keyOf returns the cleaned key of a request. ok is false for a path outside /v2/keys.
 func keyOf(r request) (key string, ok bool) {
 	raw := r.path()
 	if _, rest, absolute := strings.Cut(raw, "://"); absolute {
@@ -200,8 +196,7 @@ func topOf(r request) string {
 	return top
 }
 
-// parameter returns the value the server takes for a parameter: that of a form
-// body before that of the query.
+// parameter returns the value of a parameter. As in the server, the form body wins over the query.
 func (r request) parameter(name string) string {
 	if takesBody(r.method) {
 		if form, err := url.ParseQuery(r.body); err == nil && form.Has(name) {

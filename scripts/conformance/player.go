@@ -12,9 +12,8 @@ import (
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
-// player runs the steps of one source, a script or a seed, on one pair of
-// servers and reports what differs. After a difference it wipes both servers,
-// so that one difference is not reported again and again in what follows.
+// player runs the steps of one script on a pair of servers and reports the differences. After a
+// difference it wipes both servers, so that later steps do not report it again.
 type player struct {
 	pair       *pair
 	source     string
@@ -28,7 +27,7 @@ type player struct {
 	findings int
 }
 
-// maxFindings is how many findings end a source.
+// maxFindings is the number of findings after which a script is abandoned.
 const maxFindings = 100
 
 var (
@@ -36,7 +35,7 @@ var (
 	errTooMany = errors.New("too many differences")
 )
 
-// play runs one step. An error means that there is no going on.
+// play runs one step. After an error the script cannot continue.
 func (pl *player) play(s step) error {
 	pl.position++
 	pl.played = append(pl.played, s)
@@ -70,12 +69,12 @@ func (pl *player) request(s step) error {
 		x.answers = pl.pair.both(x.reqs)
 	}
 	pl.report.request()
-	return pl.judge(x, pl.pair.compare(x, true))
+	return pl.check(x, pl.pair.compare(x, true))
 }
 
-// judge reports what is left of the differences when the deviations are taken
-// out, and learns from the answers if nothing is.
-func (pl *player) judge(x *exchange, c *comparer) error {
+// check reports the differences that no deviation explains. If the trees are still equal, it
+// records the event in the answers.
+func (pl *player) check(x *exchange, c *comparer) error {
 	if pl.trace != nil {
 		fmt.Fprintf(pl.trace, "%s %s\n%s", label(pl.source, pl.position), x.reqs[left], x.answers[left])
 	}
@@ -86,8 +85,8 @@ func (pl *player) judge(x *exchange, c *comparer) error {
 	if skip {
 		return nil
 	}
-	if diffs := pl.excuse(x, c); len(diffs) > 0 {
-		if err := pl.found(finding{differences: diffs, exchange: x}); err != nil {
+	if diffs := pl.dropExplained(x, c); len(diffs) > 0 {
+		if err := pl.addFinding(finding{differences: diffs, exchange: x}); err != nil {
 			return err
 		}
 		if !harmless(diffs) {
@@ -97,7 +96,7 @@ func (pl *player) judge(x *exchange, c *comparer) error {
 	if err := x.answers[left].err; errors.Is(err, errNotSent) {
 		return fmt.Errorf("%w: %s: %w", errLost, x.step, err)
 	} else if err != nil {
-		return nil // both sides closed the connection without a word
+		return nil // both sides closed the connection without an answer
 	}
 	return pl.learn(x)
 }
@@ -113,14 +112,14 @@ func (pl *player) checkDocumented(x *exchange) error {
 		openapitest.Request{Method: r.method, Target: r.target, Header: r.header, Body: r.body},
 		openapitest.Response{Status: a.status, Header: a.header, Body: a.body})
 	if err != nil {
-		return pl.found(finding{differences: []difference{{class: "openapi", detail: err.Error()}}, exchange: x})
+		return pl.addFinding(finding{differences: []difference{{class: "openapi", detail: err.Error()}}, exchange: x})
 	}
 	return nil
 }
 
-// found reports a finding. A source with too many of them is given up: either
-// all are the same, or nothing can be learned from it any more.
-func (pl *player) found(f finding) error {
+// addFinding reports a finding. It returns errTooMany at maxFindings, because more would add no
+// information.
+func (pl *player) addFinding(f finding) error {
 	f.source, f.position, f.played = pl.source, pl.position, slices.Clone(pl.played)
 	pl.report.add(f)
 	pl.findings++
@@ -130,15 +129,16 @@ func (pl *player) found(f finding) error {
 	return nil
 }
 
-// harmless reports whether the two servers still hold the same tree, and number
-// it the same way, although their answers differed.
+// harmless reports whether both servers still have the same tree and indexes in spite of the
+// differences.
 func harmless(diffs []difference) bool {
 	return !slices.ContainsFunc(diffs, func(d difference) bool {
 		return !strings.HasPrefix(d.class, "header:") || d.class == "header:X-Etcd-Index"
 	})
 }
 
-// amend lets the deviations put the two servers back on one road.
+// amend applies amendments while there are unexplained differences. skip means that the exchange is
+// not to be compared.
 func (pl *player) amend(x *exchange, c *comparer) (_ *comparer, skip bool) {
 	for rest, _ := pl.unexplained(x, c); len(rest) > 0; rest, _ = pl.unexplained(x, c) {
 		a, ok := pl.amendment(x)
@@ -147,7 +147,7 @@ func (pl *player) amend(x *exchange, c *comparer) (_ *comparer, skip bool) {
 		}
 		if a.skip {
 			pl.pair.settleMembers()
-			for i, reqs := range a.heal {
+			for i, reqs := range a.repair {
 				for _, r := range reqs {
 					pl.pair.sides[i].do(r)
 				}
@@ -161,8 +161,8 @@ func (pl *player) amend(x *exchange, c *comparer) (_ *comparer, skip bool) {
 	return c, false
 }
 
-// amendment asks the deviations what to send instead. Each amendment removes
-// what called for it, so asking again comes to an end.
+// amendment returns the first amendment that applies. Each one removes its own cause, so the loop
+// in amend terminates.
 func (pl *player) amendment(x *exchange) (amendment, bool) {
 	if x.answers[left].err != nil || x.answers[right].err != nil {
 		return amendment{}, false
@@ -179,9 +179,9 @@ func (pl *player) amendment(x *exchange) (amendment, bool) {
 	return amendment{}, false
 }
 
-// excuse returns the differences that no deviation explains, and counts the
+// dropExplained returns the differences that no deviation explains, and counts the
 // deviations that explain the others.
-func (pl *player) excuse(x *exchange, c *comparer) []difference {
+func (pl *player) dropExplained(x *exchange, c *comparer) []difference {
 	rest, used := pl.unexplained(x, c)
 	for name := range c.used {
 		pl.report.used(name)
@@ -205,13 +205,12 @@ func (pl *player) unexplained(x *exchange, c *comparer) (rest []difference, used
 	return rest, used
 }
 
-// learn remembers the event that a write, or a wait for an expiry, was answered
-// with.
+// learn records the event in the answer to a write or to a wait for an expiry.
 func (pl *player) learn(x *exchange) error {
 	r := x.reqs[left]
 	if strings.HasPrefix(r.path(), membersPrefix) {
 		for i, s := range pl.pair.sides {
-			s.memory.learnMember(r.method, x.answers[i])
+			s.bindings.learnMember(r.method, x.answers[i])
 		}
 		return nil
 	}
@@ -221,7 +220,7 @@ func (pl *player) learn(x *exchange) error {
 	}
 	answers := x.answers
 	if isTrue(r.parameter("noValueOnSuccess")) && isWrite(r.method) && r.method != http.MethodDelete {
-		recalled, err := pl.recall(x)
+		recalled, err := pl.fetchEvent(x)
 		if recalled == nil || err != nil {
 			return err
 		}
@@ -232,7 +231,7 @@ func (pl *player) learn(x *exchange) error {
 		if err != nil || t.text("action") == "get" {
 			return nil
 		}
-		s.memory.learn(r.method, t)
+		s.bindings.learn(r.method, t)
 		if i == left {
 			silent := isTrue(r.parameter("refresh")) && t.text("action") != "create"
 			pl.pair.journal.add(t, silent)
@@ -241,9 +240,9 @@ func (pl *player) learn(x *exchange) error {
 	return nil
 }
 
-// recall fetches the event of a write whose answer left it out, and compares
-// it. A silent write cannot be recalled.
-func (pl *player) recall(x *exchange) (*exchange, error) {
+// fetchEvent fetches and compares the event of a write with noValueOnSuccess. It returns nil for a TTL
+// refresh, which watches do not see.
+func (pl *player) fetchEvent(x *exchange) (*exchange, error) {
 	if isTrue(x.reqs[left].parameter("refresh")) {
 		return nil, nil
 	}
@@ -253,14 +252,14 @@ func (pl *player) recall(x *exchange) (*exchange, error) {
 		y.reqs[i] = request{method: http.MethodGet, target: x.reqs[i].path() + "?wait=true&recursive=true&waitIndex=" + index}
 	}
 	y.answers = pl.pair.both(y.reqs)
-	if diffs := pl.excuse(y, pl.pair.compare(y, true)); len(diffs) > 0 {
-		return nil, errors.Join(pl.found(finding{differences: diffs, exchange: y}), pl.wipe())
+	if diffs := pl.dropExplained(y, pl.pair.compare(y, true)); len(diffs) > 0 {
+		return nil, errors.Join(pl.addFinding(finding{differences: diffs, exchange: y}), pl.wipe())
 	}
 	return y, nil
 }
 
-// expire waits until a key has expired on both servers and compares the events.
-// The headers say how long that took, and are not compared.
+// expire waits until a key has expired on both servers and compares the events. X-Etcd-Index
+// depends on timing here and is not compared.
 func (pl *player) expire(s step) error {
 	key, _ := keyOf(s.req)
 	s.req.target += "?wait=true&waitIndex=${next " + key + "}"
@@ -270,7 +269,7 @@ func (pl *player) expire(s step) error {
 		x.answers[i].header.Del("X-Etcd-Index")
 	}
 	pl.report.request()
-	return pl.judge(x, pl.pair.compare(x, true))
+	return pl.check(x, pl.pair.compare(x, true))
 }
 
 func (pl *player) watch(s step) error {
@@ -283,10 +282,10 @@ func (pl *player) watch(s step) error {
 		}
 	}
 	if w == nil {
-		return pl.judge(x, pl.pair.compare(x, true))
+		return pl.check(x, pl.pair.compare(x, true))
 	}
 	pl.watchers[s.names[0]] = w
-	return pl.judge(x, pl.pair.compare(x, false))
+	return pl.check(x, pl.pair.compare(x, false))
 }
 
 func (pl *player) events(s step) error {
@@ -304,12 +303,12 @@ func (pl *player) events(s step) error {
 			fmt.Fprintf(pl.trace, "%s events %s ended %t\n%s", label(pl.source, pl.position), w.step, ended, indent(strings.Join(events, "")))
 		}
 		c := pl.pair.compareWatch(w)
-		diffs := pl.excuse(&exchange{reqs: w.reqs}, c)
-		if len(diffs) == 0 || pl.excuseWatch(w) {
+		diffs := pl.dropExplained(&exchange{reqs: w.reqs}, c)
+		if len(diffs) == 0 || pl.watchExplained(w) {
 			continue
 		}
 		failed = true
-		if err := pl.found(finding{differences: diffs, watcher: w}); err != nil {
+		if err := pl.addFinding(finding{differences: diffs, watcher: w}); err != nil {
 			return err
 		}
 	}
@@ -319,9 +318,9 @@ func (pl *player) events(s step) error {
 	return nil
 }
 
-// excuseWatch reports whether witan sent what the journal says while etcd has
-// one of its known defects.
-func (pl *player) excuseWatch(w *watcher) bool {
+// watchExplained reports whether witan sent the events that the journal predicts, and a known defect
+// explains etcd's events.
+func (pl *player) watchExplained(w *watcher) bool {
 	l, _, _ := w.feeds[left].seen()
 	r, ended, _ := w.feeds[right].seen()
 	var expected []string
@@ -370,7 +369,7 @@ func (pl *player) fill(s step) error {
 	return pl.request(step{req: s.req})
 }
 
-// wipe empties both servers and forgets all about them.
+// wipe closes all watches and empties both servers.
 func (pl *player) wipe() error {
 	for name := range pl.watchers {
 		pl.closeWatch(name)
@@ -379,7 +378,7 @@ func (pl *player) wipe() error {
 	return pl.pair.wipe()
 }
 
-// label names where a step stands.
+// label formats the position of a step.
 func label(source string, position int) string {
 	return source + " step " + strconv.Itoa(position)
 }

@@ -19,12 +19,12 @@ type finding struct {
 	exchange    *exchange // nil for a watch
 	watcher     *watcher  // nil for an exchange
 	played      []step    // all steps since the servers were empty
-	shrunk      []step    // fewer of them that show the same, if found
+	shrunk      []step    // a shorter sequence with the same difference, if one was found
 }
 
 func (f finding) class() string { return f.differences[0].class }
 
-// report collects what all players find. It is safe for concurrent use.
+// report collects the findings of all players. Its recording methods are safe for concurrent use.
 type report struct {
 	mu         sync.Mutex
 	requests   int

@@ -12,25 +12,24 @@ import (
 	"strings"
 )
 
-// script is a list of steps for a fresh pair of servers. Scripts are files;
-// the random generator makes the same thing, so that what it finds can be
-// printed, kept as a file and run again.
+// script is a list of steps for a new pair of servers. It comes from a file or from the generator,
+// so a random failure can be saved as a file and run again.
 type script struct {
 	name   string
-	groups int // only for servers with so many groups; 0 = any
+	groups int // run only with this number of groups; 0 = any
 	steps  []step
 
 	members int      // in each cluster; 0 = 1
-	flags   []string // for all of them, on both sides
+	flags   []string // for all members of both sides
 }
 
 // step is one line of a script, with the indented lines below it.
 type step struct {
 	verb  string   // "" for a request; watch, events, close, expire, fill, wipe
-	names []string // of the watches it speaks of
-	count int      // fill
+	names []string // of watches
+	count int      // number of writes of fill
 	req   request  // templates not yet expanded
-	line  int      // where it stands in its file
+	line  int      // line number in the file
 }
 
 //go:embed testdata/*.txt
@@ -176,7 +175,7 @@ func escape(s string) string {
 	return b.String()
 }
 
-// String renders the step as a script has it.
+// String formats the step in the syntax of script files.
 func (s step) String() string {
 	var b strings.Builder
 	switch s.verb {

@@ -20,7 +20,7 @@ func render(steps []step) string {
 	return b.String()
 }
 
-// What is printed to repeat a difference must be readable again.
+// A printed script must parse to the same steps.
 func TestScriptsRoundTrip(t *testing.T) {
 	scripts, err := loadScripts("")
 	if err != nil {
@@ -78,7 +78,7 @@ func TestGenerateRepeats(t *testing.T) {
 	}
 }
 
-// The random sequences must reach what they are for.
+// The random scripts must cover all kinds of requests.
 func TestGenerateCovers(t *testing.T) {
 	text := render(generate(1, 5000, 1).steps)
 	for _, want := range []string{
@@ -93,7 +93,7 @@ func TestGenerateCovers(t *testing.T) {
 }
 
 func TestExpand(t *testing.T) {
-	m := newMemory([]identity{{member: "8e9e", client: "http://c", peer: "http://p"}, {member: "77", peer: "http://p2"}}, 4)
+	m := newBindings([]identity{{member: "8e9e", client: "http://c", peer: "http://p"}, {member: "77", peer: "http://p2"}}, 4)
 	for _, line := range []string{event("set", "/a", 4), event("set", "/b", 6), event("update", "/a", 7), event("set", "/a", 7), event("set", "/c", 5)} {
 		m.learn("PUT", mustTree(t, strings.TrimSpace(line)))
 	}

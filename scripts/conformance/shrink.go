@@ -7,16 +7,15 @@ import (
 	"time"
 )
 
-// shrinker looks for a shorter sequence that shows the same difference: it
-// plays parts of the sequence on a pair of servers of its own, wiped between
-// the tries.
+// shrinker looks for a shorter sequence with the same difference. It plays parts of the sequence on
+// its own pair of servers, which it wipes between attempts.
 type shrinker struct {
 	products   [2]product
 	groups     int
 	deviations []deviation
 }
 
-// Limits that keep shrinking cheap beside the run itself.
+// Limits for the cost of shrinking.
 const (
 	shrinkTime    = 20 * time.Second // for all findings together
 	shrinkClasses = 12
@@ -41,14 +40,14 @@ func (sh *shrinker) shrinkAll(ctx context.Context, rep *report) (err error) {
 		}
 		done[f.class()] = true
 		f.shrunk = shrink(f.played, func(steps []step) bool {
-			return ctx.Err() == nil && time.Now().Before(deadline) && sh.shows(p, steps, f.class())
+			return ctx.Err() == nil && time.Now().Before(deadline) && sh.reproduces(p, steps, f.class())
 		})
 	}
 	return ctx.Err()
 }
 
-// shows reports whether the steps lead to a difference of the class.
-func (sh *shrinker) shows(p *pair, steps []step, class string) bool {
+// reproduces reports whether the steps lead to a difference of the class.
+func (sh *shrinker) reproduces(p *pair, steps []step, class string) bool {
 	pl := &player{pair: p, deviations: sh.deviations, report: newReport(), watchers: make(map[string]*watcher)}
 	if pl.wipe() != nil {
 		return false
@@ -67,8 +66,8 @@ func (sh *shrinker) shows(p *pair, steps []step, class string) bool {
 	return slices.ContainsFunc(pl.report.findings, func(f finding) bool { return f.class() == class })
 }
 
-// shrink returns a part of steps that still shows what it is about, leaving out
-// ever smaller pieces; nil if not even all of them show it again.
+// shrink removes ever smaller ranges of steps while shows stays true. It returns nil if shows is
+// false for the whole sequence.
 func shrink(steps []step, shows func([]step) bool) []step {
 	if !shows(steps) {
 		return nil

@@ -13,12 +13,12 @@ import (
 // watcher is one watch that is open on both servers.
 type watcher struct {
 	step  step
-	spec  watching
+	spec  watchSpec
 	reqs  [2]request
 	feeds [2]*feed
 }
 
-// feed collects what one server sends to a watch.
+// feed collects the events that one server sends to a watch.
 type feed struct {
 	conn conn
 
@@ -28,9 +28,8 @@ type feed struct {
 	changed time.Time
 }
 
-// openWatch starts a watch on both servers and compares how they accept it. The
-// watcher is nil if they answered with an error, which is then in the exchange
-// like that of any other request.
+// openWatch starts a watch on both servers and returns their answers in the exchange. The watcher
+// is nil if either server refused.
 func (p *pair) openWatch(s step, reqs [2]request) (*watcher, *exchange) {
 	x := &exchange{step: s, reqs: reqs}
 	w := &watcher{step: s, reqs: x.reqs}
@@ -42,7 +41,7 @@ func (p *pair) openWatch(s step, reqs [2]request) (*watcher, *exchange) {
 		w.close()
 		return nil, x
 	}
-	w.spec = p.watchingOf(x)
+	w.spec = p.watchSpecOf(x)
 	return w, x
 }
 
@@ -97,13 +96,13 @@ func (w *watcher) close() {
 	}
 }
 
-// watchingOf says in the left server's terms what the watch is waiting for.
-func (p *pair) watchingOf(x *exchange) watching {
+// watchSpecOf returns the parameters of a watch, with the left server's indexes.
+func (p *pair) watchSpecOf(x *exchange) watchSpec {
 	r := x.reqs[left]
 	key, _ := keyOf(r)
 	accepted, _ := strconv.ParseUint(x.answers[left].header.Get("X-Etcd-Index"), 10, 64)
 	from, _ := strconv.ParseUint(r.parameter("waitIndex"), 10, 64)
-	w := watching{
+	w := watchSpec{
 		key: key, from: from, past: from != 0 && from <= accepted,
 		recursive: isTrue(r.parameter("recursive")), stream: isTrue(r.parameter("stream")),
 	}
@@ -113,17 +112,15 @@ func (p *pair) watchingOf(x *exchange) watching {
 	return w
 }
 
-// How long the servers are given to deliver, and how long they must be silent
-// before the events are taken to be all.
+// How long the servers may take to deliver events, and after how much silence no more are expected.
 const (
 	deliverTimeout = 3 * time.Second
 	quiet          = 6 * time.Millisecond
 	quietInDoubt   = 40 * time.Millisecond
 )
 
-// settle waits until both servers have sent all they have to send to the
-// watchers: what the journal expects, or the same number of events on both
-// sides, and nothing after that for a moment.
+// settle waits until the watchers have all their events: the number that the journal predicts, or
+// the same number on both sides, followed by a short silence.
 func (p *pair) settle(watchers []*watcher) {
 	start := time.Now()
 	for _, w := range watchers {
@@ -134,8 +131,8 @@ func (p *pair) settle(watchers []*watcher) {
 	}
 }
 
-// settled is to be asked again until it says true; the last write was answered
-// at least as long ago as waited.
+// settled reports whether no more events are expected. At least waited has passed since the last
+// write was answered.
 func (w *watcher) settled(expected int, waited time.Duration) bool {
 	l, lended, lchanged := w.feeds[left].seen()
 	r, rended, rchanged := w.feeds[right].seen()
@@ -144,8 +141,8 @@ func (w *watcher) settled(expected int, waited time.Duration) bool {
 		if len(l) == expected && lended == rended {
 			return silence > quiet
 		}
-		// The left side may be held up, or never deliver: only the known
-		// defects of etcd's history and streams explain the latter.
+		// etcd may just be slow. Stop waiting only if a known defect of its history or streams may
+		// apply.
 		return silence > quietInDoubt && (w.spec.past || len(l) > expected)
 	}
 	return len(l) == len(r) && lended == rended && silence > quietInDoubt
@@ -184,8 +181,8 @@ func (p *pair) compareEvents(c *comparer, l, r []string) {
 	}
 }
 
-// outlines says of each event what it is about without its indexes, so that
-// only like is compared with like and no index is mapped to a stranger's.
+// outlines reduces each event to its action and key, without indexes. Outlines are compared first,
+// so that the indexes of unrelated events never enter the index map.
 func outlines(events []string) []string {
 	all := make([]string, 0, len(events))
 	for _, line := range events {

@@ -16,7 +16,7 @@ func fakeWatcher(l, r []string, lended, rended bool) *watcher {
 	long := time.Now().Add(-time.Minute)
 	return &watcher{
 		reqs:  [2]request{req, req},
-		spec:  watching{key: "/a", recursive: true, stream: true, from: 4},
+		spec:  watchSpec{key: "/a", recursive: true, stream: true, from: 4},
 		feeds: [2]*feed{{events: l, ended: lended, changed: long}, {events: r, ended: rended, changed: long}},
 	}
 }
@@ -74,19 +74,19 @@ func TestJournal(t *testing.T) {
 	j.add(mustTree(t, `{"action":"update","node":{"key":"/a/b/c","modifiedIndex":11}}`), true)
 	for _, tc := range []struct {
 		name string
-		w    watching
+		w    watchSpec
 		want []uint64
 	}{
-		{"key", watching{key: "/a/b/c", stream: true}, []uint64{4, 9, 10}},
-		{"one only", watching{key: "/a/b/c"}, []uint64{4}},
-		{"from", watching{key: "/a/b/c", stream: true, from: 5}, []uint64{9, 10}},
-		{"directory alone", watching{key: "/a/b", stream: true}, []uint64{7, 9}},
-		{"hidden below", watching{key: "/a", recursive: true, stream: true}, []uint64{4, 7, 9, 10}},
-		{"hidden itself", watching{key: "/a/_h", recursive: true, stream: true}, []uint64{5, 9}},
-		{"prefix of a name", watching{key: "/ab", recursive: true, stream: true}, []uint64{6, 8}},
-		{"never there", watching{key: "/a/none", stream: true}, nil},
-		{"all", watching{key: "/", recursive: true, stream: true}, []uint64{4, 6, 7, 8, 9, 10}},
-		{"the root itself", watching{key: "/", stream: true}, nil},
+		{"key", watchSpec{key: "/a/b/c", stream: true}, []uint64{4, 9, 10}},
+		{"one only", watchSpec{key: "/a/b/c"}, []uint64{4}},
+		{"from", watchSpec{key: "/a/b/c", stream: true, from: 5}, []uint64{9, 10}},
+		{"directory alone", watchSpec{key: "/a/b", stream: true}, []uint64{7, 9}},
+		{"hidden below", watchSpec{key: "/a", recursive: true, stream: true}, []uint64{4, 7, 9, 10}},
+		{"hidden itself", watchSpec{key: "/a/_h", recursive: true, stream: true}, []uint64{5, 9}},
+		{"prefix of a name", watchSpec{key: "/ab", recursive: true, stream: true}, []uint64{6, 8}},
+		{"never there", watchSpec{key: "/a/none", stream: true}, nil},
+		{"all", watchSpec{key: "/", recursive: true, stream: true}, []uint64{4, 6, 7, 8, 9, 10}},
+		{"the root itself", watchSpec{key: "/", stream: true}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			var got []uint64
@@ -102,7 +102,7 @@ func TestJournal(t *testing.T) {
 }
 
 // etcd's defects are excused only if witan sent what the journal says.
-func TestExcuseWatch(t *testing.T) {
+func TestWatchExplained(t *testing.T) {
 	set4, set5, hid6, del7 := event("set", "/a", 4), event("set", "/a/b", 5), event("set", "/a/_h", 6), event("delete", "/a", 7)
 	all := []string{set4, set5, hid6, del7}
 	for _, tc := range []struct {
@@ -125,7 +125,7 @@ func TestExcuseWatch(t *testing.T) {
 			pl.pair.journal = journalOf(t, all...)
 			w := fakeWatcher(tc.l, tc.r, false, false)
 			w.spec.past = tc.past
-			if got := pl.excuseWatch(w); got != (tc.want != "") {
+			if got := pl.watchExplained(w); got != (tc.want != "") {
 				t.Errorf("excused: %t", got)
 			}
 			if tc.want != "" && rep.deviations[tc.want] != 1 {

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// request is one HTTP request, written to the wire exactly as it stands here.
+// request is an HTTP request that is sent without any normalization.
 type request struct {
 	method string
 	target string   // the raw request target
-	header []string // whole lines, beside Host, Content-Length and the default Content-Type
+	header []string // whole lines; encode adds Host, Content-Length and Content-Type
 	body   string
 }
 
@@ -49,7 +49,7 @@ func (r request) encode(host string) []byte {
 	}
 	body := r.body
 	if r.has("Transfer-Encoding") {
-		if body != "" { // a chunk of nothing would be the last one
+		if body != "" { // an empty chunk would end the body
 			body = fmt.Sprintf("%x\r\n%s\r\n", len(body), body)
 		}
 		body += "0\r\n\r\n"
@@ -65,7 +65,7 @@ func takesBody(method string) bool {
 	return method == http.MethodPut || method == http.MethodPost || method == http.MethodPatch
 }
 
-// path returns the raw path of the target, query the raw query.
+// path returns the raw path of the target.
 func (r request) path() string {
 	p, _, _ := strings.Cut(r.target, "?")
 	return p
@@ -76,7 +76,7 @@ func (r request) query() string {
 	return q
 }
 
-// answer is what came back. With err set nothing else is meaningful.
+// answer is an HTTP response. If err is set, the other fields are not meaningful.
 type answer struct {
 	status  int
 	header  http.Header
@@ -87,8 +87,8 @@ type answer struct {
 	err     error
 }
 
-// conn is one keep-alive connection to a server, dialled when first needed and
-// again after the server closed it. It is for one goroutine.
+// conn is a keep-alive connection. It dials when first used, and again after the server has closed
+// it. It is not safe for concurrent use.
 type conn struct {
 	addr string
 	c    net.Conn
@@ -109,8 +109,8 @@ func (c *conn) send(r request, timeout time.Duration) error {
 	if err := c.c.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	// A server may answer and close before it has read all of a large body, so
-	// a failed write is not the end: the answer may be there to read.
+	// A server may answer and close before it has read a large body. Then the write fails, but the
+	// answer can still be read.
 	if _, err := c.c.Write(r.encode(c.addr)); err != nil && len(r.body) < 1<<20 {
 		c.close()
 		return fmt.Errorf("%w: %w", errNotSent, err)

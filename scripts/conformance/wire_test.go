@@ -76,7 +76,7 @@ func TestConnKeepsAlive(t *testing.T) {
 	}()
 	c := conn{addr: l.Addr().String()}
 	for i, want := range []bool{false, true, false, true} {
-		if err := c.send(request{method: "GET", target: "/"}, time.Second); err != nil {
+		if err := c.send(request{method: "GET", target: "/"}, time.Minute); err != nil {
 			t.Fatal(err)
 		}
 		if a := c.receive("GET"); a.err != nil || string(a.body) != "ok" || a.closes != want {

@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// conn is a connection somebody made to a front, and the one made to the member for it.
+// conn is a proxied connection: the accepted socket and the socket to the member.
 type conn struct {
 	net    *Net
 	member string
 	target string
 	client *socket
-	id     atomic.Pointer[string] // of the member that made it, as it says; nil until it has
+	id     atomic.Pointer[string] // ID of the member that dialed; nil until a header names it
 	orphan atomic.Bool
 	gone   chan struct{} // closed by reset
 	once   sync.Once
@@ -28,7 +28,7 @@ type conn struct {
 	up, down pump
 
 	mu     sync.Mutex
-	server *socket // nil until something passes
+	server *socket // nil until the first packet is forwarded
 }
 
 func newConn(n *Net, member, target string, client *net.TCPConn) *conn {
@@ -44,7 +44,7 @@ func (c *conn) sender() string {
 	return ""
 }
 
-// run ends when both directions have.
+// run proxies the connection until both directions have ended.
 func (c *conn) run() {
 	defer c.net.forget(c)
 	if head := c.head(); head != nil {
@@ -58,18 +58,18 @@ func (c *conn) run() {
 	}
 }
 
-// longest bounds the head of a request.
-const longest = 64 << 10
+// maxHeaderBytes limits the size of the first request's headers.
+const maxHeaderBytes = 64 << 10
 
-// head reads up to the end of the first request's head. It is nil when none came.
+// head reads at least the headers of the first request. It returns nil if they do not arrive.
 func (c *conn) head() []byte {
 	var head []byte
 	buf := make([]byte, 4<<10)
-	for len(head) < longest {
+	for len(head) < maxHeaderBytes {
 		n, err := c.client.Read(buf)
 		head = append(head, buf[:n]...)
 		if bytes.Contains(head, []byte("\r\n\r\n")) {
-			c.learn(head)
+			c.findSender(head)
 			return head
 		}
 		if err != nil {
@@ -79,9 +79,9 @@ func (c *conn) head() []byte {
 	return nil
 }
 
-// learn finds the header that names the sender. etcd asks for other things over a connection before its
-// first message, so that it may be found late.
-func (c *conn) learn(b []byte) {
+// findSender looks for the header that names the sender. It may come in a later request, because etcd
+// sends other requests before its first raft message.
+func (c *conn) findSender(b []byte) {
 	for line := range bytes.Lines(b) {
 		name, value, ok := bytes.Cut(line, []byte(":"))
 		if ok && (strings.EqualFold(string(name), "X-Witan-From") || strings.EqualFold(string(name), "X-Server-From")) {
@@ -142,12 +142,12 @@ func (c *conn) broken() bool {
 	}
 }
 
-// review breaks the connection if it cannot go on under the rules that hold now.
-func (c *conn) review() {
+// applyRules resets the connection if the current rules require it. The caller holds Net.mu.
+func (c *conn) applyRules() {
 	if c.orphan.Load() {
 		return
 	}
-	s := c.net.now.Load()
+	s := c.net.current.Load()
 	for _, p := range []*pump{&c.up, &c.down} {
 		pair, r := s.rule(c.sender(), c.member, p.up)
 		if r.Reset || (p.lost.Load() && !r.Drop) {
@@ -163,18 +163,18 @@ func (c *conn) review() {
 // pump is one direction of a connection.
 type pump struct {
 	c     *conn
-	up    bool        // towards the front's member
-	first []byte      // read already
-	lost  atomic.Bool // bytes have vanished
+	up    bool        // towards the member behind the proxy
+	first []byte      // bytes that were read before run
+	lost  atomic.Bool // bytes were dropped
 
 	cached  atomic.Pointer[view]
-	queue   chan packet // what is late; nil until something is
+	queue   chan packet // delayed packets; nil until the first one
 	waiting atomic.Int64
 	due     time.Time // of the last packet
 	done    sync.WaitGroup
 }
 
-// view is what a pump knows of the rules.
+// view caches the rule for a pump.
 type view struct {
 	state *state
 	id    string
@@ -190,7 +190,7 @@ type packet struct {
 }
 
 func (p *pump) view() *view {
-	s, id := p.c.net.now.Load(), p.c.sender()
+	s, id := p.c.net.current.Load(), p.c.sender()
 	if v := p.cached.Load(); v != nil && v.state == s && v.id == id {
 		return v
 	}
@@ -200,8 +200,8 @@ func (p *pump) view() *view {
 	return v
 }
 
-// piece is how much is read at a time.
-const piece = 16 << 10
+// bufferBytes is the size of the read buffer.
+const bufferBytes = 16 << 10
 
 // run moves bytes until the source ends or the connection is broken.
 func (p *pump) run(src *socket) {
@@ -211,22 +211,22 @@ func (p *pump) run(src *socket) {
 			close(p.queue)
 		}
 	}()
-	if p.first != nil && !p.take(packet{data: p.first}) {
+	if p.first != nil && !p.submit(packet{data: p.first}) {
 		return
 	}
-	buf := make([]byte, piece)
+	buf := make([]byte, bufferBytes)
 	for {
 		n, err := src.Read(buf)
 		if n > 0 {
 			if p.up && p.c.id.Load() == nil {
-				p.c.learn(buf[:n])
+				p.c.findSender(buf[:n])
 			}
-			if !p.take(packet{data: buf[:n]}) {
+			if !p.submit(packet{data: buf[:n]}) {
 				return
 			}
 		}
 		if err != nil && !p.c.broken() {
-			p.take(packet{end: true, rst: !errors.Is(err, io.EOF)})
+			p.submit(packet{end: true, rst: !errors.Is(err, io.EOF)})
 		}
 		if err != nil {
 			return
@@ -234,13 +234,14 @@ func (p *pump) run(src *socket) {
 	}
 }
 
-// take delivers a packet, or queues it when it is late. It says whether the connection still stands.
-func (p *pump) take(k packet) bool {
+// submit delivers a packet, or queues it if it must be delayed. It reports whether the connection is
+// still open.
+func (p *pump) submit(k packet) bool {
 	v := p.view()
-	if !v.rule.late() && p.waiting.Load() == 0 {
+	if !v.rule.delays() && p.waiting.Load() == 0 {
 		return p.deliver(k)
 	}
-	k.due = p.when(v, len(k.data))
+	k.due = p.dueTime(v, len(k.data))
 	if len(k.data) > 0 {
 		v.link.late.Add(int64(len(k.data)))
 		k.data = bytes.Clone(k.data)
@@ -249,7 +250,7 @@ func (p *pump) take(k packet) bool {
 		p.queue = make(chan packet, 4096)
 		p.done.Go(func() {
 			for k := range p.queue {
-				p.until(k.due)
+				p.waitUntil(k.due)
 				p.deliver(k)
 				p.waiting.Add(-1)
 			}
@@ -262,15 +263,15 @@ func (p *pump) take(k packet) bool {
 		p.waiting.Add(-1)
 		return false
 	}
-	p.until(k.due.Add(-backlog))
+	p.waitUntil(k.due.Add(-backlog))
 	return true
 }
 
-// backlog is how much a thin link queues before it takes no more.
+// backlog is how much traffic a slow link queues before it stops reading.
 const backlog = 2 * time.Second
 
-// when is the time a packet of n bytes arrives, not before the one ahead of it.
-func (p *pump) when(v *view, n int) time.Time {
+// dueTime returns the time at which to deliver a packet of n bytes. Packets stay in order.
+func (p *pump) dueTime(v *view, n int) time.Time {
 	at := time.Now()
 	if v.rule.Rate > 0 {
 		v.link.mu.Lock()
@@ -283,7 +284,7 @@ func (p *pump) when(v *view, n int) time.Time {
 	}
 	at = at.Add(v.rule.Delay)
 	if j := int64(v.rule.Jitter); j > 0 {
-		at = at.Add(time.Duration(rand.Int64N(2*j) - j)) //nolint:gosec // spreads, hides nothing
+		at = at.Add(time.Duration(rand.Int64N(2*j) - j)) //nolint:gosec // jitter is not a secret
 	}
 	if at.Before(p.due) {
 		at = p.due
@@ -292,11 +293,11 @@ func (p *pump) when(v *view, n int) time.Time {
 	return at
 }
 
-// until waits for a time, or until nothing is late any more.
-func (p *pump) until(due time.Time) {
+// waitUntil waits until due, or until the rule no longer delays packets.
+func (p *pump) waitUntil(due time.Time) {
 	for {
 		wait, v := time.Until(due), p.view()
-		if wait <= 0 || !v.rule.late() {
+		if wait <= 0 || !v.rule.delays() {
 			return
 		}
 		t := time.NewTimer(wait)
@@ -311,7 +312,8 @@ func (p *pump) until(due time.Time) {
 	}
 }
 
-// deliver does with a packet what the rules say, waiting for them where they hold it back. It says whether the connection still stands.
+// deliver applies the current rule to a packet, and blocks while the rule holds it. It reports
+// whether the connection is still open.
 func (p *pump) deliver(k packet) bool {
 	held := false
 	for {
@@ -332,8 +334,8 @@ func (p *pump) deliver(k packet) bool {
 			return false
 		case v.rule.Drop:
 			p.lost.Store(true)
-			if p.c.net.now.Load() != v.state {
-				continue // whoever changed the rules may have looked before it was lost
+			if p.c.net.current.Load() != v.state {
+				continue // the rules have changed, and applyRules may have missed p.lost
 			}
 			v.link.dropped.Add(n)
 			return true
@@ -354,14 +356,14 @@ func (p *pump) deliver(k packet) bool {
 			v.link.unheard.Add(1)
 			return true
 		default:
-			return p.pass(v, k)
+			return p.forward(v, k)
 		}
 	}
 }
 
-// pass hands a packet to the other side. What a side no longer takes is thrown away: that it has closed is told by the
-// other pump, as far as the rules let it.
-func (p *pump) pass(v *view, k packet) bool {
+// forward writes a packet to the other side. Write errors are ignored: the opposite pump reports a
+// closed socket, if the rules allow it.
+func (p *pump) forward(v *view, k packet) bool {
 	dst := p.c.client
 	if p.up {
 		s, err := p.c.connect()

@@ -1,7 +1,7 @@
-// Package links is the network between the members of a cluster, which can be made bad.
+// Package links injects network faults between the members of a cluster.
 //
-// A front stands before each member's peer port, and the member advertises the front. Connections tell by the head of
-// their first request which member made them (witan's and etcd's transports both send the sender's id), so that each direction
-// between two members can be harmed by itself: bytes vanish, wait, are late or few, connections are reset or end
-// unheard. Harms are layers that are laid on and taken off again in any order.
+// Each member advertises a TCP proxy, its front, in place of its peer port. The transports of witan
+// and etcd both send the sender's ID in a header, so the proxy can treat each direction between two
+// members separately. It can drop, hold, delay or throttle bytes, reset connections, or leave them
+// half-open. Each fault is a Layer, and layers can be added and removed in any order.
 package links

@@ -12,18 +12,20 @@ import (
 	"time"
 )
 
-// Net is the fronts of all members of a cluster and the rules between them. Its methods may be called concurrently.
+// Net holds the proxies of all members and the rules between them. It is safe for concurrent use.
+//
+// Lock order: Net.mu before conn.mu. No lock is taken while link.mu is held.
 type Net struct {
-	// TLS, if it is set before the first Front, is spoken to both members of a
-	// connection: the link has to read which of them has made it.
+	// TLS, makes the proxies terminate TLS on both sides, so that they can read the sender's ID. Set
+	// it before the first call of Front.
 	TLS *tls.Config
 
-	now atomic.Pointer[state]
-	wg  sync.WaitGroup
+	current atomic.Pointer[state]
+	wg      sync.WaitGroup
 
 	mu     sync.Mutex
 	layers map[*Layer]struct{}
-	names  map[string]string // id to member; replaced, never changed
+	names  map[string]string // member names by ID; copied on write
 	fronts map[string][]net.Listener
 	conns  map[*conn]struct{}
 	links  map[Pair]*link
@@ -36,17 +38,17 @@ func New() *Net {
 		layers: map[*Layer]struct{}{}, names: map[string]string{}, fronts: map[string][]net.Listener{},
 		conns: map[*conn]struct{}{}, links: map[Pair]*link{},
 	}
-	n.now.Store(newState(nil, nil, nil))
+	n.current.Store(newState(nil, nil, nil))
 	return n
 }
 
-// Counts is what happened to the bytes of one direction, and to connections in it.
+// Counts holds the statistics of one direction.
 type Counts struct {
 	Passed, Dropped, Held, Late int64 // bytes
-	Reset, Unheard              int64 // connections refused or broken, ends kept back
+	Reset, Unheard              int64 // connections reset, and closes not forwarded
 }
 
-// Bitten is a number that grows when a rule or Orphan took effect.
+// Bitten returns a number that grows whenever a rule or Orphan affects traffic.
 func (c Counts) Bitten() int64 { return c.Dropped + c.Held + c.Late + c.Reset + c.Unheard }
 
 // link is one direction between two members, over all connections.
@@ -54,10 +56,11 @@ type link struct {
 	passed, dropped, held, late, reset, unheard atomic.Int64
 
 	mu   sync.Mutex
-	free time.Time // when the bytes before have passed, where there is a Rate
+	free time.Time // with Rule.Rate: when the queued bytes will have been sent
 }
 
-// Front listens at an address, for a member that listens at target. A member may have several.
+// Front starts a proxy at the address listen for a member that listens at target. A member may have
+// several.
 func (n *Net) Front(member, listen, target string) error {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
@@ -81,7 +84,7 @@ func (n *Net) accept(member string, l net.Listener, target string) {
 			return
 		}
 		if err != nil {
-			time.Sleep(10 * time.Millisecond) // no descriptors: later perhaps
+			time.Sleep(10 * time.Millisecond) // probably out of file descriptors
 			continue
 		}
 		c := newConn(n, member, target, client.(*net.TCPConn))
@@ -103,7 +106,7 @@ func (n *Net) forget(c *conn) {
 	delete(n.conns, c)
 }
 
-// Know tells which members the ids stand for that connections name. What was told before still holds.
+// Know adds to the map from member IDs to names.
 func (n *Net) Know(ids map[string]string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -115,7 +118,7 @@ func (n *Net) Know(ids map[string]string) {
 	}
 }
 
-// Lay adds a harm to those there are. The returned function takes it off again; it may be called more than once.
+// Lay adds a layer of rules. The returned function removes it, and may be called more than once.
 func (n *Net) Lay(l Layer) (lift func()) {
 	l = maps.Clone(l)
 	n.mu.Lock()
@@ -132,18 +135,19 @@ func (n *Net) Lay(l Layer) (lift func()) {
 	}
 }
 
-// changeLocked makes the rules anew and breaks the connections that cannot go on under them.
+// changeLocked recomputes the rules and applies them to the open connections.
 func (n *Net) changeLocked() {
-	old := n.now.Load()
-	n.now.Store(newState(n.layers, n.names, slices.Collect(maps.Keys(n.fronts))))
+	old := n.current.Load()
+	n.current.Store(newState(n.layers, n.names, slices.Collect(maps.Keys(n.fronts))))
 	close(old.changed)
 	for c := range n.conns {
-		c.review()
+		c.applyRules()
 	}
 }
 
-// Orphan lets the connections there are between two members lose their other end without a word, as when a
-// middlebox forgets them: what is sent vanishes for ever, and new ones pass. It returns how many there were.
+// Orphan silently drops all further traffic on the existing connections between two members, like a
+// middlebox that has lost its state. New connections work. It returns the number of connections
+// affected.
 func (n *Net) Orphan(a, b string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -158,7 +162,7 @@ func (n *Net) Orphan(a, b string) int {
 	return found
 }
 
-// Counts of one direction so far.
+// Counts returns the statistics of one direction.
 func (n *Net) Counts(p Pair) Counts {
 	l := n.link(p)
 	return Counts{
@@ -178,7 +182,7 @@ func (n *Net) link(p Pair) *link {
 	return l
 }
 
-// Close ends all connections and waits until nothing runs any more.
+// Close closes all proxies and connections, and waits for their goroutines.
 func (n *Net) Close() {
 	n.mu.Lock()
 	n.closed = true

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
-// site is three members a, b and c: listeners that hand over the connections made to them, each behind a front.
+// site simulates the members a, b and c as listeners behind proxies.
 type site struct {
 	*Net
 	t       *testing.T
@@ -83,7 +83,7 @@ func head(id string) string {
 	return "GET /raft HTTP/1.1\r\nX-Witan-From: " + id + "\r\n\r\n"
 }
 
-// pair is a connection and the member's side of it.
+// pair dials and returns both ends of the connection.
 func (s *site) pair(id, to string) (client, server *end) {
 	s.t.Helper()
 	client = s.dial(id, to)
@@ -119,7 +119,7 @@ func (e *end) expect(text string) {
 	}
 }
 
-// fails reads and wants an error.
+// fails expects the next read to fail with want.
 func (e *end) fails(want error) {
 	e.t.Helper()
 	_ = e.SetReadDeadline(time.Now().Add(time.Minute))
@@ -129,7 +129,7 @@ func (e *end) fails(want error) {
 	}
 }
 
-// silent says that nothing has come, not even an end.
+// silent checks that neither data nor EOF has arrived.
 func (e *end) silent() {
 	e.t.Helper()
 	_ = e.SetReadDeadline(time.Now().Add(time.Millisecond))
@@ -138,7 +138,7 @@ func (e *end) silent() {
 	}
 }
 
-// await waits until a count of a direction is what is wanted.
+// await waits until ok accepts the counts of a direction.
 func (s *site) await(from, to, what string, ok func(Counts) bool) {
 	s.t.Helper()
 	for deadline := time.Now().Add(time.Minute); !ok(s.Counts(Pair{from, to})); time.Sleep(time.Millisecond) {
@@ -163,7 +163,7 @@ func TestPasses(t *testing.T) {
 	b.fails(io.EOF)
 }
 
-// TestOneWay drops what a sends b, on the connections of either, and lets the rest pass.
+// TestOneWay drops the bytes from a to b, whichever of them dialed, and nothing else.
 func TestOneWay(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
@@ -181,7 +181,7 @@ func TestOneWay(t *testing.T) {
 	b.silent()
 	b2.silent()
 
-	// A new connection is accepted and starves.
+	// A new connection is accepted but never reaches b.
 	a3 := s.dial("1a", "b")
 	s.await("a", "b", "drop", func(c Counts) bool { return c.Dropped == 12+int64(len(head("1a"))) })
 	a3.silent()
@@ -191,7 +191,7 @@ func TestOneWay(t *testing.T) {
 	default:
 	}
 
-	// What has lost bytes cannot go on: it is reset when they would pass.
+	// Connections that have lost bytes are reset when the rule ends.
 	lift()
 	for _, e := range []*end{a, b, a2, b2, a3} {
 		e.fails(syscall.ECONNRESET)
@@ -228,7 +228,7 @@ func TestReset(t *testing.T) {
 	s.pair("1a", "b")
 }
 
-// TestLayers lays two harms on one link: it is whole when both are off.
+// With two layers on one link, bytes pass only when both are removed.
 func TestLayers(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
@@ -246,9 +246,9 @@ func TestLayers(t *testing.T) {
 	}
 }
 
-// TestDelay sends many packets one after the other: each is late, all together are not later.
+// TestDelay checks that each packet is delayed, and that the delays do not add up.
 func TestDelay(t *testing.T) {
-	const delay, jitter, packets = 200 * time.Millisecond, 50 * time.Millisecond, 50
+	const delay, jitter, packets = 200 * time.Millisecond, 50 * time.Millisecond, 300
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
 	lift := s.Lay(Layer{{"a", "b"}: {Delay: delay, Jitter: jitter}})
@@ -263,15 +263,14 @@ func TestDelay(t *testing.T) {
 	if took := time.Since(begin); took < delay-jitter || took > packets*delay/2 {
 		t.Errorf("%d packets took %v", packets, took)
 	}
-	begin = time.Now()
 	b.send("prompt")
 	a.expect("prompt")
-	if took := time.Since(begin); took > delay/2 {
-		t.Errorf("the other direction took %v", took)
+	if n := s.Counts(Pair{"b", "a"}).Late; n != 0 {
+		t.Errorf("%d bytes were delayed in the other direction", n)
 	}
 	s.await("a", "b", "delay", func(c Counts) bool { return c.Late >= int64(all.Len()) })
 
-	// What is under way when the harm ends arrives at once, and in order.
+	// When the rule ends, delayed bytes arrive at once and in order.
 	lift()
 	lift = s.Lay(Layer{{"a", "b"}: {Delay: time.Hour}})
 	late := s.Counts(Pair{"a", "b"}).Late
@@ -282,7 +281,7 @@ func TestDelay(t *testing.T) {
 	b.expect("first,second")
 }
 
-// TestRate shares a thin link between two connections.
+// TestRate shares a throttled link between two connections.
 func TestRate(t *testing.T) {
 	const rate, each = 256 << 10, 32 << 10
 	s := newSite(t)
@@ -295,12 +294,18 @@ func TestRate(t *testing.T) {
 	a2.send(text)
 	b.expect(text)
 	b2.expect(text)
-	if took, least := time.Since(begin), 2*each*time.Second/rate; took < least || took > 10*least {
+	if took, least := time.Since(begin), 2*each*time.Second/rate; took < least {
 		t.Errorf("%d bytes at %d a second took %v", 2*each, rate, took)
+	}
+	// The link is not slower than the rate either. This check does not depend on the clock.
+	busyUntil := time.Now().Add(time.Hour)
+	due := new(pump).dueTime(&view{rule: Rule{Rate: rate}, link: &link{free: busyUntil}}, each)
+	if got, want := due.Sub(busyUntil), each*time.Second/rate; got != want {
+		t.Errorf("%d bytes occupy the link for %v, want %v", each, got, want)
 	}
 }
 
-func TestEndsAreKeptBack(t *testing.T) {
+func TestCloseIsNotForwarded(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
 	s.Lay(Layer{{"a", "b"}: {Deaf: true}})
@@ -332,7 +337,7 @@ func TestOrphans(t *testing.T) {
 	c.silent()
 }
 
-// TestUnknown: who does not say who it is gets through until nobody does.
+// An unknown sender gets through unless the member is cut off from all others.
 func TestUnknown(t *testing.T) {
 	s := newSite(t)
 	x, b := s.pair("", "b")
@@ -358,7 +363,7 @@ func TestUnknown(t *testing.T) {
 	b.silent()
 }
 
-// TestNobodyListens: a member that does not run refuses.
+// A connection to a member that is not running is reset.
 func TestNobodyListens(t *testing.T) {
 	s := newSite(t)
 	if err := s.Front("d", "127.0.0.1:0", freeport.Address(t)); err != nil {

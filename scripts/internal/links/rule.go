@@ -5,32 +5,32 @@ import "time"
 // Pair is a direction: the bytes From sends to To, whichever of them made the connection.
 type Pair struct{ From, To string }
 
-// Rule is what befalls the bytes of one direction. The zero Rule lets them pass.
+// Rule describes the faults of one direction. The zero Rule forwards everything.
 type Rule struct {
-	// Drop lets bytes vanish, ends of connections too. A connection that lost some is reset when they would pass again.
+	// Drop discards bytes and closes. A connection that has lost any is reset when the rule ends.
 	Drop bool
-	// Hold keeps bytes back until they may pass, as TCP does that sends again what was lost.
+	// Hold keeps bytes back until the rule ends, like packet loss with TCP retransmission.
 	Hold bool
 	// Reset ends connections with RST and refuses new ones.
 	Reset bool
-	// Deaf keeps the ends of connections to itself: To goes on to hold them for open.
+	// Deaf does not forward the close of a connection, so the receiver keeps it open.
 	Deaf bool
-	// Delay is how long bytes are under way, give or take Jitter. They stay in order.
+	// Delay is the added latency, plus or minus Jitter. Bytes stay in order.
 	Delay, Jitter time.Duration
-	// Rate is how many bytes a second pass, over all connections, 0 as many as come.
+	// Rate limits all connections together, in bytes per second. 0 is unlimited.
 	Rate int
 }
 
-// Layer is the rules of one harm.
+// Layer holds the rules of one fault.
 type Layer map[Pair]Rule
 
-// cut says that nothing passes.
+// cut reports whether no bytes pass.
 func (r Rule) cut() bool { return r.Drop || r.Hold || r.Reset }
 
-// late says that what passes has to wait.
-func (r Rule) late() bool { return r.Delay > 0 || r.Rate > 0 }
+// delays reports whether bytes are delayed.
+func (r Rule) delays() bool { return r.Delay > 0 || r.Rate > 0 }
 
-// and is both rules at once.
+// and combines two rules.
 func (r Rule) and(o Rule) Rule {
 	r.Drop = r.Drop || o.Drop
 	r.Hold = r.Hold || o.Hold
@@ -44,12 +44,12 @@ func (r Rule) and(o Rule) Rule {
 	return r
 }
 
-// state is all rules at one time. It is not changed once it is in use.
+// state is an immutable snapshot of all rules.
 type state struct {
 	rules   map[Pair]Rule
-	in, out map[string]Rule   // of connections whose other end is not known, by member
+	in, out map[string]Rule   // for connections from an unknown sender, by member
 	names   map[string]string // of members, by the id they send
-	changed chan struct{}     // closed when another state holds
+	changed chan struct{}     // closed when this state is replaced
 }
 
 // newState adds up the layers.
@@ -63,15 +63,15 @@ func newState(layers map[*Layer]struct{}, names map[string]string, members []str
 		}
 	}
 	for _, m := range members {
-		s.in[m] = s.fromAll(members, func(other string) Pair { return Pair{other, m} })
-		s.out[m] = s.fromAll(members, func(other string) Pair { return Pair{m, other} })
+		s.in[m] = s.unknownSenderRule(members, func(other string) Pair { return Pair{other, m} })
+		s.out[m] = s.unknownSenderRule(members, func(other string) Pair { return Pair{m, other} })
 	}
 	return s
 }
 
-// fromAll is the rule for an end that is not known: what cuts a member off from everybody cuts it off from this one, and
-// everything else spares it.
-func (s *state) fromAll(members []string, pair func(other string) Pair) Rule {
+// unknownSenderRule returns the rule for connections from an unknown sender. They are cut only if the member
+// is cut off from all others.
+func (s *state) unknownSenderRule(members []string, pair func(other string) Pair) Rule {
 	var all Rule
 	for _, other := range members {
 		p := pair(other)
@@ -87,7 +87,7 @@ func (s *state) fromAll(members []string, pair func(other string) Pair) Rule {
 	return all
 }
 
-// rule is what holds for the bytes between a member and who connected to it with the given id.
+// rule returns the direction and the rule for a connection from the sender id to member.
 func (s *state) rule(id, member string, up bool) (Pair, Rule) {
 	other := s.names[id]
 	p := Pair{other, member}

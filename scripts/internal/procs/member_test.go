@@ -32,7 +32,7 @@ func cluster(t *testing.T, script string) (*Cluster, *Member) {
 	return c, c.Members[0]
 }
 
-func TestKillIsOver(t *testing.T) {
+func TestKillWaitsForExit(t *testing.T) {
 	c, m := cluster(t, "exec sleep 60")
 	pid := m.Pid()
 	if err := m.Kill(); err != nil {
@@ -81,7 +81,7 @@ func TestComplaints(t *testing.T) {
 	}
 }
 
-func TestReadyTellsOfAnEnd(t *testing.T) {
+func TestReadyReportsExit(t *testing.T) {
 	_, m := cluster(t, "exit 1")
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -111,7 +111,7 @@ func TestEnded(t *testing.T) {
 	if err := m.Start(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, func() bool { return !m.Running() }) // noticed before it is asked about
+	await(t, func() bool { return !m.Running() }) // Running sees the exit before Ended
 	if status, err := m.Ended(t.Context()); status != 3 || err != nil {
 		t.Errorf("ended with %d, %v", status, err)
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestSystemdRemarks has lines of environment files and what a process was
-// given for each by systemd 252, EnvironmentFile=.
-func TestSystemdRemarks(t *testing.T) {
+// TestSystemdComments uses the values that systemd 252 passed to a process for these lines of an
+// EnvironmentFile.
+func TestSystemdComments(t *testing.T) {
 	for _, tt := range []struct{ inFile, passed, value string }{
 		{`new  // remark`, `new  // remark`, `new`},
 		{`"new"  // remark`, `new// remark`, `new`},
@@ -32,7 +32,7 @@ func TestSystemdRemarks(t *testing.T) {
 	}
 }
 
-func TestCutRemark(t *testing.T) {
+func TestCutComment(t *testing.T) {
 	for _, tt := range []struct {
 		in, rest, comment string
 		path              bool
@@ -55,14 +55,14 @@ func TestCutRemark(t *testing.T) {
 	} {
 		rest, comment := cutComment(tt.in, tt.path)
 		if rest != tt.rest || comment != tt.comment {
-			t.Errorf("cutRemark(%q) = %q, %q, want %q, %q", tt.in, rest, comment, tt.rest, tt.comment)
+			t.Errorf("cutComment(%q) = %q, %q, want %q, %q", tt.in, rest, comment, tt.rest, tt.comment)
 		}
 	}
 }
 
-// TestRemarks reads an environment file of an operations guide as systemd
-// passes it on, as variables and, as CentOS' unit has it, as flags.
-func TestRemarks(t *testing.T) {
+// TestTrailingComments uses the environment file of a published operations guide, passed as variables and,
+// as in CentOS's unit, as flags.
+func TestTrailingComments(t *testing.T) {
 	c, warnings := parse(t, []string{"--name=etcd_node1// this member's name", "--data-dir", "/var/lib/etcd  // its data"}, []string{
 		"ETCD_NAME=etcd_node1// this member's name",
 		"ETCD_LISTEN_CLIENT_URLS=http://10.0.0.1:2379,http://127.0.0.1:2379// for clients",
@@ -83,7 +83,7 @@ func TestRemarks(t *testing.T) {
 		`environment variable ETCD_BACKUP_DIR is not known and has no effect; did you mean WITAN_BACKUP_DIR?`,
 	}
 	if diff := cmp.Diff(want, warnings); diff != "" {
-		t.Errorf("notes (-want +got):\n%s", diff)
+		t.Errorf("warnings (-want +got):\n%s", diff)
 	}
 	if c.Name != "etcd_node1" || c.DataDir != "/var/lib/etcd" || c.Election != 2000 || c.Token != "etcd-cluster" {
 		t.Errorf("name %q, data directory %q, election timeout %d, token %q", c.Name, c.DataDir, c.Election, c.Token)

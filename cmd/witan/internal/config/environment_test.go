@@ -20,8 +20,7 @@ func TestUnknownVariablesAreExplained(t *testing.T) {
 	}
 }
 
-// TestVariablesBesideFile expects a word about variables that say something
-// else than the file, which wins with etcd.
+// A variable that overrides the file causes a warning, because in etcd the file wins.
 func TestVariablesBesideFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "name: new\ndata-dir: /new\ncors: [x, y]\nmetrics: extensive\ngroups: 4\n")
@@ -33,7 +32,7 @@ func TestVariablesBesideFile(t *testing.T) {
 		`environment variable ETCD_METRICS: "basic" wins over "extensive" of witan.yml:4; unset it if the file should decide`,
 	}
 	if diff := cmp.Diff(want, warnings); diff != "" {
-		t.Errorf("notes (-want +got):\n%s", diff)
+		t.Errorf("warnings (-want +got):\n%s", diff)
 	}
 	if c.DataDir != "/old" {
 		t.Errorf("data directory %q", c.DataDir)

@@ -17,7 +17,7 @@ func writeFile(t *testing.T, content string) {
 	}
 }
 
-// TestFilePrecedence sets the name in every place but the strongest so far.
+// TestFilePrecedence sets the name in more and more sources.
 func TestFilePrecedence(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "name: file\n")
@@ -100,7 +100,7 @@ backup-interval: 1h0m`,
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			if len(warnings) > 0 {
-				t.Errorf("notes %q", warnings)
+				t.Errorf("warnings %q", warnings)
 			}
 			if err := c.Validate(); err != nil {
 				t.Error(err)
@@ -121,7 +121,7 @@ func TestEmptyFiles(t *testing.T) {
 	}
 }
 
-func TestFileFaults(t *testing.T) {
+func TestFileErrors(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tt := range []struct {
 		name, content string
@@ -180,7 +180,7 @@ func TestFileFaults(t *testing.T) {
 	}
 }
 
-// TestFilesThatCannotBeRead expects the way the file was named in the message.
+// The error names the flag or variable that gave the path.
 func TestFilesThatCannotBeRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tt := range []struct {
@@ -215,7 +215,7 @@ func TestEveryFlagCanBeInAFile(t *testing.T) {
 			t.Errorf("%s: from %q", k.name, c.sources[k.name])
 		}
 		if len(warnings) > 0 && k.name != "replace-lost-self" && !strings.Contains(warnings[0], "has no https URL") {
-			t.Errorf("%s: notes %q", k.name, warnings)
+			t.Errorf("%s: warnings %q", k.name, warnings)
 		}
 	}
 	for block, flags := range newParser(&table).blocks() {
@@ -244,7 +244,7 @@ func TestFileOfEtcd(t *testing.T) {
 		t.Error(err)
 	}
 	want, _ := parse(t, []string{"--strict-reconfig-check=false"}, nil)
-	c.Peers = nil // what validate makes of the initial cluster
+	c.Peers = nil // set by Validate
 	want.EnablePprof = true
 	if diff := sameSettings(want, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

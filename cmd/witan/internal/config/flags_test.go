@@ -52,7 +52,7 @@ func TestDefaultsAreValid(t *testing.T) {
 		t.Errorf("validateStart: %v", err)
 	}
 	if len(warnings) > 0 {
-		t.Errorf("notes: %q", warnings)
+		t.Errorf("warnings: %q", warnings)
 	}
 	if want := "default.etcd"; c.DataDir != want {
 		t.Errorf("data directory %q, want %q", c.DataDir, want)

@@ -6,20 +6,19 @@ import (
 	"testing"
 )
 
-// TestEtcdFlags gives every flag of etcd's releases 2.3 to 3.6 its default and
-// expects no word about it: as a flag, a variable, and in a file. With another
-// value there is one line if the flag has no effect.
+// TestEtcdFlags sets every flag of etcd 2.3 to 3.6 to its default, as a flag, as a variable and in
+// a file, and expects no warning. With another value, an ignored flag causes exactly one.
 func TestEtcdFlags(t *testing.T) {
 	list, err := os.ReadFile("testdata/etcd-flags.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
-	release := ""
+	release, seen := "", map[string]bool{}
 	for line := range strings.Lines(string(list)) {
 		name, value, hasValue := strings.Cut(strings.TrimSpace(line), "=")
 		switch {
-		case name == "" || name[0] == '#':
+		case name == "" || name[0] == '#' || seen[line]:
 			continue
 		case name[0] == '[':
 			release = name
@@ -27,6 +26,7 @@ func TestEtcdFlags(t *testing.T) {
 		case !hasValue:
 			value = "0"
 		}
+		seen[line] = true // most flags are the same in several releases
 		variable := "ETCD_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 		if name != "config-file" {
 			writeFile(t, name+": '"+value+"'\n")
@@ -41,7 +41,7 @@ func TestEtcdFlags(t *testing.T) {
 				in[0] = strings.Fields(strings.Join(in[0], "="))
 			}
 			if _, warnings, err := Parse(in[0], in[1]); err != nil || len(warnings) > 0 {
-				t.Errorf("%s %q: notes %q, error %v", release, in, warnings, err)
+				t.Errorf("%s %q: warnings %q, error %v", release, in, warnings, err)
 			}
 		}
 		if _, ours := newParser(new(Config)).lookup(name); ours {
@@ -49,15 +49,14 @@ func TestEtcdFlags(t *testing.T) {
 		}
 		for _, in := range [][2][]string{{{"--" + name + "=77"}, nil}, {nil, {variable + "=77"}}} {
 			if _, warnings := parse(t, in[0], in[1]); len(warnings) != 1 || !strings.HasPrefix(strings.ToLower(warnings[0]), "flag --"+strings.ToLower(name)+" is accepted but has no effect") {
-				t.Errorf("%s %q: notes %q", release, in, warnings)
+				t.Errorf("%s %q: warnings %q", release, in, warnings)
 			}
 		}
 	}
 }
 
-// TestSlipsAreNoFlags expects help with a name that is near one that does
-// something, though a rule for etcd's flags would take it.
-func TestSlipsAreNoFlags(t *testing.T) {
+// A misspelled flag gets a suggestion, even if it matches a pattern of ignored flags.
+func TestTyposAreNotIgnored(t *testing.T) {
 	for name, want := range map[string]string{
 		"max-value-byte": "--max-value-bytes", "log-levl": "--log-level", "discovery-srvname": "--discovery-srv-name",
 		"initial-clsuter": "--initial-cluster", "snapshot-counts": "--snapshot-count", "backup-dri": "--backup-dir",

@@ -6,8 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestOlderAddresses listens where a configuration of before etcd 2.0 says.
-func TestOlderAddresses(t *testing.T) {
+// TestLegacyAddresses checks the translation of the address flags from before etcd 2.0.
+func TestLegacyAddresses(t *testing.T) {
 	for _, tt := range []struct {
 		name                       string
 		args, env                  []string
@@ -34,7 +34,7 @@ func TestOlderAddresses(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c, warnings := parse(t, tt.args, tt.env)
 			if err := c.Validate(); err != nil || len(warnings) > 0 {
-				t.Errorf("error %v, notes %q", err, warnings)
+				t.Errorf("error %v, warnings %q", err, warnings)
 			}
 			got := []List{c.ListenClient, c.AdvertiseClient, c.ListenPeer, c.AdvertisePeer}
 			if diff := cmp.Diff([]List{tt.listen, tt.advertise, tt.listenPeer, tt.advertisePeers}, got); diff != "" {

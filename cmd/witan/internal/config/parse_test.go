@@ -13,7 +13,7 @@ func parse(t *testing.T, args, env []string) (Config, []string) {
 	t.Helper()
 	c, warnings, err := Parse(args, env)
 	if err != nil {
-		t.Fatalf("parseConfig(%q, %q): %v", args, env, err)
+		t.Fatalf("Parse(%q, %q): %v", args, env, err)
 	}
 	return c, warnings
 }
@@ -65,7 +65,7 @@ func TestOwnFlagsHaveNoEtcdVariable(t *testing.T) {
 		t.Errorf("groups %d, history %d, value bytes %d", c.Groups, c.EventHistory, c.MaxValueBytes)
 	}
 	if diff := cmp.Diff([]string{"environment variable ETCD_GROUPS is not known and has no effect; did you mean WITAN_GROUPS?"}, warnings); diff != "" {
-		t.Errorf("notes (-want +got):\n%s", diff)
+		t.Errorf("warnings (-want +got):\n%s", diff)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestUnknownVariablesAreNoted(t *testing.T) {
 
 func TestBooleansNeedNoValue(t *testing.T) {
 	_, warnings := parse(t, []string{"--strict-reconfig-check", "--enable-v2", "-vv", "--name", "a"}, nil)
-	if len(warnings) != 1 { // only -vv has something to say
-		t.Errorf("notes %q", warnings)
+	if len(warnings) != 1 { // for -vv
+		t.Errorf("warnings %q", warnings)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sameSettings compares what was set, not where.
+// sameSettings returns the differences in values, and ignores their sources.
 func sameSettings(a, b Config) string {
 	return cmp.Diff(a, b, cmp.AllowUnexported(Config{}), cmpopts.IgnoreFields(Config{}, "sources", "Legacy", "ConfigFile", "PrintConfig"))
 }
@@ -28,7 +28,7 @@ func show(t interface{ Fatal(args ...any) }, c Config) string {
 	return b.String()
 }
 
-// readBack reads what show returned.
+// readBack parses the output of show.
 func readBack(t interface{ Fatal(args ...any) }, path, shown string) Config {
 	if err := os.WriteFile(path, []byte(shown), 0o600); err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func readBack(t interface{ Fatal(args ...any) }, path, shown string) Config {
 func TestShownSettingsCanBeReadBack(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "witan.yml")
 	rapid.Check(t, func(t *rapid.T) {
-		// Any flag, with a value of its kind that the flag package takes.
+		// Set random flags to random values of their types.
 		var table Config
 		var args []string
 		flags := newParser(&table)
@@ -81,7 +81,7 @@ func TestShownSettingsCanBeReadBack(t *testing.T) {
 	})
 }
 
-// TestShownSources looks for where settings are said to come from.
+// TestShownSources checks the source that --print-config prints for each setting.
 func TestShownSources(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "witan.yml")
 	if err := os.WriteFile(path, []byte("name: a\ngroups: 4\nsnapshot-count: 7\n\ncors: [x, y]\n"), 0o600); err != nil {

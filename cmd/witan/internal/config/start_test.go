@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestStartWithData says that flags for a first start are not looked at when
-// the member has data.
+// A member that has data ignores the flags for a first start.
 func TestStartWithData(t *testing.T) {
 	t.Chdir(t.TempDir())
 	touch(t, "default.etcd/identity.json")
@@ -27,7 +26,7 @@ func TestStartWithData(t *testing.T) {
 	}
 }
 
-// TestGatewayNeedsLess starts without what only members need.
+// A gateway needs no advertised client URL and no entry in --initial-cluster.
 func TestGatewayNeedsLess(t *testing.T) {
 	t.Chdir(t.TempDir())
 	c, _ := parse(t, strings.Fields("--proxy on --listen-client-urls http://0.0.0.0:1 --initial-cluster a=http://h:1,b=http://h:2"), nil)
@@ -47,7 +46,7 @@ func TestGatewayNeedsLess(t *testing.T) {
 	}
 }
 
-// TestDiscoveryNeedsNoCluster expects no list of members where one is to be found.
+// With discovery, --initial-cluster has no default.
 func TestDiscoveryNeedsNoCluster(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, args := range []string{"--discovery http://d:1/x", "--discovery-srv example.com"} {

@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-func TestFaults(t *testing.T) {
+func TestValidationErrors(t *testing.T) {
 	const alone = "a=http://h:1"
 	for _, tt := range []struct {
 		name string
@@ -115,8 +115,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestDoubts warns of what is allowed and seldom meant.
-func TestDoubts(t *testing.T) {
+func TestWarnings(t *testing.T) {
 	_, warnings := parse(t, strings.Fields("--replace-lost-self --advertise-client-urls http://0.0.0.0:2379,http://10.0.0.1:2379 --initial-advertise-peer-urls http://[::]:2380"), nil)
 	want := []string{
 		"--advertise-client-urls: to whoever reads it, http://0.0.0.0:2379 means their own machine; write the address they reach this one by",
@@ -127,11 +126,11 @@ func TestDoubts(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if _, warnings := parse(t, strings.Fields("--replace-lost-self --initial-cluster-state auto"), nil); len(warnings) > 0 {
-		t.Errorf("notes %q", warnings)
+		t.Errorf("warnings %q", warnings)
 	}
 }
 
-func TestTLSFlagFaults(t *testing.T) {
+func TestTLSErrors(t *testing.T) {
 	const https = "--listen-client-urls https://h:1 "
 	for args, want := range map[string]string{
 		https:                                   "set --cert-file and --key-file, or --auto-tls",

@@ -8,8 +8,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// A member that opens more files gets them from its clients: from the one that came last.
-func TestClientsGiveFilesBack(t *testing.T) {
+// When the member opens more files, the newest client is evicted.
+func TestNewestClientIsEvicted(t *testing.T) {
 	t.Parallel()
 	var open atomic.Int64
 	b := NewBudget(make(Slots, 200-Reserved), 1, zerolog.Nop())
@@ -27,7 +27,7 @@ func TestClientsGiveFilesBack(t *testing.T) {
 		conns = append(conns, accepted(t, l))
 	}
 
-	open.Store(100) // of which 150 are kept, which leaves 50
+	open.Store(100) // the reserve is 150, which leaves 50
 	b.rebalance()
 	if len(b.clients) != 3 {
 		t.Fatalf("%d clients, want 3", len(b.clients))
@@ -46,9 +46,8 @@ func TestClientsGiveFilesBack(t *testing.T) {
 	}
 }
 
-// Clients are let in for as long as there is room, and then nobody is ended: who
-// waits for the next client holds a slot and no connection.
-func TestFullHouseEndsNobody(t *testing.T) {
+// A budget that is exactly full evicts no client. A waiting Accept holds a slot but no descriptor.
+func TestFullBudgetEvictsNoClient(t *testing.T) {
 	t.Parallel()
 	const limit = 200
 	b := NewBudget(make(Slots, limit-Reserved), 1, zerolog.Nop())
@@ -61,9 +60,9 @@ func TestFullHouseEndsNobody(t *testing.T) {
 	l := b.Listen(tcp)
 	t.Cleanup(func() { _ = l.Close() })
 
-	b.slots <- struct{}{} // waits for the next client
+	b.slots <- struct{}{} // a waiting Accept
 	b.rebalance()
-	for len(b.slots) <= limit-int(b.reserve.Load()) { // as awaitFiles has it
+	for len(b.slots) <= limit-int(b.reserve.Load()) { // the condition of awaitFiles
 		<-b.slots
 		dial(t, l)
 		accepted(t, l)

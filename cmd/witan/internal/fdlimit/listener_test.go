@@ -61,8 +61,7 @@ func TestCloseEndsAnAcceptWithoutASlot(t *testing.T) {
 	}
 }
 
-// A server can do with a counted connection what it can with any: to write
-// without waiting takes its descriptor.
+// The server needs the descriptor of a wrapped connection for non-blocking writes.
 func TestCountedConnectionHasItsDescriptor(t *testing.T) {
 	l := limitedLoopback(t, make(Slots, 1))
 	dial(t, l)
@@ -126,7 +125,7 @@ func TestFewerFilesThanAtTheStart(t *testing.T) {
 		}
 		close(arrived)
 	}()
-	for range 2 { // the second look is after the first was found too low
+	for range 2 { // a second check shows that the first has failed
 		<-looked
 	}
 	select {

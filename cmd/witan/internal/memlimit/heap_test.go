@@ -2,7 +2,7 @@ package memlimit
 
 import "testing"
 
-func TestMemoryLimitGivesWay(t *testing.T) {
+func TestLimitFollowsLiveHeap(t *testing.T) {
 	l := heapLimit{floor: 272 << 20, ceiling: 1 << 30}
 	for _, tt := range []struct{ live, want int64 }{
 		{0, 272},
@@ -18,7 +18,7 @@ func TestMemoryLimitGivesWay(t *testing.T) {
 	}
 }
 
-func TestLullAfterABurst(t *testing.T) {
+func TestIdleAfterBurst(t *testing.T) {
 	var l idleDetector
 	var allocated uint64
 	reports := func(ticks int, each uint64) (n int) {

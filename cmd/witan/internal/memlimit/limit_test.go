@@ -5,7 +5,8 @@ import (
 	"testing/fstest"
 )
 
-// machine is the files of a machine with 8 GiB of memory and what is given by name and content.
+// machine returns the file system of a machine with 8 GiB of memory. files are pairs of name and
+// content.
 func machine(files ...string) fstest.MapFS {
 	root := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal:        8388608 kB\nMemFree:          123456 kB\n")}}
 	for i := 0; i < len(files); i += 2 {
@@ -14,7 +15,7 @@ func machine(files ...string) fstest.MapFS {
 	return root
 }
 
-// What the kernel writes, of version 1 and 2 of control groups.
+// Contents of /proc/self/mountinfo and /proc/self/cgroup, for cgroup versions 1 and 2.
 const (
 	mounts1 = `24 28 0:22 / /proc rw,nosuid,nodev,noexec,relatime shared:13 - proc proc rw
 33 25 0:28 / /sys/fs/cgroup/unified rw,nosuid,nodev,noexec,relatime shared:9 - cgroup2 cgroup2 rw,nsdelegate
@@ -29,7 +30,7 @@ const (
 	noLimit1 = "9223372036854771712\n"
 )
 
-func TestMemoryLimitOfTheSurroundings(t *testing.T) {
+func TestChoose(t *testing.T) {
 	t.Parallel()
 	const service1, service2 = "sys/fs/cgroup/memory/system.slice/witan.service/", "sys/fs/cgroup/system.slice/witan.service/"
 	for _, tt := range []struct {

@@ -9,29 +9,27 @@ import (
 	"time"
 )
 
-// openSample is the latency of a server at a rate that is well below what it
-// can do. It is counted from when a request was due, so that what waits behind
-// a slow answer counts as well.
+// openSample is the latency of a server at a fixed rate well below its peak. Latency is counted
+// from the time when a request was due, which avoids coordinated omission.
 type openSample struct {
 	Request string `json:"request"`
-	turn
-	Wanted  float64 `json:"wanted"` // requests a second
-	Rate    float64 `json:"rate"`   // that were answered
+	sampleID
+	Wanted  float64 `json:"wanted"` // requests per second
+	Rate    float64 `json:"rate"`   // responses per second
 	Refused int     `json:"refused"`
 	latencies
 	costs
 }
 
-// openRequests are measured at half of the peak.
+// openRequests returns the workloads of the open-loop measurement.
 func openRequests() []workload {
 	return []workload{
-		{name: "PUT", cycle: []shape{putKey()}},
-		{name: "GET", cycle: []shape{getKey()}},
+		{name: "PUT", cycle: []requestTemplate{putKey()}},
+		{name: "GET", cycle: []requestTemplate{getKey()}},
 	}
 }
 
-// runOpen finds the peak of each product and measures all at half of the
-// lowest.
+// runOpen finds the peak rate of each product, then measures all at half of the lowest peak.
 func (s *session) runOpen(ctx context.Context) error {
 	return s.withTargets(ctx, s.stores(), s.base(), func(targets []*target) error {
 		for _, t := range targets {
@@ -49,9 +47,9 @@ func (s *session) runOpen(ctx context.Context) error {
 }
 
 func (s *session) runOpenWith(ctx context.Context, targets []*target, w workload) error {
-	p := s.pace(false)
+	p := s.timing(false)
 	peak := math.Inf(1)
-	err := inTurn(s, openName+", peak of "+w.name, 1, targets, func(t *target, round int) error {
+	err := alternate(s, openName+", peak of "+w.name, 1, targets, func(t *target, round int) error {
 		sample, err := t.load(ctx, w, usualConnections, p, round)
 		peak = min(peak, sample.Rate)
 		return err
@@ -60,17 +58,17 @@ func (s *session) runOpenWith(ctx context.Context, targets []*target, w workload
 		return err
 	}
 	what := fmt.Sprintf("%s, %.0f %s a second", openName, peak/2, w.name)
-	return inTurn(s, what, p.rounds, targets, func(t *target, round int) error {
+	return alternate(s, what, p.rounds, targets, func(t *target, round int) error {
 		sample, err := t.open(ctx, w, peak/2, p, round)
 		if err != nil {
 			return err
 		}
-		return keep(s, &s.found.open, "open", sample)
+		return record(s, &s.found.open, "open", sample)
 	})
 }
 
-// open sends w at the given rate, requests a second.
-func (t *target) open(ctx context.Context, w workload, rate float64, p pace, round int) (sample openSample, err error) {
+// open sends w at the given rate, in requests per second.
+func (t *target) open(ctx context.Context, w workload, rate float64, p timing, round int) (sample openSample, err error) {
 	cs, err := t.dialFor(ctx, w, usualConnections, round)
 	if err != nil {
 		return sample, err
@@ -79,7 +77,7 @@ func (t *target) open(ctx context.Context, w workload, rate float64, p pace, rou
 	if _, err := cs.runOpen(ctx, rate, p.warmUp); err != nil {
 		return sample, err
 	}
-	before, err := t.meter()
+	before, err := t.cpuTimes()
 	if err != nil {
 		return sample, err
 	}
@@ -87,9 +85,9 @@ func (t *target) open(ctx context.Context, w workload, rate float64, p pace, rou
 	if err != nil {
 		return sample, err
 	}
-	after, err := t.meter()
+	after, err := t.cpuTimes()
 	return openSample{
-		Request: w.name, turn: turn{t.product.name, round}, Wanted: rate,
+		Request: w.name, sampleID: sampleID{t.product.name, round}, Wanted: rate,
 		Rate: float64(out.latency.total) / out.elapsed.Seconds(), Refused: out.refused,
 		latencies: out.latency.latencies(),
 		costs:     after.since(before).costs(out.latency.total, out.elapsed),
@@ -99,7 +97,7 @@ func (t *target) open(ctx context.Context, w workload, rate float64, p pace, rou
 // schedule says when requests are due.
 type schedule struct {
 	start time.Time
-	rate  float64 // a second
+	rate  float64 // per second
 }
 
 // due returns when request n is due, counted from 0.
@@ -110,26 +108,25 @@ func (s schedule) due(n int) time.Time {
 // count returns how many requests are due before d has passed.
 func (s schedule) count(d time.Duration) int { return int(math.Ceil(d.Seconds() * s.rate)) }
 
-// lane is a connection that one goroutine sends over and another reads from.
-type lane struct {
+// asyncClient is a connection that one goroutine sends over and another reads from.
+type asyncClient struct {
 	*client
-	sent chan time.Time // when the request that was just sent was due
+	sent chan time.Time // due time of the request in flight
 }
 
-// runOpen sends requests at the given rate for so long, each over a connection
-// that is free, or over the first that becomes free.
+// runOpen sends requests at the given rate for the duration d, each on the next free connection.
 func (cs clients) runOpen(ctx context.Context, rate float64, d time.Duration) (outcome, error) {
 	stop := context.AfterFunc(ctx, cs.close)
 	defer stop()
 	s := schedule{start: time.Now(), rate: rate}
-	free := make(chan *lane, len(cs))
+	free := make(chan *asyncClient, len(cs))
 	errs := make([]error, len(cs))
-	var lanes []*lane
+	var lanes []*asyncClient
 	var wg sync.WaitGroup
 	for i, c := range cs {
-		c.forget()
+		c.resetCounters()
 		errs[i] = c.conn.SetDeadline(s.start.Add(d + requestTimeout))
-		l := &lane{client: c, sent: make(chan time.Time, 1)}
+		l := &asyncClient{client: c, sent: make(chan time.Time, 1)}
 		lanes = append(lanes, l)
 		free <- l
 		wg.Go(func() { errs[i] = errors.Join(errs[i], l.receive(free)) })
@@ -146,12 +143,12 @@ func (cs clients) runOpen(ctx context.Context, rate float64, d time.Duration) (o
 }
 
 // send sends n requests when they are due.
-func (s schedule) send(free <-chan *lane, n int) error {
+func (s schedule) send(free <-chan *asyncClient, n int) error {
 	for i := range n {
 		due := s.due(i)
 		sleepPrecisely(time.Until(due))
 		l := <-free
-		r, _ := l.next() // there is always more
+		r, _ := l.next() // random keys never run out
 		if _, err := l.conn.Write(r.bytes); err != nil {
 			return err
 		}
@@ -160,13 +157,13 @@ func (s schedule) send(free <-chan *lane, n int) error {
 	return nil
 }
 
-// receive reads an answer to each request that was sent. After an error it
-// reads nothing more: the sender will run into it.
-func (l *lane) receive(free chan<- *lane) (err error) {
+// receive reads the response to each request. After an error it stops reading, but still frees the
+// connection, so that the sender does not block.
+func (l *asyncClient) receive(free chan<- *asyncClient) (err error) {
 	for due := range l.sent {
 		var status int
 		if err == nil {
-			status, err = l.answers.next()
+			status, err = l.responses.next()
 		}
 		if err == nil {
 			l.count(status, time.Since(due))

@@ -22,8 +22,8 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-// TestOpenLoopCountsTheQueue has a server keep its first answer back for a
-// while, over the only connection: what was due meanwhile waited too.
+// TestOpenLoopCountsTheQueue delays the first response on the only connection. The latency of the
+// later requests must include that wait.
 func TestOpenLoopCountsTheQueue(t *testing.T) {
 	local, remote := net.Pipe()
 	defer remote.Close()
@@ -42,9 +42,9 @@ func TestOpenLoopCountsTheQueue(t *testing.T) {
 			}
 		}
 	}()
-	cs := clients{{conn: local, answers: newResponses(local)}}
+	cs := clients{{conn: local, responses: newResponseReader(local)}}
 	defer cs.close()
-	cs.prepare([]shape{getKey()}, true, 0, func(int) picker { return always(1) })
+	cs.prepare([]requestTemplate{getKey()}, true, 0, func(int) picker { return always(1) })
 	o, err := cs.runOpen(t.Context(), rate, requests*time.Second/rate)
 	if err != nil {
 		t.Fatal(err)

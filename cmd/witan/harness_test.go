@@ -4,23 +4,26 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"os/exec"
-	"os/signal"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // testTimeout is how long anything may take before a test gives up.
 const testTimeout = 60 * time.Second
 
-// process is a witan that runs as a process of its own.
+// process is witan running as a child process.
 type process struct {
 	cmd   *exec.Cmd
 	url   string        // of its client port, set by await
@@ -93,7 +96,7 @@ func (p *process) read(stderr io.Reader) {
 		p.mu.Unlock()
 		var line struct{ Message string }
 		if json.Unmarshal(lines.Bytes(), &line) != nil {
-			continue // a runtime's dying words are not JSON
+			continue // a panic is not JSON
 		}
 		if u, ok := strings.CutPrefix(line.Message, "ready to serve client requests on "); ok {
 			p.ready <- u
@@ -158,58 +161,122 @@ func do(t *testing.T, req *http.Request) (int, string) {
 	return resp.StatusCode, string(body)
 }
 
-// TestReadyLines looks for what other projects' suites wait for (contract §5.9).
-func TestReadyLines(t *testing.T) {
-	p := startProcess(t, t.TempDir(), "--name", "infra1")
-	for _, line := range []string{
-		"etcdserver: published {Name:infra1 ClientURLs:[http://127.0.0.1:2379]} to cluster ",
-		"etcdserver: set the initial cluster version to 2.3",
-		"enabled capabilities for version 2.3",
-		"ready to serve client requests",
-	} {
-		if !strings.Contains(p.logged(), line) {
-			t.Errorf("the log lacks %q", line)
+func post(t *testing.T, u, body string) (int, string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, u, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Content-Type", "application/json")
+	return do(t, req)
+}
+
+func send(t *testing.T, method, u string) (int, string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, u, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return do(t, req)
+}
+
+// tryGet is get for a server that may not have started.
+func tryGet(t *testing.T, u string) (body string, ok bool) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, u, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return "", false
+	}
+	defer func() { _ = resp.Body.Close() }()
+	var b bytes.Buffer
+	_, err = b.ReadFrom(resp.Body)
+	return b.String(), err == nil && resp.StatusCode == http.StatusOK
+}
+
+// eventually polls ok until it is true, and fails the test after testTimeout.
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out waiting for: %s", what)
 		}
 	}
 }
 
-// TestSignalEndsInOrder expects a clean stop that the parent sees as death by
-// the signal, and the data to be there at the next start.
-func TestSignalEndsInOrder(t *testing.T) {
-	// Children inherit an ignored SIGINT ("make test &"), but not one that is caught.
-	_, restore := signal.NotifyContext(t.Context(), syscall.SIGINT)
-	defer restore()
-	dir := t.TempDir()
-	for i, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
-		p := startProcess(t, dir, "--initial-cluster-state", []string{"new", "existing"}[i])
-		if i > 0 {
-			if code, body := get(t, p.url+"/v2/keys/kept"); code != http.StatusOK || !strings.Contains(body, `"value":"yes"`) {
-				t.Errorf("after the restart: %d %s", code, body)
-			}
-		}
-		if code, body := put(t, p.url, "/kept", "yes"); code/100 != 2 {
-			t.Fatalf("PUT: %d %s", code, body)
-		}
-		status := p.stop(t, s)
-		if !status.Signaled() || status.Signal() != s {
-			t.Errorf("%v: ended with %v", s, p.cmd.ProcessState)
-		}
-		if !strings.Contains(p.logged(), "witan has stopped") {
-			t.Errorf("%v: the member was not closed in order", s)
-		}
+// ready waits for members and returns their client URLs.
+func ready(t *testing.T, members []*process) []string {
+	t.Helper()
+	urls := make([]string, len(members))
+	for i, m := range members {
+		m.await(t)
+		urls[i] = m.url
 	}
+	return urls
 }
 
-// TestPortInUse starts a member where another one listens.
-func TestPortInUse(t *testing.T) {
-	p := startProcess(t, t.TempDir())
-	out, err := exec.Command("witan", "--data-dir", t.TempDir(), "--listen-peer-urls", "http://127.0.0.1:0",
-		"--listen-client-urls", p.url, "--advertise-client-urls", p.url).CombinedOutput()
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) || exit.ExitCode() != exitFailed {
-		t.Fatalf("got %v", err)
+// peerFlags returns the flags for a name and a reserved peer URL.
+func peerFlags(t *testing.T, name string) []string {
+	t.Helper()
+	peer := freeURL(t)
+	return []string{"--name", name, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer}
+}
+
+// clientFlags returns the flags to listen on and advertise a reserved client URL.
+func clientFlags(t *testing.T) []string {
+	t.Helper()
+	client := freeURL(t)
+	return []string{"--listen-client-urls", client, "--advertise-client-urls", client}
+}
+
+// membersNamed returns the flags of the members of a new cluster.
+func membersNamed(t *testing.T, names ...string) [][]string {
+	t.Helper()
+	var settings [][]string
+	var all []string
+	for _, name := range names {
+		f := append(peerFlags(t, name), clientFlags(t)...)
+		settings, all = append(settings, f), append(all, name+"="+f[3])
 	}
-	if want := "--listen-client-urls: " + p.url + ": "; !bytes.Contains(out, []byte(want)) {
-		t.Errorf("the address is not named:\n%s", out)
+	for i := range settings {
+		settings[i] = append(settings[i], "--initial-cluster", strings.Join(all, ","))
+	}
+	return settings
+}
+
+// startMembers starts a cluster in dirs, which may already hold data.
+func startMembers(t *testing.T, settings [][]string, dirs []string, flags ...string) []*process {
+	t.Helper()
+	members := make([]*process, len(dirs))
+	for i, dir := range dirs {
+		members[i] = launch(t, dir, append(settings[i], flags...)...)
+	}
+	ready(t, members)
+	return members
+}
+
+// freeURL returns a URL whose port is reserved until the test ends.
+func freeURL(t *testing.T) string {
+	t.Helper()
+	return "http://" + freeport.Address(t)
+}
+
+// address returns the HOST:PORT that a member listens on for a valid URL.
+func address(raw string) string {
+	ports, _ := cluster.Ports([]string{raw})
+	return ports[0].Address
+}
+
+// touch makes an empty file and the directories it is in.
+func touch(t *testing.T, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// TestGoals gives every target something it was measured with.
+// TestGoals supplies samples for every target.
 func TestGoals(t *testing.T) {
 	var f samples
-	load := func(workload string, connections int, u setUp, server string, cpu, rate, p50 float64) {
-		f.loads = append(f.loads, loadSample{Workload: workload, Connections: connections, setUp: u, turn: turn{Server: server},
+	load := func(workload string, connections int, u setup, server string, cpu, rate, p50 float64) {
+		f.loads = append(f.loads, loadSample{Workload: workload, Connections: connections, setup: u, sampleID: sampleID{Server: server},
 			Rate: rate, costs: costs{CPU: cpu}, latencies: latencies{P50: p50}})
 	}
-	one, three := setUp{1, 1, 64}, setUp{3, 1, 64}
-	for _, u := range []setUp{{1, 1, 1024}, {1, 4, 64}} { // must not be looked at
+	one, three := setup{1, 1, 64}, setup{3, 1, 64}
+	for _, u := range []setup{{1, 1, 1024}, {1, 4, 64}} { // must be ignored
 		load("put", 64, u, etcdName, 1, 1, 1)
 		load("put", 64, u, witanName, 1000, 0.001, 1000)
 	}
@@ -28,27 +28,27 @@ func TestGoals(t *testing.T) {
 	load("put", 64, three, etcdName, 100, 1000, 100)
 	load("put", 64, three, witanName, 70, 1000, 110)
 	watch := func(workload, server string, cpu, p99 float64) {
-		f.watches = append(f.watches, watchSample{Workload: workload, Watchers: 2000, turn: turn{Server: server},
+		f.watches = append(f.watches, watchSample{Workload: workload, Watchers: 2000, sampleID: sampleID{Server: server},
 			costs: costs{CPU: cpu}, latencies: latencies{P99: p99}})
 	}
 	watch(watchOne, etcdName, 80, 1000)
 	watch(watchOne, witanName, 40, 1100)
 	watch(streamName, witanName, 16, 1)
-	f.watchers = []watcherSample{{turn: turn{Server: witanName}, Watchers: 10_000, Before: memory{RSS: 10 << 20}, After: memory{RSS: 10<<20 + 10_000*(11<<10)}}}
+	f.watchers = []watcherSample{{sampleID: sampleID{Server: witanName}, Watchers: 10_000, Before: memory{RSS: 10 << 20}, After: memory{RSS: 10<<20 + 10_000*(11<<10)}}}
 	f.full = []fullSample{
-		{turn: turn{Server: etcdName}, Keys: 100_000, ValueSize: 1000, Memory: memory{RSS: 800 << 20}},
-		{turn: turn{Server: witanName}, Keys: 100_000, ValueSize: 1000, Memory: memory{RSS: 200 << 20}},
-		{turn: turn{Server: witanName}, Keys: 1_000_000, ValueSize: 1000, Memory: memory{RSS: 900 << 20}, Rested: memory{RSS: 390 << 20}},
-		{turn: turn{Server: witanName}, Keys: 1_000_000, ValueSize: 100, Memory: memory{RSS: 500 << 20}},
+		{sampleID: sampleID{Server: etcdName}, Keys: 100_000, ValueSize: 1000, Memory: memory{RSS: 800 << 20}},
+		{sampleID: sampleID{Server: witanName}, Keys: 100_000, ValueSize: 1000, Memory: memory{RSS: 200 << 20}},
+		{sampleID: sampleID{Server: witanName}, Keys: 1_000_000, ValueSize: 1000, Memory: memory{RSS: 900 << 20}, Rested: memory{RSS: 390 << 20}},
+		{sampleID: sampleID{Server: witanName}, Keys: 1_000_000, ValueSize: 100, Memory: memory{RSS: 500 << 20}},
 	}
 	f.starts = []startSample{
-		{Workload: startEmpty, turn: turn{Server: witanName}, Read: 1},
-		{Workload: startLoaded, turn: turn{Server: witanName}, Keys: 100_000, ValueSize: 1000, Read: 900},
-		{Workload: startLoaded, turn: turn{Server: witanName}, Keys: 1_000_000, ValueSize: 1000, Read: 2100},
+		{Workload: startEmpty, sampleID: sampleID{Server: witanName}, Read: 1},
+		{Workload: startLoaded, sampleID: sampleID{Server: witanName}, Keys: 100_000, ValueSize: 1000, Read: 900},
+		{Workload: startLoaded, sampleID: sampleID{Server: witanName}, Keys: 1_000_000, ValueSize: 1000, Read: 2100},
 	}
-	f.idle = []idleSample{{turn: turn{Server: witanName}, CPU: 0.015, Memory: memory{RSS: 41 << 20}}, {turn: turn{Server: etcdName}, CPU: 1}}
+	f.idle = []idleSample{{sampleID: sampleID{Server: witanName}, CPU: 0.015, Memory: memory{RSS: 41 << 20}}, {sampleID: sampleID{Server: etcdName}, CPU: 1}}
 	scale := func(kind string, size int, cpu float64) {
-		f.scales = append(f.scales, scaleSample{Kind: kind, Size: size, turn: turn{Server: witanName}, costs: costs{CPU: cpu}})
+		f.scales = append(f.scales, scaleSample{Kind: kind, Size: size, sampleID: sampleID{Server: witanName}, costs: costs{CPU: cpu}})
 	}
 	scale(readAmong, 1000, 10)
 	scale(readAmong, 1_000_000, 13)

@@ -7,37 +7,35 @@ import (
 	"strings"
 )
 
-// memory is what one server has told so far, in its own indexes, for the
-// templates in requests: the same step then means the same on both servers
-// although their indexes differ.
-type memory struct {
-	members  []identity          // of the cluster, first the one that is asked
+// bindings holds the values of the templates for one server, learned from its answers. With them a
+// step means the same on both servers, although their indexes differ.
+type bindings struct {
+	members  []identity          // the initial members; requests go to the first
 	added    []string            // ids of members added since
-	first    uint64              // the index when the memory began
+	first    uint64              // the first index after the last reset
 	modified map[string][]uint64 // the indexes of the events on each key
 	names    map[string]string   // the last in-order child made in each directory
 	events   []uint64            // the indexes of all events seen
 }
 
-// identity is one member: but for the name, what differs between the two
-// servers by their nature.
+// identity holds the name, ID and URLs of a member.
 type identity struct {
 	name, member, client, peer string
 }
 
-func newMemory(members []identity, first uint64) *memory {
-	return &memory{members: members, first: first, modified: make(map[string][]uint64), names: make(map[string]string)}
+func newBindings(members []identity, first uint64) *bindings {
+	return &bindings{members: members, first: first, modified: make(map[string][]uint64), names: make(map[string]string)}
 }
 
-// learn remembers an event that this server answered to a request with.
-func (m *memory) learn(method string, event tree) {
+// learn records an event from an answer of this server.
+func (m *bindings) learn(method string, event tree) {
 	node, ok := event.get("node")
 	if !ok {
 		return
 	}
 	key, index := node.text("key"), node.number("modifiedIndex")
 	at, known := slices.BinarySearch(m.events, index)
-	if index == 0 || known { // a watch told of an event seen before
+	if index == 0 || known { // a watch repeated a known event
 		return
 	}
 	m.events = slices.Insert(m.events, at, index)
@@ -59,19 +57,18 @@ const unknownIndex = 7_777_777_777
 //	${next KEY}   ${mod KEY} + 1
 //	${back N}     index of the event N events before the last one
 //	${after N}    ${back N} + 1
-//	${last+N}     the last index + N, however N events later be numbered
+//	${last+N}     the last index + N, whether or not an event gets that index
 //	${pad last+N} the same as the name of an in-order key: 20 digits
 //	${name DIR}   name of the last in-order child of DIR
 //	${rep N TEXT} TEXT, N times
 //	${member N} ${client N} ${peer N}
 //	              member id, client URL, peer URL of the N-th member; the first,
-//	              and the one meant without N, is the one that is asked
+//	              and the one meant without N, is the one that gets the requests
 //	${added N}    id of the member added before the last N; ${ADDED N} is the
-//	              same in other words: in upper case with leading zeros
+//	              same in upper case with leading zeros
 //
-// What is not known yet becomes an index no server has reached, or a name that
-// no key has.
-func (m *memory) expand(s string) string {
+// An unknown value becomes unknownIndex, or a name that no key has.
+func (m *bindings) expand(s string) string {
 	var b strings.Builder
 	for {
 		before, rest, found := strings.Cut(s, "${")
@@ -85,7 +82,7 @@ func (m *memory) expand(s string) string {
 	}
 }
 
-func (m *memory) value(template string) string {
+func (m *bindings) value(template string) string {
 	verb, arg, _ := strings.Cut(template, " ")
 	switch verb {
 	case "first":
@@ -129,21 +126,21 @@ func (m *memory) value(template string) string {
 }
 
 // nth returns the n-th index from the end.
-func (m *memory) nth(indexes []uint64, n int) uint64 {
+func (m *bindings) nth(indexes []uint64, n int) uint64 {
 	if n >= len(indexes) {
 		return unknownIndex
 	}
 	return indexes[len(indexes)-1-n]
 }
 
-// atoi reads a number that a script wrote; parseScript has checked it.
+// atoi parses a number in a template. It returns 0 for an invalid one.
 func atoi(s string) int {
 	n, _ := strconv.Atoi(s)
 	return n
 }
 
 // expandRequest returns the request as it goes to this server.
-func (m *memory) expandRequest(r request) request {
+func (m *bindings) expandRequest(r request) request {
 	r.target, r.body = m.expand(r.target), m.expand(r.body)
 	r.header = slices.Clone(r.header)
 	for i, line := range r.header {
@@ -152,9 +149,9 @@ func (m *memory) expandRequest(r request) request {
 	return r
 }
 
-// anonymous replaces what names the servers themselves by fixed words, so that
-// answers about members can be compared.
-func (m *memory) anonymous(s string) string {
+// anonymize replaces the names, IDs and URLs of members by placeholders, so that answers can be
+// compared.
+func (m *bindings) anonymize(s string) string {
 	var names []string
 	for i, id := range m.members {
 		n := ""

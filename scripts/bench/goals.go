@@ -2,7 +2,7 @@ package main
 
 import "math"
 
-// goal is what witan wants to be.
+// goal is a performance target, with the measured value.
 type goal struct {
 	what    string
 	limit   float64
@@ -30,13 +30,13 @@ func (g goal) bound() string {
 	return "≤ " + g.format(g.limit)
 }
 
-// goals returns all targets with what was found.
+// goals returns all performance targets.
 func (f samples) goals() []goal {
 	return append(f.requestGoals(), append(f.watchGoals(), f.sizeGoals()...)...)
 }
 
 func (f samples) requestGoals() []goal {
-	one, three := setUp{1, 1, 64}, setUp{3, 1, 64}
+	one, three := setup{1, 1, 64}, setup{3, 1, 64}
 	p50 := func(s loadSample) float64 { return s.P50 }
 	return []goal{
 		{"PUT over 64 connections, CPU, of etcd's", 0.60, false, ratio, f.load("put", 64, one, loadCPU)},
@@ -61,7 +61,7 @@ func (f samples) watchGoals() []goal {
 		{"2,000 long polls on one key: p99, of etcd's", 1, false, ratio,
 			ratioOf(each(polls, p99), each(etcds, p99))},
 		{"10,000 long polls: RSS for each", 12 << 10, false, inKibibytes,
-			spreadOf(each(idle, watcherSample.each))},
+			spreadOf(each(idle, watcherSample.perWatcher))},
 		{"2,000 streams on one key: CPU for each delivery, of that of a long poll", 0.30, false, ratio,
 			ratioOf(each(f.watched(streamName, n, witanName), watchCPU), each(polls, watchCPU))},
 	}
@@ -91,10 +91,10 @@ func (f samples) sizeGoals() []goal {
 }
 
 // load returns how witan compares to etcd under a workload.
-func (f samples) load(workload string, connections int, u setUp, figure func(loadSample) float64) spread {
+func (f samples) load(workload string, connections int, u setup, figure func(loadSample) float64) spread {
 	of := func(server string) []float64 {
 		return each(filter(f.loads, func(s loadSample) bool {
-			return s.Workload == workload && s.Connections == connections && s.setUp == u && s.Server == server
+			return s.Workload == workload && s.Connections == connections && s.setup == u && s.Server == server
 		}), figure)
 	}
 	return ratioOf(of(witanName), of(etcdName))
@@ -112,7 +112,7 @@ func (f samples) filled(keys, valueSize int, server string) []fullSample {
 	})
 }
 
-// started returns witan's starts with so many keys of 1,000 bytes.
+// started returns witan's restarts with the given number of 1,000-byte values.
 func (f samples) started(keys int) []startSample {
 	return filter(f.starts, func(s startSample) bool {
 		return s.Workload == startLoaded && s.Keys == keys && s.ValueSize == 1000 && s.Server == witanName
@@ -124,7 +124,7 @@ func (f samples) scaled(kind string, size int) []scaleSample {
 	return filter(f.scales, func(s scaleSample) bool { return s.Kind == kind && s.Size == size && s.Server == witanName })
 }
 
-// goalTable has the targets, or those of them that were measured.
+// goalTable returns the table of targets. Unless all is set, it omits those that were not measured.
 func (r report) goalTable(all bool) *table {
 	t := &table{title: "Targets", header: []string{"target", "wanted", "found", "met"}}
 	for _, g := range r.found.goals() {
