@@ -1,7 +1,11 @@
-// Package cluster makes one key store out of many replicated ones.
+// Package cluster runs one member of a replicated key store.
 //
-// A Node is one member: it runs a raft replica of the meta group and of every
-// key group on Dragonboat, applies their logs to package store, hands the
-// events to package watch, and answers proposals and reads (design §3, §5, §7).
-// The word group is not spoken above this package.
+// [Open] starts a [Node]: a raft replica, on Dragonboat, of the meta group and of every key group.
+// The meta group holds the members and the users. Each key group holds a part of the keys in a
+// store (design §3). [Node.Do] writes, [Node.Get] reads and [Node.Watch] follows changes; their
+// callers need not know which group has a key. Other methods change the membership (design §7) and
+// the users. [Node.Close] stops the member.
+//
+// This package connects the parts below internal/, and starts and stops them in order. DESIGN.md
+// lists the parts and gives the reasons for their design.
 package cluster
