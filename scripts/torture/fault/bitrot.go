@@ -68,21 +68,22 @@ func injectBitRot(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	if err := m.Start(); err != nil {
 		return nil, err
 	}
-	wanted := old
+	wiped := false
 	return func(ctx context.Context) error {
 		if !m.Running() {
-			if wanted != old {
+			if wiped {
 				return fmt.Errorf("%s exited while it replaced itself", m.Name)
 			}
 			if err := CheckExit(ctx, nem.Run, m, tail, DamageReasons()); err != nil {
 				return err
 			}
 			nem.Report.Count("damaged members that refused", 1)
-			wanted = ""
+			wiped = true
 			return errors.Join(RestartEmpty(nem.Run, m), errNotYet)
 		}
 		id, err := ownID(ctx, m)
-		if err != nil || id == "" || wanted == old && id != old || wanted != old && id == old || !nem.VotesEverywhere(ctx, m, id) || !serves(ctx, m) {
+		hasNewID := id != old
+		if err != nil || id == "" || hasNewID != wiped || !nem.VotesEverywhere(ctx, m, id) || !serves(ctx, m) {
 			return errNotYet
 		}
 		nem.recovering = nil

@@ -23,11 +23,12 @@ const (
 // clockFaults make a clock of a random member jump, drift, or jump back and forth. "stopwatch" is
 // the seam's name for the monotonic clock.
 func clockFaults() family {
+	const low, high = time.Second, 8 * time.Second
 	return family{name: "clock", possible: (*harness.Config).RequireSeam, kinds: []kind{
-		{name: "wall-jump", weight: 4, low: time.Second, high: 8 * time.Second, inject: injectClock("wall", procs.Clock{Offset: clockJump})},
-		{name: "wall-strobe", weight: 3, low: time.Second, high: 8 * time.Second, inject: injectClock("wall", procs.Clock{Offset: clockJump, Strobe: strobePeriod})},
-		{name: "wall-drift", weight: 2, low: time.Second, high: 8 * time.Second, inject: injectClock("wall", procs.Clock{Drift: ClockDrift})},
-		{name: "drift", weight: 4, low: time.Second, high: 8 * time.Second, inject: injectClock("stopwatch", procs.Clock{Drift: ClockDrift})},
+		{name: "wall-jump", weight: 4, low: low, high: high, inject: injectClock("wall", procs.Clock{Offset: clockJump})},
+		{name: "wall-strobe", weight: 3, low: low, high: high, inject: injectClock("wall", procs.Clock{Offset: clockJump, Strobe: strobePeriod})},
+		{name: "wall-drift", weight: 2, low: low, high: high, inject: injectClock("wall", procs.Clock{Drift: ClockDrift})},
+		{name: "drift", weight: 4, low: low, high: high, inject: injectClock("stopwatch", procs.Clock{Drift: ClockDrift})},
 	}}
 }
 
@@ -106,15 +107,15 @@ type skew struct {
 }
 
 func skews() map[string]skew {
-	slowFast := skew{which: "stopwatch", lead: procs.Clock{Drift: -ClockDrift}, rest: procs.Clock{Drift: ClockDrift}, more: procs.Clock{Drift: -ClockDrift}, drift: ClockDrift}
+	slow, fast := procs.Clock{Drift: -ClockDrift}, procs.Clock{Drift: ClockDrift}
 	return map[string]skew{
 		"ahead":  {which: "wall", lead: procs.Clock{Offset: clockJump}},
 		"behind": {which: "wall", lead: procs.Clock{Offset: -clockJump}},
 		"strobe": {which: "wall", lead: procs.Clock{Offset: clockJump, Strobe: strobePeriod}},
 		"skewed": {which: "wall", rest: procs.Clock{Offset: clockJump}, more: procs.Clock{Offset: -clockJump}},
-		"fast":   {which: "stopwatch", lead: procs.Clock{Drift: ClockDrift}, drift: ClockDrift},
-		"slow":   {which: "stopwatch", lead: procs.Clock{Drift: -ClockDrift}, drift: ClockDrift},
-		"uneven": slowFast,
+		"fast":   {which: "stopwatch", lead: fast, drift: ClockDrift},
+		"slow":   {which: "stopwatch", lead: slow, drift: ClockDrift},
+		"uneven": {which: "stopwatch", lead: slow, rest: fast, more: slow, drift: ClockDrift},
 		"wrong":  {which: "stopwatch", lead: procs.Clock{Drift: 0.5}}, // must fail
 	}
 }
@@ -127,7 +128,8 @@ func SkewClocks(ctx context.Context, run *harness.Run, leader *procs.Member, pat
 	}
 	k, ok := skews()[pattern]
 	if !ok {
-		return 0, fmt.Errorf("--clock: there is no %q; there are %s", pattern, strings.Join(slices.Sorted(maps.Keys(skews())), ", "))
+		return 0, fmt.Errorf("--clock: there is no %q; there are %s",
+			pattern, strings.Join(slices.Sorted(maps.Keys(skews())), ", "))
 	}
 	if err := run.Config.RequireSeam(); err != nil {
 		return 0, err

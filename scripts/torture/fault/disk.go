@@ -3,12 +3,10 @@ package fault
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
 )
 
@@ -215,7 +213,8 @@ func (d *diskInjector) expectExit(nem *Nemesis, m *procs.Member, disk *powerfs.D
 				nem.Report.Count("kept running after a failed write", 1)
 				return m.Kill()
 			}
-			nem.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s still runs %v after its disk failed in %s", m.Name, ExitTimeout, disk.Hits().Last)})
+			nem.Report.Violatef("stop", "%s still runs %v after its disk failed in %s",
+				m.Name, ExitTimeout, disk.Hits().Last)
 			return m.Kill()
 		}
 		return CheckExit(ctx, nem.Run, m, tail, IOErrorReasons())

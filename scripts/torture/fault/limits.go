@@ -3,7 +3,6 @@ package fault
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"strings"
 	"sync"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 )
 
 const (
@@ -149,7 +147,8 @@ func (nem *Nemesis) healMemoryLimit(m *procs.Member, l *memoryLimit) healFunc {
 		}
 		nem.Logf("%s exited with status %d", m.Name, status)
 		if status != killedBySignal {
-			nem.Report.Violate(check.Violation{Check: "limits", Detail: fmt.Sprintf("%s exited with status %d under a memory limit; only the kernel may kill it", m.Name, status)})
+			nem.Report.Violatef("limits", "%s exited with status %d under a memory limit; only the kernel may kill it",
+				m.Name, status)
 		}
 		nem.Report.Count("out of memory", 1)
 		nem.release(m)
@@ -240,7 +239,7 @@ func (nem *Nemesis) healDescriptorLimit(m *procs.Member, lift func() error) heal
 		}
 		nem.Report.MaxFigure("served after a flood, worst s", took.Seconds())
 		if took > floodRecoveryTimeout {
-			nem.Report.Violate(check.Violation{Check: "limits", Detail: fmt.Sprintf("%s served %v after it had descriptors again (%v)", m.Name, took, err)})
+			nem.Report.Violatef("limits", "%s served %v after it had descriptors again (%v)", m.Name, took, err)
 		}
 		nem.release(m)
 		return nil

@@ -11,7 +11,6 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/report"
 	"github.com/witan-kv/witan/scripts/torture/workload"
@@ -255,7 +254,8 @@ func (nem *Nemesis) healAll(ctx context.Context) error {
 			return err
 		}
 		if nem.Now() > end {
-			return nem.NotHealed(ctx, fmt.Errorf("%s could not be healed within %v", nem.active[0].kind, 2*harness.HealTimeout))
+			return nem.NotHealed(ctx, fmt.Errorf("%s could not be healed within %v",
+				nem.active[0].kind, 2*harness.HealTimeout))
 		}
 		if err := harness.Sleep(ctx, healRetryInterval); err != nil {
 			return err
@@ -284,7 +284,8 @@ func (nem *Nemesis) quiesce(ctx context.Context) error {
 	nem.Report.Count("quiesces", 1)
 	nem.Report.MaxFigure("healed after, worst s", took.Seconds())
 	if took > harness.HealTimeout {
-		nem.Report.Violate(check.Violation{Check: "liveness", Detail: fmt.Sprintf("after the last fault was healed, it took %v until all members served and accepted writes", took)})
+		nem.Report.Violatef("liveness", "after the last fault was healed, it took %v until all members served and accepted writes",
+			took)
 	}
 	return nil
 }

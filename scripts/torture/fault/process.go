@@ -9,7 +9,6 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 )
 
 // processFaults kill, stop and pause members.
@@ -168,7 +167,7 @@ func CheckExit(ctx context.Context, run *harness.Run, m *procs.Member, tail *pro
 	}
 	run.Report.Count("stops", 1)
 	if status == 0 {
-		run.Report.Violate(check.Violation{Check: "stop", Detail: m.Name + " has ended with status 0 after its disk failed"})
+		run.Report.Violatef("stop", "%s has ended with status 0 after its disk failed", m.Name)
 	}
 	for _, l := range lines {
 		if !strings.Contains(l, "witan stops") {
@@ -180,6 +179,7 @@ func CheckExit(ctx context.Context, run *harness.Run, m *procs.Member, tail *pro
 			}
 		}
 	}
-	run.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s ended with status %d and did not say why (%s)", m.Name, status, strings.Join(reasons, ", "))})
+	run.Report.Violatef("stop", "%s ended with status %d and did not say why (%s)",
+		m.Name, status, strings.Join(reasons, ", "))
 	return nil
 }

@@ -80,7 +80,8 @@ func writeTotals(w io.Writer, runs []entry) {
 	slices.SortFunc(rows, func(a, b *row) int { return cmp.Compare(b.name, a.name) })
 	fmt.Fprint(w, "\n| | runs | hours | operations | faults | runs that failed | kinds of fault |\n|---|---|---|---|---|---|---|\n")
 	for _, c := range rows {
-		fmt.Fprintf(w, "| %s | %d | %.1f | %d | %d | %d | %s |\n", c.name, c.runs, c.seconds/3600, c.ops, c.faults, c.failed, formatCounts(c.kinds))
+		fmt.Fprintf(w, "| %s | %d | %.1f | %d | %d | %d | %s |\n",
+			c.name, c.runs, c.seconds/3600, c.ops, c.faults, c.failed, formatCounts(c.kinds))
 	}
 }
 

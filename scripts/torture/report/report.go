@@ -76,6 +76,11 @@ func (r *Report) Violate(found ...check.Violation) {
 	}
 }
 
+// Violatef records one violation of the named check. It is safe for concurrent use.
+func (r *Report) Violatef(name, format string, args ...any) {
+	r.Violate(check.Violation{Check: name, Detail: fmt.Sprintf(format, args...)})
+}
+
 // MarkInconclusive records a reason why the run proves nothing, which fails it.
 func (r *Report) MarkInconclusive(format string, args ...any) {
 	r.mu.Lock()
@@ -169,7 +174,8 @@ func (r *Report) Print(w io.Writer) {
 // PrintTable writes the report in a form for people to read.
 func (r *Report) PrintTable(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "%s\t%s, %d members, %d groups, seed %d, %.1f s\n", r.Scenario, r.Kind, r.Members, r.Groups, r.Seed, r.Seconds)
+	fmt.Fprintf(t, "%s\t%s, %d members, %d groups, seed %d, %.1f s\n",
+		r.Scenario, r.Kind, r.Members, r.Groups, r.Seed, r.Seconds)
 	fmt.Fprintf(t, "operations\t%d: ok %d, fail %d, unknown %d\n", r.Ops, r.OK, r.Fail, r.Unknown)
 	fmt.Fprintf(t, "faults\t%s\n", formatCounts(r.Faults))
 	fmt.Fprintf(t, "checked\t%s\n", formatCounts(r.Checked))

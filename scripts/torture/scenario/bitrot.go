@@ -15,11 +15,10 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// bitRot holds the options of the scenario "bit-rot". The method flags describes them.
+// bitRot checks that a member never serves damaged data, whichever file is damaged.
 type bitRot struct {
 	common
 	rate     int
@@ -216,7 +215,7 @@ func (r *bitRotRun) verifyBulk(ctx context.Context, m *procs.Member, what string
 			wrong = append(wrong, unread...)
 		}
 		for _, w := range wrong {
-			r.Report.Violate(check.Violation{Check: "bit-rot", Detail: fmt.Sprintf("%s after %s: %s", m.Name, what, w)})
+			r.Report.Violatef("bit-rot", "%s after %s: %s", m.Name, what, w)
 		}
 		r.Report.Count("bulk read", r.bulk.Len())
 		if again || len(unread) == 0 {

@@ -24,8 +24,8 @@ const (
 	compactionFullTime  = 300 * time.Millisecond
 )
 
-// compactionDiskFull holds the options of the scenario "compaction-disk-full". The method flags
-// describes them.
+// compactionDiskFull reproduces the bug that nemesis seed 9240 found: Badger drops a table that it
+// cannot create during a compaction.
 type compactionDiskFull struct {
 	common
 	rounds int

@@ -10,7 +10,6 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -18,7 +17,7 @@ import (
 // diskFullTime is how long the disks stay full in each round.
 const diskFullTime = 3 * time.Second
 
-// diskFull holds the options of the scenario "disk-full". The method flags describes them.
+// diskFull checks that a member survives a full disk and recovers without an operator.
 type diskFull struct {
 	common
 	rounds     int
@@ -132,19 +131,19 @@ func (r *diskFullRun) checkWhileFull(ctx context.Context, hit []*procs.Member) e
 	for end := time.Now().Add(diskFullTime); time.Now().Before(end); {
 		for _, m := range r.Cluster.Members {
 			if !m.Running() {
-				r.Report.Violate(check.Violation{Check: "full", Detail: m.Name + " has ended with a full disk"})
+				r.Report.Violatef("full", "%s has ended with a full disk", m.Name)
 				return harness.ErrNotHealed
 			}
 			c := r.clients.OneOffClient(m)
 			c.Timeout = harness.HealTimeout
 			for _, kind := range []history.Kind{history.Get, history.QuorumGet} {
 				if op := c.Do(ctx, &history.Op{Kind: kind, Key: "/dir0/space"}); op.Outcome != history.OK {
-					r.Report.Violate(check.Violation{Check: "full", Detail: fmt.Sprintf("%s does not answer with full disks: %v", m.Name, op)})
+					r.Report.Violatef("full", "%s does not answer with full disks: %v", m.Name, op)
 				}
 			}
 			c.Close()
 			if !slices.Contains(hit, m) && !r.clients.AcceptsWrites(ctx, m) {
-				r.Report.Violate(check.Violation{Check: "full", Detail: m.Name + " takes no writes although its disk is not full"})
+				r.Report.Violatef("full", "%s takes no writes although its disk is not full", m.Name)
 			}
 			r.Report.Count("reads with full disks", 2)
 		}

@@ -18,7 +18,8 @@ import (
 // failoverWarmUp is how long the writers run before the leader is lost.
 const failoverWarmUp = 2 * time.Second
 
-// failover holds the options of the scenario "failover". The method flags describes them.
+// failover measures how long an election interrupts writes, and checks that other key groups are
+// not affected.
 type failover struct {
 	common
 	rounds int
@@ -64,7 +65,7 @@ func (s *failover) execute(ctx context.Context, run *harness.Run) error {
 		run.Logf("round %d: %v without writes", round, gap.Round(time.Millisecond))
 		run.Report.SetFigure(fmt.Sprintf("gap %d s", round), gap.Seconds())
 		if gap > s.maxGap {
-			run.Report.Violate(check.Violation{Check: "liveness", Detail: fmt.Sprintf("no write for %v", gap)})
+			run.Report.Violatef("liveness", "no write for %v", gap)
 		}
 		gaps = append(gaps, gap)
 	}
@@ -87,9 +88,9 @@ func reboot(ctx context.Context, run *harness.Run, c procs.Config) error {
 func (s *failover) round(ctx context.Context, run *harness.Run) (time.Duration, error) {
 	earlier := len(run.History.Ops())
 	clients := workload.NewDriver(run)
-	stopWriters, u := clients.StartFailoverWriters(ctx), clients.StartUnaffectedWriters(ctx)
+	stopWriters, unaffected := clients.StartFailoverWriters(ctx), clients.StartUnaffectedWriters(ctx)
 	defer stopWriters()
-	defer u.Stop()
+	defer unaffected.Stop()
 	if err := harness.Sleep(ctx, failoverWarmUp); err != nil {
 		return 0, err
 	}
@@ -105,9 +106,9 @@ func (s *failover) round(ctx context.Context, run *harness.Run) (time.Duration, 
 		return 0, err
 	}
 	stopWriters()
-	u.Stop()
+	unaffected.Stop()
 	if run.Config.Groups > 1 {
-		if err := u.Check(leader, led, lost); err != nil {
+		if err := unaffected.Check(leader, led, lost); err != nil {
 			return 0, err
 		}
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/internal/powerfs"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// fsyncError holds the options of the scenario "fsync-error". The method flags describes them.
+// fsyncError checks that a member exits after a failed fsync. Retrying is not safe, because the
+// kernel has marked the pages clean.
 type fsyncError struct {
 	common
 	rounds int
@@ -128,7 +128,8 @@ func (r *fsyncErrorRun) failOnce(ctx context.Context, m *procs.Member, in string
 	defer cancel()
 	for m.Running() {
 		if harness.Sleep(soon, 2*time.Millisecond) != nil {
-			r.Report.Violate(check.Violation{Check: "stop", Detail: fmt.Sprintf("%s still runs %v after an fsync of %s failed", m.Name, fault.ExitTimeout, disk.Hits().Last)})
+			r.Report.Violatef("stop", "%s still runs %v after an fsync of %s failed",
+				m.Name, fault.ExitTimeout, disk.Hits().Last)
 			return ctx.Err()
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// kill holds the options of the scenario "kill". The method flags describes them.
+// kill crashes members under the full mix of operations and runs the general checks. It is the only
+// scenario that sends batches.
 type kill struct {
 	common
 	duration      time.Duration

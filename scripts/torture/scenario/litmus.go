@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// litmus holds the options of the scenario "litmus". The method flags describes them.
+// litmus looks for ordering bugs between members that need no fault, only a tight race.
 type litmus struct {
 	common
 	duration time.Duration

@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// locks holds the options of the scenario "locks". The method flags describes them.
+// locks checks the lock and election patterns that clients build from TTLs and compare-and-swap.
 type locks struct {
 	common
 	duration time.Duration

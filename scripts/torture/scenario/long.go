@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/harness"
 )
 
-// long holds the options of the scenario "long". The method flags describes them.
+// long is the suite whose runs fill the ledger.
 type long struct {
 	common
 	duration time.Duration

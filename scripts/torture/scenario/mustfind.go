@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/report"
 )
 
-// mustFind holds the options of the scenario "mustfind". The method flags describes them.
+// mustFind is the suite that tests the checks themselves.
 type mustFind struct {
 	common
 	duration time.Duration

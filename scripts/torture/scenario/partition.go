@@ -13,7 +13,6 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -28,7 +27,7 @@ const (
 	maxTermGrowth = 2
 )
 
-// partition holds the options of the scenario "partition". The method flags describes them.
+// partition applies one network fault at a time, so that the effect of each can be measured.
 type partition struct {
 	common
 	rounds        int
@@ -267,9 +266,10 @@ func (r *partitionRun) checkRefuses(ctx context.Context, sh *shape, m *procs.Mem
 		r.Report.MaxFigure("refusal of who is cut off, worst s", took.Seconds())
 		switch {
 		case op.Outcome == history.OK, op.Outcome == history.Fail && op.Code > 0:
-			r.Report.Violate(check.Violation{Check: "cut-off", Detail: fmt.Sprintf("%s: %s has no quorum and answered %s", sh.name, m.Name, op)})
+			r.Report.Violatef("cut-off", "%s: %s has no quorum and answered %s", sh.name, m.Name, op)
 		case took > refusalTimeout:
-			r.Report.Violate(check.Violation{Check: "cut-off", Detail: fmt.Sprintf("%s: %s did not say within %v that it has no quorum: %s", sh.name, m.Name, refusalTimeout, op)})
+			r.Report.Violatef("cut-off", "%s: %s did not say within %v that it has no quorum: %s",
+				sh.name, m.Name, refusalTimeout, op)
 		}
 	}
 }
@@ -324,7 +324,7 @@ func (r *partitionRun) checkTermGrowth(sh *shape, before, after []uint64) {
 	}
 	r.addSample(sh.name+": terms", float64(most))
 	if sh.oneElection && most > maxTermGrowth {
-		r.Report.Violate(check.Violation{Check: "terms", Detail: fmt.Sprintf("%s raised the terms from %v to %v", sh.name, before, after)})
+		r.Report.Violatef("terms", "%s raised the terms from %v to %v", sh.name, before, after)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
@@ -41,7 +40,9 @@ func (r *partitionRun) snapshotRound(ctx context.Context) ([]*workload.Watcher, 
 	var watchers []*workload.Watcher
 	watch := func(offset int) {
 		from := uint64(max(1, int(at)+offset))
-		watchers = append(watchers, r.clients.StartWatcher(ctx, workload.WatchSpec{Member: m.ID, Pinned: true, From: from, Stream: r.Config.Kind == procs.Witan && offset%20 == 0}))
+		stream := r.Config.Kind == procs.Witan && offset%20 == 0
+		spec := workload.WatchSpec{Member: m.ID, Pinned: true, From: from, Stream: stream}
+		watchers = append(watchers, r.clients.StartWatcher(ctx, spec))
 	}
 	for offset := -watchRange; offset < 0; offset += watchStep {
 		watch(offset)
@@ -69,7 +70,7 @@ func (r *partitionRun) snapshotRound(ctx context.Context) ([]*workload.Watcher, 
 		s := w.Sequence()
 		r.Report.Count("watches over a snapshot", 1)
 		if len(s.Gaps) == 0 && len(s.Events) > 0 && s.Events[0].Index < s.From {
-			r.Report.Violate(check.Violation{Check: "watch", Detail: fmt.Sprintf("%s asked from %d and was told of %s", s.Watcher, s.From, &s.Events[0])})
+			r.Report.Violatef("watch", "%s asked from %d and was told of %s", s.Watcher, s.From, &s.Events[0])
 		}
 	}
 	return watchers, nil
@@ -128,7 +129,8 @@ func (r *partitionRun) confirmTruncated(ctx context.Context, m *procs.Member) {
 	}
 	for g := range here {
 		if there[g].RaftIndex < here[g].RaftIndex+2*uint64(r.Config.SnapshotCount) {
-			r.Report.MarkInconclusive("%s: group %d went from %d to %d only, which may still be in the log", snapshotShape, g, here[g].RaftIndex, there[g].RaftIndex)
+			r.Report.MarkInconclusive("%s: group %d went from %d to %d only, which may still be in the log",
+				snapshotShape, g, here[g].RaftIndex, there[g].RaftIndex)
 		}
 	}
 }
@@ -137,7 +139,8 @@ func (r *partitionRun) confirmTruncated(ctx context.Context, m *procs.Member) {
 // etcd keeps more entries than --snapshot-count says.
 func (r *partitionRun) confirmEtcdSnapshot(tail *procs.Tail) error {
 	lines, err := tail.Lines()
-	if err == nil && r.Config.Kind == procs.Etcd && !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "applied snapshot") }) {
+	logged := slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "applied snapshot") })
+	if err == nil && r.Config.Kind == procs.Etcd && !logged {
 		r.Report.MarkInconclusive("%s did not log that it applied a snapshot", tail.Member.Name)
 	}
 	return err

@@ -17,7 +17,8 @@ import (
 // secondCutOdds means that one power cut out of this many is followed by another during startup.
 const secondCutOdds = 4
 
-// powerCut holds the options of the scenario "power-cut". The method flags describes them.
+// powerCut checks that a write is synced before it is acknowledged. Killing a process cannot show
+// that, because the kernel keeps its unsynced data.
 type powerCut struct {
 	common
 	rounds     int
@@ -94,8 +95,9 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 	c := r.Config.Cluster()
 	c.Dir = filepath.Join(r.Config.Dir, fmt.Sprint(round))
 	r.firstOp = len(r.History.Ops())
+	options := powerfs.Options{Entries: powerfs.Entries(r.opt.entries), Lying: r.opt.ignoreSync}
 	var err error
-	if r.disks, err = fault.MountDisks(r.Run, &c, powerfs.Options{Entries: powerfs.Entries(r.opt.entries), Lying: r.opt.ignoreSync}); err != nil {
+	if r.disks, err = fault.MountDisks(r.Run, &c, options); err != nil {
 		return err
 	}
 	return r.Boot(ctx, c)

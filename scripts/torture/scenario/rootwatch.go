@@ -11,7 +11,8 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
-// rootWatch holds the options of the scenario "root-watch". The method flags describes them.
+// rootWatch checks that the events of all key groups reach every watcher of "/" in one order,
+// across restarts of the members.
 type rootWatch struct {
 	common
 	duration time.Duration

@@ -25,7 +25,8 @@ const (
 	leaderTransfers = 6
 )
 
-// ttl holds the options of the scenario "ttl". The method flags describes them.
+// ttl times the expiry of keys with the client's clock, optionally while the leader changes or the
+// members' clocks are wrong.
 type ttl struct {
 	common
 	duration time.Duration

@@ -109,7 +109,7 @@ func (p *AvailabilityProbe) CheckGaps(limits GapLimits, outages []Span) {
 	for _, s := range slices.Concat(outages, []Span{{Begin: p.end}}) {
 		p.driver.Report.Violate(groupGaps(groups, begin, s.Begin, limits.Group)...)
 		if gap := check.WidestGap(all, begin, s.Begin); gap > limits.Cluster {
-			p.driver.Report.Violate(check.Violation{Check: "gap", Detail: fmt.Sprintf("no key group took a write for %v", gap.Round(time.Millisecond))})
+			p.driver.Report.Violatef("gap", "no key group took a write for %v", gap.Round(time.Millisecond))
 		}
 		begin = s.End
 	}

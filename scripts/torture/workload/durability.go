@@ -23,6 +23,7 @@ func (d *Driver) StartDurabilityWriters(ctx context.Context, round int) (stop fu
 		c := d.NewClient(i+durabilityWriters*round, i, true)
 		done.Go(func() {
 			defer c.Close()
+			// Renaming the directory would change its key group, and so what a seed reproduces.
 			key := func(n int) string { return fmt.Sprintf("/scribe%d/r%d-%d", i, round, n) }
 			for n := 0; ctx.Err() == nil; n++ {
 				op := &history.Op{Kind: history.Set, Key: key(n)}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
@@ -118,7 +117,8 @@ func (u *UnaffectedWriters) Check(lost *procs.Member, led []int, at time.Duratio
 			continue
 		}
 		if w.op.Outcome != history.OK {
-			u.driver.Report.Violate(check.Violation{Check: "unaffected-writes", Detail: fmt.Sprintf("a write to group %d failed, although its leader is alive: %s", w.group, w.op)})
+			u.driver.Report.Violatef("unaffected-writes", "a write to group %d failed, although its leader is alive: %s",
+				w.group, w.op)
 			continue
 		}
 		took = append(took, w.op.Return-w.op.Call)

@@ -58,8 +58,9 @@ func (d *Driver) PutLeases(ctx context.Context, m *procs.Member, from, to int, m
 func (d *Driver) putLease(ctx context.Context, c *api.Client, i int, maxTTL time.Duration) (check.Lease, error) {
 	seconds := 1 + i%int(maxTTL.Seconds())
 	l := check.Lease{Key: fmt.Sprintf("/lease%d/%d", i%16, i), TTL: time.Duration(seconds) * time.Second}
+	form := url.Values{"ttl": {strconv.Itoa(seconds)}, "value": {strconv.Itoa(i)}}
 	l.Call = d.Now()
-	a, err := c.Do(ctx, api.Request{Method: http.MethodPut, Key: l.Key, Form: url.Values{"ttl": {strconv.Itoa(seconds)}, "value": {strconv.Itoa(i)}}})
+	a, err := c.Do(ctx, api.Request{Method: http.MethodPut, Key: l.Key, Form: form})
 	l.Return = d.Now()
 	if err != nil || api.Outcome(a, err) != history.OK {
 		return l, fmt.Errorf("put %s: status %d, error %d: %w", l.Key, a.Status, a.Code, err)

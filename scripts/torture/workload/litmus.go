@@ -116,8 +116,12 @@ func wakeUp(ctx context.Context, d *Driver, r *racer, round int) error {
 	}
 	want := r.after(read.Header)
 	if watched != nil || got.Index != want.Index || got.Value != want.Value {
-		d.Report.Violate(check.Violation{Check: "wake-up", Detail: fmt.Sprintf("round %d: watch of %s from %d on %s told %s (%v); the next write was %d",
-			round, key, read.Header+1, watcher.endpoints.URL(watcher.member), &got, watched, want.Index), Evidence: []string{read.String(), want.String()}})
+		d.Report.Violate(check.Violation{
+			Check: "wake-up",
+			Detail: fmt.Sprintf("round %d: watch of %s from %d on %s told %s (%v); the next write was %d",
+				round, key, read.Header+1, watcher.endpoints.URL(watcher.member), &got, watched, want.Index),
+			Evidence: []string{read.String(), want.String()},
+		})
 	}
 	return nil
 }
@@ -141,7 +145,11 @@ func message(ctx context.Context, d *Driver, r *racer, round int) error {
 			break
 		}
 		if time.Now().After(end) {
-			d.Report.Violate(check.Violation{Check: "message", Detail: "a member did not show a write in time", Evidence: []string{x.String(), seen.String()}})
+			d.Report.Violate(check.Violation{
+				Check:    "message",
+				Detail:   "a member did not show a write in time",
+				Evidence: []string{x.String(), seen.String()},
+			})
 			return nil
 		}
 	}
@@ -153,7 +161,11 @@ func message(ctx context.Context, d *Driver, r *racer, round int) error {
 		return err
 	}
 	if y.Index <= x.Index {
-		d.Report.Violate(check.Violation{Check: "message", Detail: "an answer has a lower index than what it answers", Evidence: []string{x.String(), seen.String(), y.String()}})
+		d.Report.Violate(check.Violation{
+			Check:    "message",
+			Detail:   "an answer has a lower index than what it answers",
+			Evidence: []string{x.String(), seen.String(), y.String()},
+		})
 	}
 	return nil
 }

@@ -222,7 +222,8 @@ func (w *Watcher) awaitIndex(ctx context.Context, index uint64) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s received %d events up to index %d, but not index %d: %w", w.name, n, last, index, ctx.Err())
+			return fmt.Errorf("%s received %d events up to index %d, but not index %d: %w",
+				w.name, n, last, index, ctx.Err())
 		case <-w.received:
 		}
 	}

@@ -74,7 +74,8 @@ func (l *Log) LinearizableBatches(batches []*history.Batch, limit time.Duration)
 	for dir, ops := range dirs {
 		switch porcupine.CheckOperationsTimeout(model, ops, limit/time.Duration(len(dirs))) {
 		case porcupine.Illegal:
-			out = append(out, violation("linearizable", nil, "no order of the %d batches and listings of %s explains their results", len(ops), dir))
+			out = append(out, violation("linearizable", nil, "no order of the %d batches and listings of %s explains their results",
+				len(ops), dir))
 		case porcupine.Unknown:
 			conclusive = false
 		case porcupine.Ok:

@@ -90,7 +90,8 @@ func InOrderNames(ops []*history.Op, order Order) []Violation {
 			continue
 		}
 		if want := fmt.Sprintf("%020d", op.Index); path.Base(op.Key) != want {
-			out = append(out, violation("names", []*history.Op{op}, "the name is %s, the index %d", path.Base(op.Key), op.Index))
+			out = append(out, violation("names", []*history.Op{op}, "the name is %s, the index %d",
+				path.Base(op.Key), op.Index))
 		}
 		dir := path.Dir(op.Key)
 		if dir == "/" && order == BySegment {
@@ -124,7 +125,8 @@ func Connections(ops []*history.Op, order Order) []Violation {
 		}
 		s := stream{op.Client, op.Conn, order.scope(op.Key)}
 		if before := last[s]; before != nil && op.Header < before.Header {
-			out = append(out, violation("connection", []*history.Op{before, op}, "X-Etcd-Index went from %d back to %d", before.Header, op.Header))
+			out = append(out, violation("connection", []*history.Op{before, op}, "X-Etcd-Index went from %d back to %d",
+				before.Header, op.Header))
 		}
 		last[s] = op
 	}
@@ -141,9 +143,11 @@ func OwnWrites(ops []*history.Op) []Violation {
 		}
 		switch {
 		case op.Found && op.Index < op.AtLeast:
-			out = append(out, violation("own-writes", []*history.Op{op}, "shows version %d though %d had been acknowledged there", op.Index, op.AtLeast))
+			out = append(out, violation("own-writes", []*history.Op{op}, "shows version %d though %d had been acknowledged there",
+				op.Index, op.AtLeast))
 		case !op.Found && op.Header < op.AtLeast:
-			out = append(out, violation("own-writes", []*history.Op{op}, "stands at %d though %d had been acknowledged there", op.Header, op.AtLeast))
+			out = append(out, violation("own-writes", []*history.Op{op}, "stands at %d though %d had been acknowledged there",
+				op.Header, op.AtLeast))
 		}
 	}
 	return out

@@ -121,7 +121,8 @@ func Fences(writes []Fenced) []Violation {
 	newest := map[string]Fenced{}
 	for _, w := range writes {
 		if last := newest[w.Lock]; w.Token < last.Token {
-			out = append(out, violation("fence", nil, "%s: %d wrote with token %d after %d had with %d", w.Lock, w.Holder, w.Token, last.Holder, last.Token))
+			out = append(out, violation("fence", nil, "%s: %d wrote with token %d after %d had with %d",
+				w.Lock, w.Holder, w.Token, last.Holder, last.Token))
 			continue
 		}
 		newest[w.Lock] = w
@@ -178,7 +179,8 @@ func (l *Log) Appends(isList func(key string) bool) (elements int, found []Viola
 				element, longer = strings.CutPrefix(e.Value, before+",")
 			}
 			if !longer || element == "" || strings.Contains(element, ",") {
-				found = append(found, violation("append", nil, "%s at %d is not what was there and one element more: %q after %q", key, e.Index, e.Value, before))
+				found = append(found, violation("append", nil, "%s at %d is not what was there and one element more: %q after %q",
+					key, e.Index, e.Value, before))
 			}
 			before = e.Value
 		}

@@ -82,7 +82,8 @@ func (l *Log) Writes(ops []*history.Op) []Violation {
 		case !op.Kind.Writes():
 		case op.Outcome == history.Fail:
 			if !op.Kind.Removes() && len(l.byValue[op.Value]) > 0 {
-				out = append(out, violation("log", []*history.Op{op}, "a write that failed took effect: %s", l.byValue[op.Value][0]))
+				out = append(out, violation("log", []*history.Op{op}, "a write that failed took effect: %s",
+					l.byValue[op.Value][0]))
 			}
 		case op.Outcome == history.Unknown && op.Kind.Removes():
 			removals[op.Key]++
@@ -95,7 +96,8 @@ func (l *Log) Writes(ops []*history.Op) []Violation {
 			claimed[op.Index] = true
 		}
 		if op.Kind.Writes() && !op.Kind.Removes() && len(l.byValue[op.Value]) > 1 {
-			out = append(out, violation("log", []*history.Op{op}, "took effect twice: %s and %s", l.byValue[op.Value][0], l.byValue[op.Value][1]))
+			out = append(out, violation("log", []*history.Op{op}, "took effect twice: %s and %s",
+				l.byValue[op.Value][0], l.byValue[op.Value][1]))
 		}
 	}
 	for i := range l.Events {
@@ -115,7 +117,8 @@ func (l *Log) Writes(ops []*history.Op) []Violation {
 func (l *Log) acknowledged(op *history.Op) []Violation {
 	e := l.byIndex[op.Index]
 	if e == nil {
-		return []Violation{violation("log", []*history.Op{op}, "acknowledged at %d, but the log has no such event", op.Index)}
+		return []Violation{violation("log", []*history.Op{op}, "acknowledged at %d, but the log has no such event",
+			op.Index)}
 	}
 	if e.Key != op.Key || (!op.Kind.Removes() && e.Value != op.Value) || e.Removes() != op.Kind.Removes() {
 		return []Violation{violation("log", []*history.Op{op}, "the log has another event at %d: %s", op.Index, e)}
@@ -230,12 +233,14 @@ func (l *Log) Listing(got history.Listing, covers func(key string) bool) []Viola
 	var out []Violation
 	for key, node := range want {
 		if got.Nodes[key] != node {
-			out = append(out, violation("listing", nil, "%s at %d: %s is %v, the log says %v", got.From, got.Index, key, got.Nodes[key], node))
+			out = append(out, violation("listing", nil, "%s at %d: %s is %v, the log says %v",
+				got.From, got.Index, key, got.Nodes[key], node))
 		}
 	}
 	for key, node := range got.Nodes {
 		if _, ok := want[key]; !ok && covers(key) {
-			out = append(out, violation("listing", nil, "%s at %d: %v is listed, the log says it is absent", got.From, got.Index, node))
+			out = append(out, violation("listing", nil, "%s at %d: %v is listed, the log says it is absent",
+				got.From, got.Index, node))
 		}
 	}
 	return out

@@ -32,11 +32,14 @@ func Views(views []View, states []Membership) []Violation {
 		i := slices.IndexFunc(states[begin:], equal) + begin // the same members may have been wanted more than once
 		switch {
 		case !slices.ContainsFunc(states, equal):
-			out = append(out, violation("members", nil, "%s lists %v at %v, which was never asked for", v.Process, v.IDs, v.At))
+			out = append(out, violation("members", nil, "%s lists %v at %v, which was never asked for",
+				v.Process, v.IDs, v.At))
 		case i < begin:
-			out = append(out, violation("members", nil, "%s lists %v at %v, after it had listed %v", v.Process, v.IDs, v.At, states[begin].IDs))
+			out = append(out, violation("members", nil, "%s lists %v at %v, after it had listed %v",
+				v.Process, v.IDs, v.At, states[begin].IDs))
 		case v.At < states[i].Since:
-			out = append(out, violation("members", nil, "%s lists %v at %v, before %v when it was asked for", v.Process, v.IDs, v.At, states[i].Since))
+			out = append(out, violation("members", nil, "%s lists %v at %v, before %v when it was asked for",
+				v.Process, v.IDs, v.At, states[i].Since))
 		default:
 			newest[v.Process] = i
 		}
@@ -79,7 +82,8 @@ func Voters(shown []Replicas, want []string) []Violation {
 	var out []Violation
 	for _, r := range shown {
 		if !slices.Equal(r.Voters, want) {
-			out = append(out, violation("replicas", nil, "group %s is held by %v, as %s says, not by %v", r.Group, r.Voters, r.Asked, want))
+			out = append(out, violation("replicas", nil, "group %s is held by %v, as %s says, not by %v",
+				r.Group, r.Voters, r.Asked, want))
 		}
 	}
 	return out

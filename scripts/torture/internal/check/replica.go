@@ -33,7 +33,8 @@ func Digests(samples []Digest) ([]Violation, int) {
 			pairs++
 		}
 		if f.Hash != d.Hash {
-			out = append(out, violation("hash", nil, "group %d at %d: %s has %s, %s has %s", d.Group, d.RaftIndex, f.Member, f.Hash, d.Member, d.Hash))
+			out = append(out, violation("hash", nil, "group %d at %d: %s has %s, %s has %s",
+				d.Group, d.RaftIndex, f.Member, f.Hash, d.Member, d.Hash))
 		}
 	}
 	return out, pairs
@@ -54,12 +55,14 @@ func Listings(all []history.Listing) ([]Violation, int) {
 		pairs++
 		for key, node := range f.Nodes {
 			if l.Nodes[key] != node {
-				out = append(out, violation("replica", nil, "at %d %s has %v, %s has %v", l.Index, f.From, node, l.From, l.Nodes[key]))
+				out = append(out, violation("replica", nil, "at %d %s has %v, %s has %v",
+					l.Index, f.From, node, l.From, l.Nodes[key]))
 			}
 		}
 		for key, node := range l.Nodes {
 			if _, ok := f.Nodes[key]; !ok {
-				out = append(out, violation("replica", nil, "at %d %s has %v, %s has nothing there", l.Index, l.From, node, f.From))
+				out = append(out, violation("replica", nil, "at %d %s has %v, %s has nothing there",
+					l.Index, l.From, node, f.From))
 			}
 		}
 	}

@@ -41,7 +41,8 @@ func Resources(start, end []Usage) []Violation {
 			{"bytes resident", base.RSS, u.RSS, 96 * mib},
 		} {
 			if part.before > 0 && part.now > part.before+part.before/5+part.spare {
-				out = append(out, violation("resources", nil, "%s has %d %s at the end; the most at the start was %d", u.Member, part.now, part.name, part.before))
+				out = append(out, violation("resources", nil, "%s has %d %s at the end; the most at the start was %d",
+					u.Member, part.now, part.name, part.before))
 			}
 		}
 	}

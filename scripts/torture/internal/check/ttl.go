@@ -43,11 +43,14 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 		shortest, longest := time.Duration(float64(l.TTL)/(1+b.Drift)), time.Duration(float64(l.TTL)/(1-b.Drift))
 		switch {
 		case at < l.Call+shortest:
-			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired early, %v after it was asked for", watcher.Watcher, l.Key, l.TTL, at-l.Call))
+			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired early, %v after it was asked for",
+				watcher.Watcher, l.Key, l.TTL, at-l.Call))
 		case at > l.Return+longest+b.Late:
-			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired %v late", watcher.Watcher, l.Key, l.TTL, at-l.Return-l.TTL))
+			out = append(out, violation("ttl", nil, "%s: %s with ttl %v expired %v late",
+				watcher.Watcher, l.Key, l.TTL, at-l.Return-l.TTL))
 		case l.Gone > 0 && l.Gone < got[0].Index:
-			out = append(out, violation("ttl", nil, "%s: %s was gone at %d and expired at %d", watcher.Watcher, l.Key, l.Gone, got[0].Index))
+			out = append(out, violation("ttl", nil, "%s: %s was gone at %d and expired at %d",
+				watcher.Watcher, l.Key, l.Gone, got[0].Index))
 		}
 		delete(expired, l.Key)
 	}

@@ -52,7 +52,8 @@ func (s *Sequence) differs(o *Sequence, upto uint64) []Violation {
 		if i < len(a) && i < len(b) && a[i].Same(&b[i]) {
 			continue
 		}
-		return []Violation{violation("watch", nil, "%s and %s differ at their event %d: %s, %s", s.Watcher, o.Watcher, i, at(a, i), at(b, i))}
+		return []Violation{violation("watch", nil, "%s and %s differ at their event %d: %s, %s",
+			s.Watcher, o.Watcher, i, at(a, i), at(b, i))}
 	}
 	return nil
 }

@@ -33,7 +33,8 @@ func (o *operator) check(ctx context.Context) error {
 	o.Report.Count("lists of members", asked)
 	o.Report.Count("memberships", len(o.states))
 	if len(views) < len(o.states) {
-		o.Report.MarkInconclusive("only %d different lists of members were seen of %d memberships", len(views), len(o.states))
+		o.Report.MarkInconclusive("only %d different lists of members were seen of %d memberships",
+			len(views), len(o.states))
 	}
 	steps, err := o.loggedSteps()
 	if err != nil {

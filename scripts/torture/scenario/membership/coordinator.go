@@ -177,7 +177,8 @@ func (o *operator) proposeAndKill(ctx context.Context, c *change) (*procs.Member
 			return nil, check.Step{}, err
 		}
 		if err := harness.Sleep(soon, time.Millisecond); err != nil {
-			return nil, check.Step{}, o.NotHealed(ctx, fmt.Errorf("%s took %d steps within %v, not %d", c.name(), taken, changeTimeout, c.killAtStep))
+			return nil, check.Step{}, o.NotHealed(ctx, fmt.Errorf("%s took %d steps within %v, not %d",
+				c.name(), taken, changeTimeout, c.killAtStep))
 		}
 	}
 }

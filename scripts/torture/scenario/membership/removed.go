@@ -23,11 +23,11 @@ func (o *operator) expectExit(ctx context.Context, m *procs.Member, limit time.D
 		return ctx.Err()
 	}
 	if err != nil {
-		o.Report.Violate(check.Violation{Check: "removed", Detail: fmt.Sprintf("%s was removed and still ran %v later", m.Name, limit)})
+		o.Report.Violatef("removed", "%s was removed and still ran %v later", m.Name, limit)
 		return m.Kill()
 	}
 	if status != 0 {
-		o.Report.Violate(check.Violation{Check: "removed", Detail: fmt.Sprintf("%s was removed and ended with status %d", m.Name, status)})
+		o.Report.Violatef("removed", "%s was removed and ended with status %d", m.Name, status)
 	}
 	o.Report.MaxFigure("removed member ended after, worst s", time.Since(begin).Seconds())
 	return nil
@@ -57,7 +57,7 @@ func (o *operator) expectRejected(ctx context.Context, m *procs.Member, texts ..
 		return ctx.Err()
 	}
 	if err != nil {
-		o.Report.Violate(check.Violation{Check: "removed", Detail: fmt.Sprintf("%s must not come back and still ran after %v", m.Name, o.rejectTimeout)})
+		o.Report.Violatef("removed", "%s must not come back and still ran after %v", m.Name, o.rejectTimeout)
 		return m.Kill()
 	}
 	lines, err := tail.Lines()
@@ -72,7 +72,9 @@ func (o *operator) expectRejected(ctx context.Context, m *procs.Member, texts ..
 		}
 	}
 	o.Report.Violate(check.Violation{
-		Check: "removed", Detail: fmt.Sprintf("%s exited with status %d without logging %q", m.Name, status, texts), Evidence: lines[max(0, len(lines)-5):],
+		Check:    "removed",
+		Detail:   fmt.Sprintf("%s exited with status %d without logging %q", m.Name, status, texts),
+		Evidence: lines[max(0, len(lines)-5):],
 	})
 	return nil
 }
@@ -92,7 +94,7 @@ func (o *operator) expectGone(ctx context.Context, id string) error {
 				if ctx.Err() != nil {
 					return ctx.Err()
 				}
-				o.Report.Violate(check.Violation{Check: "removed", Detail: fmt.Sprintf("%s answers %v (%v) for the removed id %s", m.Name, v, err, id)})
+				o.Report.Violatef("removed", "%s answers %v (%v) for the removed id %s", m.Name, v, err, id)
 				break
 			}
 		}
