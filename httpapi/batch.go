@@ -5,6 +5,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -36,6 +37,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	if !share.Take(writeChunk) {
 		return budget.ErrExhausted
 	}
+	defer longpoll.CancelOnDisconnect(r)()
 	answer, err := s.backend.Do(r.Context(), cmd, seen)
 	if err != nil {
 		return err

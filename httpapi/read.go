@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -47,6 +48,9 @@ func (s *Server) get(r *http.Request, key store.Key, p *params) (cluster.Answer,
 	if err := s.awaitIndex(r, key, &p.read); err != nil {
 		return cluster.Answer{}, err
 	}
+	if p.quorum {
+		defer longpoll.CancelOnDisconnect(r)()
+	}
 	return s.backend.Get(r.Context(), cluster.Read{
 		Key:       key,
 		Recursive: p.recursive,
@@ -61,6 +65,7 @@ func (s *Server) awaitIndex(r *http.Request, key store.Key, o *readOptions) erro
 	if o.minIndex == 0 {
 		return nil
 	}
+	defer longpoll.CancelOnDisconnect(r)()
 	ctx, cancel := s.untilClose(r)
 	defer cancel()
 	return s.backend.WaitIndex(ctx, key, o.minIndex, min(o.timeout, maxIndexWait))

@@ -191,6 +191,7 @@ func newServer(c Config) *Server {
 	})
 	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
 	s.http = httpserver.New(handler, base, c.Limits, s.log)
+	longpoll.ConfigureServer(s.http)
 	return s
 }
 

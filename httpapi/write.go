@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -13,6 +14,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	now := s.config.Now()
 	cmd := p.command(r.Method, key, now)
 	cmd.Time = now.UnixMilli()
+	defer longpoll.CancelOnDisconnect(r)()
 	answer, err := s.backend.Do(r.Context(), cmd, p.seen)
 	if err != nil {
 		s.writeError(w, r, err)

@@ -26,7 +26,8 @@ import (
 type bufferedConn struct {
 	net.Conn
 	direct      directIO
-	buffered    []byte
+	monitor     *monitor    // nil without ConfigureServer
+	buffered    []byte      // read from the socket, not yet returned by Read
 	skippedRead atomic.Bool // the last call was a skipped one-byte Read
 	readAhead   sync.Mutex  // held for reads during a handler; taken before mu
 	lengths     httpserver.LengthCounter
@@ -164,4 +165,10 @@ func (c *bufferedConn) CloseWrite() error {
 		return half.CloseWrite()
 	}
 	return errors.ErrUnsupported
+}
+
+// Close implements net.Conn.
+func (c *bufferedConn) Close() error {
+	c.monitor.close()
+	return c.Conn.Close()
 }

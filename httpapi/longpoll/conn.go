@@ -81,6 +81,7 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 		pipelined = bytes.Clone(pipelined) // do not keep net/http's buffer alive
 	}
 	if bc := bufferedConnOf(nc); bc != nil {
+		bc.monitor.close()
 		nc, pipelined = bc.Conn, append(pipelined, bc.buffered...)
 	}
 	c := p.newConn(nc)

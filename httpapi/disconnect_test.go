@@ -1,0 +1,63 @@
+package httpapi_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/store"
+)
+
+// hangingMember is a member whose writes and reads wait until their contexts end.
+type hangingMember struct {
+	*member
+	waiting atomic.Int64
+}
+
+func (m *hangingMember) hang(ctx context.Context) error {
+	m.waiting.Add(1)
+	defer m.waiting.Add(-1)
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func (m *hangingMember) Do(ctx context.Context, _ store.Command, _ uint64) (cluster.Answer, error) {
+	return cluster.Answer{}, m.hang(ctx)
+}
+
+func (m *hangingMember) Get(ctx context.Context, _ cluster.Read) (cluster.Answer, error) {
+	return cluster.Answer{}, m.hang(ctx)
+}
+
+func (m *hangingMember) WaitIndex(ctx context.Context, _ store.Key, _ uint64, _ time.Duration) error {
+	return m.hang(ctx)
+}
+
+// The context of a request that waits for the cluster ends when its client disconnects.
+func TestSlowRequestsEndWithTheirClients(t *testing.T) {
+	t.Parallel()
+	m := &hangingMember{member: newMember(t)}
+	address := serve(t, m, httpapi.Config{})
+	var clients []*conn
+	for line, body := range map[string]string{
+		"PUT /v2/keys/a?raw=true":       "value",
+		"DELETE /v2/keys/a":             "",
+		"POST /v2/batch":                `{"ops":[{"op":"set","key":"/a"}]}`,
+		"GET /v2/keys/a?quorum=true":    "",
+		"GET /v2/keys/a?minIndex=99":    "",
+		"GET /v2/history/a?quorum=true": "",
+	} {
+		c := openConn(t, address)
+		fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", line, len(body), body)
+		clients = append(clients, c)
+	}
+	eventually(t, "all requests wait", func() bool { return int(m.waiting.Load()) == len(clients) })
+	for _, c := range clients {
+		c.close()
+	}
+	eventually(t, "all contexts have ended", func() bool { return m.waiting.Load() == 0 })
+}
