@@ -5,69 +5,127 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
 )
 
+// Create a key only if it does not exist. In a cluster, list the URLs of all members as Endpoints.
 func Example() {
 	ctx := context.Background()
-	c, err := client.New(client.Config{Endpoints: []string{"10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"}})
+	c, err := client.New(client.Config{Endpoints: []string{serverURL()}, Timeout: time.Minute})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer c.Close()
 
-	_, err = c.Set(ctx, "/app/color", "green", &client.SetOptions{PrevExist: new(false)})
-	switch {
-	case errors.Is(err, client.ErrKeyExists):
-		fmt.Println("somebody else was first")
-	case errors.Is(err, client.ErrOutcomeUnknown):
-		fmt.Println("read the key to find out")
-	case err != nil:
-		fmt.Println("nothing was written:", err)
+	for _, color := range []string{"green", "blue"} {
+		r, err := c.Set(ctx, "/theme/color", color, &client.SetOptions{PrevExist: new(false)})
+		switch {
+		case err == nil:
+			fmt.Println(r.Action, r.Node.Key, r.Node.Value)
+		case errors.Is(err, client.ErrKeyExists):
+			fmt.Println("the key exists already")
+		case errors.Is(err, client.ErrOutcomeUnknown):
+			fmt.Println("read the key to find out")
+		default:
+			fmt.Println("nothing was written:", err)
+		}
 	}
+	// Output:
+	// create /theme/color green
+	// the key exists already
 }
 
+// With Snapshot, a watch yields the current state and then every change after it.
 func ExampleClient_Watch() {
-	c, _ := client.New(client.Config{})
-	for r, err := range c.Watch(context.Background(), "/app", &client.WatchOptions{Recursive: true, Snapshot: true}) {
+	ctx := context.Background()
+	c, err := client.New(client.Config{Endpoints: []string{serverURL()}, Timeout: time.Minute})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	if _, err := c.Set(ctx, "/job/state", "running", nil); err != nil {
+		log.Fatal(err)
+	}
+	for r, err := range c.Watch(ctx, "/job/state", &client.WatchOptions{Snapshot: true}) {
 		if err != nil {
 			log.Fatal(err)
 		}
-		if r.Action == client.ActionGet {
-			fmt.Println("the whole state at index", r.Index)
+		fmt.Println(r.Action, r.Node.Value)
+		if r.Node.Value == "done" {
+			break
 		}
-		for n := range r.Node.All() {
-			fmt.Println(r.Action, n.Key, n.Value)
+		// Usually another process makes the change.
+		if _, err := c.Set(ctx, "/job/state", "done", nil); err != nil {
+			log.Fatal(err)
 		}
 	}
+	// Output:
+	// get running
+	// set done
 }
 
 func ExampleClient_List() {
-	c, _ := client.New(client.Config{})
-	for n, err := range c.List(context.Background(), "/users", &client.GetOptions{Recursive: true}) {
+	ctx := context.Background()
+	c, err := client.New(client.Config{Endpoints: []string{serverURL()}, Timeout: time.Minute})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	for _, key := range []string{"/users/bob", "/users/ann"} {
+		if _, err := c.Set(ctx, key, "active", nil); err != nil {
+			log.Fatal(err)
+		}
+	}
+	for n, err := range c.List(ctx, "/users", &client.GetOptions{Recursive: true}) {
 		if err != nil {
 			log.Fatal(err)
 		}
-		fmt.Println(n.Key)
+		fmt.Println(n.Key, n.Value)
 	}
+	// Output:
+	// /users/ann active
+	// /users/bob active
 }
 
+// A batch is atomic: if one operation fails, none is applied.
 func ExampleClient_Batch() {
-	c, _ := client.New(client.Config{})
-	_, err := c.Batch(context.Background(),
+	ctx := context.Background()
+	c, err := client.New(client.Config{Endpoints: []string{serverURL()}, Timeout: time.Minute})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	_, err = c.Batch(ctx,
+		client.Op{Op: client.OpSet, Key: "/app/schema", Value: "new"},
 		client.Op{Op: client.OpCheck, Key: "/app/version", PrevValue: new("1")},
-		client.Op{Op: client.OpSet, Key: "/app/version", Value: "2"},
-		client.Op{Op: client.OpDelete, Key: "/app/v1", Recursive: true},
 	)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Op != nil {
-		fmt.Println("nothing has changed, because operation", *e.Op, "failed:", e)
+		fmt.Println("operation", *e.Op, "failed")
 	}
+	if _, err := c.Get(ctx, "/app/schema", nil); errors.Is(err, client.ErrKeyNotFound) {
+		fmt.Println("nothing was written")
+	}
+	// Output:
+	// operation 1 failed
+	// nothing was written
 }
 
+// The generated calls cover every route of the OpenAPI document.
 func ExampleClient_API() {
-	c, _ := client.New(client.Config{})
-	if r, err := c.API().GetSelfStatsWithResponse(context.Background()); err == nil && r.JSON200 != nil {
+	ctx := context.Background()
+	c, err := client.New(client.Config{Endpoints: []string{serverURL()}, Timeout: time.Minute})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+
+	if r, err := c.API().GetSelfStatsWithResponse(ctx); err == nil && r.JSON200 != nil {
 		fmt.Println(r.JSON200.Name, r.JSON200.State)
 	}
+	// Output: m0 StateLeader
 }
