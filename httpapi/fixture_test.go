@@ -71,7 +71,8 @@ func newMember(tb testing.TB) *member {
 // serve starts a server for b that ends with the test, and returns its address.
 func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) {
 	tb.Helper()
-	c.BcryptCost = 4 // the lowest
+	c.BcryptCost = 4                                                 // the lowest
+	c.Limits.WriteTimeout = cmp.Or(c.Limits.WriteTimeout, time.Hour) // tests pause their clients
 	if c.Now == nil {
 		c.Now = func() time.Time { return testNow }
 	}

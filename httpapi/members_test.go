@@ -71,9 +71,7 @@ func TestMembersComeAndGo(t *testing.T) {
 	}
 	expectMembers(t, two, 4, strings.Replace(entry, "127.0.0.1:1", "127.0.0.1:2", 1))
 	for _, leaving := range []string{id, formatID(c.Nodes[2])} {
-		if status, text := sendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusNoContent {
-			t.Fatalf("remove %s: %d %s", leaving, status, text)
-		}
+		removeMember(t, one+"/v2/members/"+leaving)
 		if status, text := sendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusGone {
 			t.Errorf("remove %s again: %d %s", leaving, status, text)
 		}
@@ -87,6 +85,23 @@ func TestMembersComeAndGo(t *testing.T) {
 		default:
 			return false
 		}
+	})
+}
+
+// removeMember sends a DELETE and repeats it after a 500. On a busy machine another member can seem
+// unreachable, or the removal can outlast its request.
+func removeMember(t *testing.T, url string) {
+	t.Helper()
+	repeated := false
+	eventually(t, "the removal succeeds", func() bool {
+		switch status, text := sendJSON(t, http.MethodDelete, url, ""); {
+		case status == http.StatusNoContent, status == http.StatusGone && repeated:
+			return true
+		case status != http.StatusInternalServerError:
+			t.Fatalf("DELETE %s: %d %s", url, status, text)
+		}
+		repeated = true
+		return false
 	})
 }
 

@@ -78,6 +78,7 @@ func serveGateway(t *testing.T, member string, grace time.Duration) string {
 func sendRaw(t *testing.T, address, text string) string {
 	t.Helper()
 	c := openConn(t, address)
+	defer c.close()
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
 	}
@@ -167,6 +168,15 @@ func routes(t *testing.T) (paths []string) {
 	return append(paths, "/v2/keys/a", "/v2/nothing")
 }
 
+// someRoutes is routes, reduced under -short to one path of each kind.
+func someRoutes(t *testing.T) []string {
+	t.Helper()
+	if testing.Short() {
+		return []string{"/v2/keys/a", "/v2/batch", "/v2/members", "/readyz", "/v2/nothing"}
+	}
+	return routes(t)
+}
+
 // unfinished are bodies that end too early, with their headers.
 var unfinished = map[string]string{
 	"short":       "Content-Length: 123\r\n\r\nvalue=1",
@@ -182,7 +192,7 @@ func TestTruncatedBody(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "kept")
 		_, before, _ := d.member.st.Digest()
-		for _, path := range routes(t) {
+		for _, path := range someRoutes(t) {
 			for _, method := range []string{"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"} {
 				for name, rest := range unfinished {
 					for _, contentType := range []string{"", "Content-Type: application/json\r\n", "Content-Type: application/x-www-form-urlencoded\r\n"} {
@@ -202,7 +212,7 @@ func TestTruncatedBody(t *testing.T) {
 func TestSlowBody(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 20*time.Millisecond) {
-		for _, path := range routes(t) {
+		for _, path := range someRoutes(t) {
 			for _, method := range []string{"GET", "POST", "PATCH"} {
 				c := openConn(t, d.address)
 				if _, err := io.WriteString(c, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+unfinished["short"]); err != nil {

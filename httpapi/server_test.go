@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -42,7 +43,7 @@ func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.S
 	t.Helper()
 	g = &blockingMember{m, make(chan struct{}), make(chan struct{})}
 	s = httpapi.NewServer(g, httpapi.Config{Logger: zerolog.Nop()})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", freeport.Address(t)) // stays reserved after Close
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +76,8 @@ func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.S
 // Close ends the watches at once and lets writes finish.
 func TestCloseDrains(t *testing.T) {
 	m := newMember(t)
-	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+	before := goleak.IgnoreCurrent()
+	defer eventually(t, "no goroutine is left", func() bool { return goleak.Find(before) == nil })
 	g, s, address, answer := startBlockedWrite(t, m)
 	c, err := dial(address)
 	if err != nil {
@@ -266,8 +268,8 @@ func TestLimits(t *testing.T) {
 		len(body) < 1<<20 || resp.ContentLength != int64(len(body)) {
 		t.Errorf("a value of 1 MiB: %s, %d bytes, length %d", resp.Status, len(body), resp.ContentLength)
 	}
-	if resp, _ := request(t, address, "GET", "/v2/keys/a", "", "X-Long: "+strings.Repeat("x", 2<<20)); resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
-		t.Errorf("2 MiB of headers: %s", resp.Status)
+	if resp, _ := request(t, address, "GET", "/v2/keys/a", "", "X-Long: "+strings.Repeat("x", 1<<20+16<<10)); resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
+		t.Errorf("more than 1 MiB of headers: %s", resp.Status)
 	}
 }
 

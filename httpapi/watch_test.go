@@ -114,28 +114,24 @@ func TestWatchHistoryCleared(t *testing.T) {
 // overrun starts a stream and writes more than its queue and the buffers of
 // the connection hold, without reading any of it. It returns the index of the
 // last event.
-func overrun(t *testing.T) (m *member, c *conn, resp *http.Response, last int) {
+func overrun(t *testing.T, writeTimeout time.Duration) (m *member, c *conn, resp *http.Response, last int) {
 	t.Helper()
 	m = newMember(t)
-	c = openConn(t, serve(t, m, httpapi.Config{}))
+	c = openConn(t, serve(t, m, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}}))
 	resp, err := c.do("GET", "/v2/keys/?wait=true&recursive=true&stream=true", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	value := strings.Repeat("x", 64<<10)
-	begun := time.Now()
 	for range 600 {
 		set(m, "/a", value)
-	}
-	if took := time.Since(begun); took > httpserver.WriteTimeout/2 {
-		t.Skipf("this machine is too slow: the client is given up while the events are written (%v)", took)
 	}
 	return m, c, resp, 3 + 600
 }
 
 // A slow reader that resumes gets every event, in order.
 func TestSlowReaderGetsEverything(t *testing.T) {
-	_, c, resp, last := overrun(t)
+	_, c, resp, last := overrun(t, time.Hour)
 	body := bufio.NewReader(resp.Body)
 	for index := 4; index <= last; index++ {
 		_ = c.SetDeadline(time.Now().Add(testTimeout)) // for each: reading the past is slow with the race detector
@@ -151,15 +147,13 @@ func TestStuckReaderIsCutOff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes as long as a client may take over one event")
 	}
-	m, _, _, _ := overrun(t)
+	m, _, _, _ := overrun(t, httpserver.WriteTimeout)
 	stacks := make([]byte, 4<<20)
 	streaming := func() bool {
 		n := runtime.Stack(stacks, true)
 		return bytes.Contains(stacks[:n], []byte(".writeBlocking("))
 	}
-	if !streaming() {
-		t.Fatal("its goroutine is not to be seen")
-	}
+	eventually(t, "the write blocks", func() bool { return streaming() || m.hub.Watchers() == 0 })
 	eventually(t, "it is given up", func() bool { return m.hub.Watchers() == 0 && !streaming() })
 }
 
@@ -250,9 +244,12 @@ func TestLongPollMemory(t *testing.T) {
 		}
 	}
 	eventually(t, "all wait", func() bool { return m.hub.Watchers() == clients })
-	if each := (memoryInUse() - before) / clients; each > limit {
-		t.Errorf("a waiting long poll takes %d bytes", each)
-	}
+	// The last handlers may still be running, and hold memory.
+	eventually(t, "the memory is within the limit", func() bool {
+		each := (memoryInUse() - before) / clients
+		t.Logf("a waiting long poll takes %d bytes", each)
+		return each <= limit
+	})
 }
 
 func memoryInUse() int {

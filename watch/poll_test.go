@@ -2,6 +2,7 @@ package watch
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -160,6 +161,7 @@ func TestPollRace(t *testing.T) {
 				}
 			}
 		}
+		runtime.Gosched() // do not starve the publisher
 		if slices.Min(next) == goal {
 			goal += burst
 			read <- struct{}{}

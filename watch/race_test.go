@@ -44,10 +44,14 @@ func readUntil(t *testing.T, h *Hub, req Request, last uint64) (got []uint64) {
 	}
 }
 
-// TestCatchUpRacesPublish has hundreds of clients begin at random indexes
+// TestCatchUpRacesPublish has many clients begin at random indexes
 // while one publisher goes at full speed.
 func TestCatchUpRacesPublish(t *testing.T) {
 	const last, keys = 3000, 7
+	readers := 200
+	if testing.Short() {
+		readers = 40
+	}
 	key := func(i uint64) string { return fmt.Sprintf("/d/k%d", i%keys) }
 	var parsed [keys]store.Key
 	for i := range parsed {
@@ -57,7 +61,7 @@ func TestCatchUpRacesPublish(t *testing.T) {
 		t.Run(fmt.Sprint(tail), func(t *testing.T) {
 			s := newFixture(tail)
 			var clients sync.WaitGroup
-			for n := range 200 {
+			for n := range readers {
 				clients.Add(1)
 				go func() {
 					defer clients.Done()

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,10 @@ import (
 
 // testTimeout bounds every wait.
 const testTimeout = time.Minute
+
+// testClient keeps no idle connections. Those of http.DefaultClient are closed with every
+// httptest.Server, which can fail a request of a parallel test.
+var testClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: testTimeout}}
 
 // backend is a fake member that counts its requests.
 type backend struct {
@@ -74,12 +79,9 @@ func unreachableURL(t *testing.T) string {
 func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	t.Helper()
 	c.Logger = zerolog.New(zerolog.NewTestWriter(t)).Level(zerolog.ErrorLevel)
-	if c.Refresh == 0 {
-		c.Refresh = time.Hour
-	}
-	if c.FailureWait == 0 {
-		c.FailureWait = time.Hour
-	}
+	c.Refresh = cmp.Or(c.Refresh, time.Hour)
+	c.FailureWait = cmp.Or(c.FailureWait, time.Hour)
+	c.healthTimeout = cmp.Or(c.healthTimeout, testTimeout)
 	g := Open(c)
 	setEndpoints(g, urls...)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -89,7 +91,6 @@ func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
-		http.DefaultClient.CloseIdleConnections()
 		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		if err := g.Close(ctx); err != nil {
@@ -135,7 +136,7 @@ func newRequest(t *testing.T, method, target, body string) *http.Request {
 // send returns the status and the body of an answer.
 func send(t *testing.T, req *http.Request) (int, string) {
 	t.Helper()
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := testClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,6 +160,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 
 // TestFailover sends a request to two endpoints: a faulty one and then a healthy one.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	const lost = "may have been done or not"
 	internal := func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "no quorum", http.StatusInternalServerError)
@@ -197,7 +199,7 @@ func TestFailover(t *testing.T) {
 			t.Parallel()
 			var c Config
 			if strings.HasPrefix(tc.name, "silent") {
-				c.ReadTimeout = 2 * time.Second // long enough for the second on a busy machine
+				c.ReadTimeout = 5 * time.Second // also applies to the healthy member
 			}
 			first := unreachableURL(t)
 			if tc.first != nil {
@@ -306,7 +308,7 @@ func TestClose(t *testing.T) {
 	go func() { served <- g.Serve(l) }()
 	base := "http://" + l.Addr().String()
 
-	watch, err := http.DefaultClient.Do(newRequest(t, "GET", base+"/v2/keys/a?wait=true", ""))
+	watch, err := testClient.Do(newRequest(t, "GET", base+"/v2/keys/a?wait=true", ""))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -334,9 +336,8 @@ func TestClose(t *testing.T) {
 	if err := errors.Join(<-closed, <-served); err != nil {
 		t.Error(err)
 	}
-	http.DefaultClient.CloseIdleConnections()
 	member.Close()
-	goleak.VerifyNone(t, leaks)
+	eventually(t, "no goroutine is left", func() bool { return goleak.Find(leaks) == nil })
 }
 
 // Close aborts a hanging write when its context ends.
@@ -352,7 +353,7 @@ func TestCloseAbortsRequests(t *testing.T) {
 	go func() { served <- g.Serve(l) }()
 	answered := make(chan error, 1)
 	go func() {
-		resp, err := http.DefaultClient.Do(newRequest(t, "PUT", "http://"+l.Addr().String()+"/v2/keys/a", "value=x"))
+		resp, err := testClient.Do(newRequest(t, "PUT", "http://"+l.Addr().String()+"/v2/keys/a", "value=x"))
 		if err == nil {
 			_ = resp.Body.Close()
 			err = errors.New(resp.Status)

@@ -63,11 +63,11 @@ func TestFollow(t *testing.T) {
 		t.Errorf("the file is there before a member is: %v", err)
 	}
 
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://other:1", "http://b:1/") + "," + memberJSON("http://third:1", "") + "]")
+	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:1", "http://b:1/") + "," + memberJSON("http://localhost:2", "") + "]")
 	eventually(t, "two members", g.has("http://a:1", "http://b:1"))
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://third:1", "http://c:1") + "]")
+	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:2", "http://c:1") + "]")
 	eventually(t, "other two members", g.has("http://a:1", "http://c:1"))
-	want := []string{peer.URL, "http://third:1"}
+	want := []string{peer.URL, "http://localhost:2"}
 	eventually(t, "the file", func() bool {
 		got, err := SavedPeers(file)
 		return err == nil && slices.Equal(got, want)

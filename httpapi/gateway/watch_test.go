@@ -19,6 +19,9 @@ import (
 func TestWatch(t *testing.T) {
 	pieces := make(chan string)
 	member := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/health" {
+			return // a health check must not consume pieces
+		}
 		w.Header().Set("X-Etcd-Index", "5")
 		client := http.NewResponseController(w)
 		_ = client.Flush()
@@ -43,7 +46,7 @@ func TestWatch(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			// The header arrives before any event.
-			resp, err := http.DefaultClient.Do(newRequest(t, "GET", base+"/v2/keys/a"+tc.query, ""))
+			resp, err := testClient.Do(newRequest(t, "GET", base+"/v2/keys/a"+tc.query, ""))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -86,7 +89,7 @@ func TestClientGone(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			if resp, err := http.DefaultClient.Do(req); err == nil {
+			if resp, err := testClient.Do(req); err == nil {
 				_, _ = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
 			}
@@ -174,12 +177,28 @@ func TestHungMember(t *testing.T) {
 				status int
 				body   string
 			}
-			got := make(chan reply, 1)
+			got, begun := make(chan reply, 1), make(chan struct{})
 			go func() {
-				status, body := send(t, newRequest(t, tc.method, base+"/v2/keys/a?"+tc.query, ""))
-				got <- reply{status, body}
+				resp, err := testClient.Do(newRequest(t, tc.method, base+"/v2/keys/a?"+tc.query, ""))
+				if err != nil {
+					close(begun)
+					got <- reply{body: err.Error()}
+					return
+				}
+				defer resp.Body.Close()
+				in := bufio.NewReader(resp.Body)
+				_, _ = in.Peek(len(tc.events))
+				close(begun)
+				body, err := io.ReadAll(in)
+				if err != nil {
+					t.Error(err)
+				}
+				got <- reply{resp.StatusCode, string(body)}
 			}()
 			eventually(t, "the request arrives", func() bool { return hung.asked.Load() > 0 })
+			if tc.query != "" {
+				<-begun // a watch must not be aborted before its header and events have passed
+			}
 			var known map[url.URL]healthState
 			var r reply
 			for answered := false; !answered; {

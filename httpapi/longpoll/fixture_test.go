@@ -2,6 +2,7 @@ package longpoll_test
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -72,18 +74,10 @@ func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	if c.Encode == nil {
 		c.Encode = encode
 	}
-	if c.WriteTimeout == 0 {
-		c.WriteTimeout = testTimeout
-	}
-	if c.MaxStalled == 0 {
-		c.MaxStalled = 1 << 30
-	}
-	if c.HeaderTimeout == 0 {
-		c.HeaderTimeout = testTimeout
-	}
-	if c.IdleTimeout == 0 {
-		c.IdleTimeout = testTimeout
-	}
+	c.WriteTimeout = cmp.Or(c.WriteTimeout, testTimeout)
+	c.MaxStalled = cmp.Or(c.MaxStalled, 1<<30)
+	c.HeaderTimeout = cmp.Or(c.HeaderTimeout, testTimeout)
+	c.IdleTimeout = cmp.Or(c.IdleTimeout, testTimeout)
 	s.pool = longpoll.New(c)
 	s.http = &http.Server{Handler: c.Handler, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -213,6 +207,11 @@ func eventually(t *testing.T, what string, ok func() bool) {
 			t.Fatalf("waited in vain: %s", what)
 		}
 	}
+}
+
+func stacks() string {
+	text := make([]byte, 4<<20)
+	return string(text[:runtime.Stack(text, true)])
 }
 
 // client is one connection to a fixture.

@@ -141,7 +141,10 @@ func mutate(r *rand.Rand, text []byte) []byte {
 func TestPlainWatchMeansTheSame(t *testing.T) {
 	ref := newReferenceServer(t)
 	r := rand.New(rand.NewPCG(1, 2))
-	const tries = 30_000
+	tries := 30_000
+	if testing.Short() {
+		tries = 3000
+	}
 	here := 0
 	for range tries {
 		if ref.compare(t, mutate(r, []byte(plain))) {

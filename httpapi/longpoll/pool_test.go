@@ -204,7 +204,10 @@ func TestEventWhileParking(t *testing.T) {
 
 // Many parked watches get their events and leak no goroutines.
 func TestManyWatches(t *testing.T) {
-	const clients = 2000
+	clients := 2000
+	if testing.Short() {
+		clients = 300
+	}
 	s := newFixture(t, longpoll.Config{}, intercepted)
 	s.set("/a", "v")
 	c := s.dial(t)
@@ -235,31 +238,80 @@ func TestManyWatches(t *testing.T) {
 	eventually(t, "the goroutines are gone", func() bool { return runtime.NumGoroutine() <= before+2*runtime.GOMAXPROCS(0)+4 })
 }
 
-func stacks() string {
-	text := make([]byte, 4<<20)
-	return string(text[:runtime.Stack(text, true)])
+// withTimeout runs a test whose client must act within a timeout of the server. If the test
+// reports that the machine was too slow for that, it runs again with a longer timeout.
+func withTimeout(t *testing.T, test func(limit time.Duration) (inTime bool)) {
+	t.Helper()
+	for limit := 250 * time.Millisecond; limit < testTimeout/2; limit *= 4 {
+		if test(limit) {
+			return
+		}
+	}
+	t.Error("the client never met the timeout")
+}
+
+// sendBefore sends text, and reports whether a response or EOF arrived before the deadline.
+func (c *client) sendBefore(deadline time.Time, text string) bool {
+	_, _ = io.WriteString(c, text)
+	_, _ = c.r.Peek(1)
+	return time.Now().Before(deadline)
 }
 
 // The idle timeout closes an idle connection, but not one with a watch.
 func TestIdleTimeout(t *testing.T) {
-	const limit = time.Second // in which the next request has to come, on a busy machine too
-	s := newFixture(t, longpoll.Config{IdleTimeout: limit}, intercepted)
-	patient, idle := s.dial(t), s.dial(t)
-	for _, c := range []*client{patient, idle} {
-		c.send(get("/a?wait=true"))
-		c.expect(chunkedHead)
-	}
-	s.set("/a", "v")
-	for _, c := range []*client{patient, idle} {
-		c.expect(chunk("4 v\n") + lastChunk)
-	}
-	patient.send(get("/a?wait=true"))
-	patient.expect(chunkedHead)
-	idle.expectEnd()
-	<-time.After(limit / 2) // it is time that must do nothing here
-	s.set("/a", "v")
-	patient.expect(chunk("5 v\n") + lastChunk)
-	patient.expectEnd()
+	withTimeout(t, func(limit time.Duration) bool {
+		s := newFixture(t, longpoll.Config{IdleTimeout: limit}, intercepted)
+		defer s.close(t)
+		watching, idle := s.dial(t), s.dial(t)
+		for _, c := range []*client{watching, idle} {
+			c.send(get("/a?wait=true"))
+			c.expect(chunkedHead)
+		}
+		deadline := time.Now().Add(limit)
+		s.set("/a", "v")
+		for _, c := range []*client{watching, idle} {
+			c.expect(chunk("4 v\n") + lastChunk)
+		}
+		if !watching.sendBefore(deadline, get("/a?wait=true")) {
+			return false
+		}
+		watching.expect(chunkedHead)
+		idle.expectEnd()
+		time.Sleep(limit / 2) // well past the timeout, which must not end the watch
+		s.set("/a", "v")
+		watching.expect(chunk("5 v\n") + lastChunk)
+		watching.expectEnd()
+		return true
+	})
+}
+
+// An incomplete request after a watch times out like an incomplete first request.
+func TestIncompleteRequest(t *testing.T) {
+	withTimeout(t, func(limit time.Duration) bool {
+		s := newFixture(t, longpoll.Config{HeaderTimeout: limit}, intercepted)
+		defer s.close(t)
+		deadline := time.Now().Add(limit)
+		fresh, used := s.dial(t), s.dial(t)
+		fresh.send("GET /a?wai")
+		if !used.sendBefore(deadline, get("/a?wait=true")) {
+			return false
+		}
+		eventually(t, "the fresh connection is handed off", func() bool { return s.pool.Connections() == 1 })
+		if time.Now().After(deadline) {
+			return false
+		}
+		used.expect(chunkedHead)
+		s.set("/a", "v")
+		used.expect(chunk("4 v\n") + lastChunk)
+		used.send("GET /a?wai")
+		want, err := io.ReadAll(fresh.r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		used.expect(string(want))
+		used.expectEnd()
+		return true
+	})
 }
 
 // A connection that sends nothing is closed after the header timeout.
@@ -268,31 +320,6 @@ func TestNoRequest(t *testing.T) {
 		t.Run(string(by), func(t *testing.T) {
 			newFixture(t, longpoll.Config{HeaderTimeout: 50 * time.Millisecond}, by).dial(t).expectEnd()
 		})
-	}
-}
-
-// An incomplete request after a watch times out like an incomplete first request.
-func TestHalfARequest(t *testing.T) {
-	s := newFixture(t, longpoll.Config{HeaderTimeout: time.Second}, intercepted)
-	c := s.dial(t)
-	c.send(get("/a?wait=true"))
-	c.expect(chunkedHead)
-	s.set("/a", "v")
-	c.expect(chunk("4 v\n") + lastChunk)
-	var answers [2]string
-	for i := range answers {
-		if i == 1 {
-			c = s.dial(t)
-		}
-		c.send("GET /a?wai")
-		text, err := io.ReadAll(c.r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		answers[i] = string(text)
-	}
-	if answers[0] != answers[1] {
-		t.Errorf("got %q, otherwise %q", answers[0], answers[1])
 	}
 }
 
@@ -326,7 +353,11 @@ func TestClose(t *testing.T) {
 
 // Close ends all connections while clients are busy watching again and again.
 func TestCloseUnderLoad(t *testing.T) {
-	for range 20 {
+	runs := 20
+	if testing.Short() {
+		runs = 3
+	}
+	for range runs {
 		s := newFixture(t, longpoll.Config{}, intercepted)
 		var clients, writing sync.WaitGroup
 		var stop atomic.Bool

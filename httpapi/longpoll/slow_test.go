@@ -86,7 +86,11 @@ func TestWriteTimeout(t *testing.T) {
 // Close aborts blocked writes when its context ends.
 func TestCloseCutsOff(t *testing.T) {
 	s := newFixture(t, longpoll.Config{}, intercepted)
-	stallStream(t, s)
+	c := s.dial(t)
+	c.send(get("/a?wait=true&stream=true"))
+	c.expect(chunkedHead)
+	s.set("/a", strings.Repeat("x", 8<<20)) // more than the sockets hold, so the write cannot finish
+	eventually(t, "the write blocks", func() bool { return strings.Contains(stacks(), "writeBlocking") })
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.pool.Close(ctx); !errors.Is(err, context.Canceled) {

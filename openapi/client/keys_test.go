@@ -70,7 +70,11 @@ func TestV2(t *testing.T) {
 	t.Parallel()
 	member := witantest.Start(t, "--groups", "4")
 	testV2(t, member)
-	t.Run("stock generated client", func(t *testing.T) { testGenerated(t, must(api.NewClientWithResponses(member.URL))) })
+	t.Run("stock generated client", func(t *testing.T) {
+		// Not http.DefaultTransport: each httptest.Server of a parallel test closes its connections.
+		own := api.WithHTTPClient(&http.Client{Transport: new(http.Transport)})
+		testGenerated(t, must(api.NewClientWithResponses(member.URL, own)))
+	})
 	t.Run("generated calls with fail-over", func(t *testing.T) { testGenerated(t, connect(t, witantest.FreeAddr(t), member.URL).API()) })
 }
 
