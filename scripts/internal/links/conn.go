@@ -243,7 +243,7 @@ func (p *pump) submit(k packet) bool {
 	}
 	k.due = p.dueTime(v, len(k.data))
 	if len(k.data) > 0 {
-		v.link.late.Add(int64(len(k.data)))
+		v.link.delayed.Add(int64(len(k.data)))
 		k.data = bytes.Clone(k.data)
 	}
 	if p.queue == nil {
@@ -325,7 +325,7 @@ func (p *pump) deliver(k packet) bool {
 		case p.c.orphan.Load():
 			v.link.dropped.Add(n)
 			if k.end {
-				v.link.unheard.Add(1)
+				v.link.halfOpen.Add(1)
 			}
 			return true
 		case v.rule.Reset:
@@ -352,8 +352,8 @@ func (p *pump) deliver(k packet) bool {
 			case <-p.c.gone:
 				return false
 			}
-		case k.end && v.rule.Deaf:
-			v.link.unheard.Add(1)
+		case k.end && v.rule.HalfOpen:
+			v.link.halfOpen.Add(1)
 			return true
 		default:
 			return p.forward(v, k)

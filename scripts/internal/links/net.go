@@ -44,16 +44,16 @@ func New() *Net {
 
 // Counts holds the statistics of one direction.
 type Counts struct {
-	Passed, Dropped, Held, Late int64 // bytes
-	Reset, Unheard              int64 // connections reset, and closes not forwarded
+	Passed, Dropped, Held, Delayed int64 // bytes
+	Reset, HalfOpen                int64 // connections reset, and closes not forwarded
 }
 
-// Bitten returns a number that grows whenever a rule or Orphan affects traffic.
-func (c Counts) Bitten() int64 { return c.Dropped + c.Held + c.Late + c.Reset + c.Unheard }
+// Affected returns a number that grows whenever a rule or Orphan affects traffic.
+func (c Counts) Affected() int64 { return c.Dropped + c.Held + c.Delayed + c.Reset + c.HalfOpen }
 
 // link is one direction between two members, over all connections.
 type link struct {
-	passed, dropped, held, late, reset, unheard atomic.Int64
+	passed, dropped, held, delayed, reset, halfOpen atomic.Int64
 
 	mu   sync.Mutex
 	free time.Time // with Rule.Rate: when the queued bytes will have been sent
@@ -106,8 +106,8 @@ func (n *Net) forget(c *conn) {
 	delete(n.conns, c)
 }
 
-// Know adds to the map from member IDs to names.
-func (n *Net) Know(ids map[string]string) {
+// AddNames adds to the map from member IDs to names.
+func (n *Net) AddNames(ids map[string]string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	names := maps.Clone(n.names)
@@ -118,8 +118,8 @@ func (n *Net) Know(ids map[string]string) {
 	}
 }
 
-// Lay adds a layer of rules. The returned function removes it, and may be called more than once.
-func (n *Net) Lay(l Layer) (lift func()) {
+// AddLayer adds a layer of rules. The returned function removes it, and may be called more than once.
+func (n *Net) AddLayer(l Layer) (remove func()) {
 	l = maps.Clone(l)
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -166,8 +166,8 @@ func (n *Net) Orphan(a, b string) int {
 func (n *Net) Counts(p Pair) Counts {
 	l := n.link(p)
 	return Counts{
-		Passed: l.passed.Load(), Dropped: l.dropped.Load(), Held: l.held.Load(), Late: l.late.Load(),
-		Reset: l.reset.Load(), Unheard: l.unheard.Load(),
+		Passed: l.passed.Load(), Dropped: l.dropped.Load(), Held: l.held.Load(), Delayed: l.delayed.Load(),
+		Reset: l.reset.Load(), HalfOpen: l.halfOpen.Load(),
 	}
 }
 

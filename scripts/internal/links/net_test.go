@@ -48,7 +48,7 @@ func newSite(t *testing.T) *site {
 		}
 		s.fronts[name] = s.Net.fronts[name][0].Addr().String()
 	}
-	s.Know(map[string]string{"1a": "a", "1b": "b", "1c": "c"})
+	s.AddNames(map[string]string{"1a": "a", "1b": "b", "1c": "c"})
 	return s
 }
 
@@ -156,8 +156,8 @@ func TestPasses(t *testing.T) {
 	b.send("pong")
 	a.expect("pong")
 	s.await("b", "a", "bytes", func(c Counts) bool { return c.Passed == 4 })
-	if n := s.Counts(Pair{"a", "b"}).Bitten() + s.Counts(Pair{"b", "a"}).Bitten(); n != 0 {
-		t.Errorf("%d bitten without a rule", n)
+	if n := s.Counts(Pair{"a", "b"}).Affected() + s.Counts(Pair{"b", "a"}).Affected(); n != 0 {
+		t.Errorf("%d affected without a rule", n)
 	}
 	a.Close()
 	b.fails(io.EOF)
@@ -169,7 +169,7 @@ func TestOneWay(t *testing.T) {
 	a, b := s.pair("1a", "b")
 	b2, a2 := s.pair("1b", "a")
 	_, c := s.pair("1a", "c")
-	lift := s.Lay(Layer{{"a", "b"}: {Drop: true}})
+	remove := s.AddLayer(Layer{{"a", "b"}: {Drop: true}})
 	a.send("lost")
 	a2.send("lost too")
 	s.await("a", "b", "drop", func(c Counts) bool { return c.Dropped == 12 })
@@ -192,7 +192,7 @@ func TestOneWay(t *testing.T) {
 	}
 
 	// Connections that have lost bytes are reset when the rule ends.
-	lift()
+	remove()
 	for _, e := range []*end{a, b, a2, b2, a3} {
 		e.fails(syscall.ECONNRESET)
 	}
@@ -204,12 +204,12 @@ func TestOneWay(t *testing.T) {
 func TestHeldBytesArrive(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	lift := s.Lay(Layer{{"a", "b"}: {Hold: true}})
+	remove := s.AddLayer(Layer{{"a", "b"}: {Hold: true}})
 	a.send("late")
 	a.Close()
 	s.await("a", "b", "hold", func(c Counts) bool { return c.Held == 4 })
 	b.silent()
-	lift()
+	remove()
 	b.expect("late")
 	b.fails(io.EOF)
 }
@@ -217,14 +217,14 @@ func TestHeldBytesArrive(t *testing.T) {
 func TestReset(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	lift := s.Lay(Layer{{"a", "b"}: {Reset: true}})
+	remove := s.AddLayer(Layer{{"a", "b"}: {Reset: true}})
 	a.fails(syscall.ECONNRESET)
 	b.fails(syscall.ECONNRESET)
 	s.dial("1a", "b").fails(syscall.ECONNRESET)
 	if n := s.Counts(Pair{"a", "b"}).Reset; n != 2 {
 		t.Errorf("%d connections reset, want 2", n)
 	}
-	lift()
+	remove()
 	s.pair("1a", "b")
 }
 
@@ -232,8 +232,8 @@ func TestReset(t *testing.T) {
 func TestLayers(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	first := s.Lay(Layer{{"a", "b"}: {Hold: true}})
-	second := s.Lay(Layer{{"a", "b"}: {Hold: true}, {"a", "c"}: {Drop: true}})
+	first := s.AddLayer(Layer{{"a", "b"}: {Hold: true}})
+	second := s.AddLayer(Layer{{"a", "b"}: {Hold: true}, {"a", "c"}: {Drop: true}})
 	first()
 	first()
 	a.send("held")
@@ -241,7 +241,7 @@ func TestLayers(t *testing.T) {
 	b.silent()
 	second()
 	b.expect("held")
-	if r := (Rule{Delay: 1, Rate: 9, Deaf: true}).and(Rule{Delay: 2, Jitter: 3, Rate: 5}); r != (Rule{Delay: 3, Jitter: 3, Rate: 5, Deaf: true}) {
+	if r := (Rule{Delay: 1, Rate: 9, HalfOpen: true}).and(Rule{Delay: 2, Jitter: 3, Rate: 5}); r != (Rule{Delay: 3, Jitter: 3, Rate: 5, HalfOpen: true}) {
 		t.Errorf("two rules make %+v", r)
 	}
 }
@@ -251,7 +251,7 @@ func TestDelay(t *testing.T) {
 	const delay, jitter, packets = 200 * time.Millisecond, 50 * time.Millisecond, 300
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	lift := s.Lay(Layer{{"a", "b"}: {Delay: delay, Jitter: jitter}})
+	remove := s.AddLayer(Layer{{"a", "b"}: {Delay: delay, Jitter: jitter}})
 	var all strings.Builder
 	begin := time.Now()
 	for i := range packets {
@@ -265,18 +265,18 @@ func TestDelay(t *testing.T) {
 	}
 	b.send("prompt")
 	a.expect("prompt")
-	if n := s.Counts(Pair{"b", "a"}).Late; n != 0 {
+	if n := s.Counts(Pair{"b", "a"}).Delayed; n != 0 {
 		t.Errorf("%d bytes were delayed in the other direction", n)
 	}
-	s.await("a", "b", "delay", func(c Counts) bool { return c.Late >= int64(all.Len()) })
+	s.await("a", "b", "delay", func(c Counts) bool { return c.Delayed >= int64(all.Len()) })
 
 	// When the rule ends, delayed bytes arrive at once and in order.
-	lift()
-	lift = s.Lay(Layer{{"a", "b"}: {Delay: time.Hour}})
-	late := s.Counts(Pair{"a", "b"}).Late
+	remove()
+	remove = s.AddLayer(Layer{{"a", "b"}: {Delay: time.Hour}})
+	late := s.Counts(Pair{"a", "b"}).Delayed
 	a.send("first,")
-	s.await("a", "b", "delay", func(c Counts) bool { return c.Late == late+6 })
-	lift()
+	s.await("a", "b", "delay", func(c Counts) bool { return c.Delayed == late+6 })
+	remove()
 	a.send("second")
 	b.expect("first,second")
 }
@@ -287,7 +287,7 @@ func TestRate(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
 	a2, b2 := s.pair("1a", "b")
-	s.Lay(Layer{{"a", "b"}: {Rate: rate}})
+	s.AddLayer(Layer{{"a", "b"}: {Rate: rate}})
 	text := strings.Repeat("x", each)
 	begin := time.Now()
 	a.send(text)
@@ -308,11 +308,11 @@ func TestRate(t *testing.T) {
 func TestCloseIsNotForwarded(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	s.Lay(Layer{{"a", "b"}: {Deaf: true}})
+	s.AddLayer(Layer{{"a", "b"}: {HalfOpen: true}})
 	a.send("last")
 	b.expect("last")
 	a.Close()
-	s.await("a", "b", "end kept back", func(c Counts) bool { return c.Unheard == 1 })
+	s.await("a", "b", "end kept back", func(c Counts) bool { return c.HalfOpen == 1 })
 	b.silent()
 }
 
@@ -328,7 +328,7 @@ func TestOrphans(t *testing.T) {
 	a2.send("void")
 	s.await("a", "b", "drop", func(c Counts) bool { return c.Dropped == 8 })
 	b.Close()
-	s.await("b", "a", "end kept back", func(c Counts) bool { return c.Unheard == 1 })
+	s.await("b", "a", "end kept back", func(c Counts) bool { return c.HalfOpen == 1 })
 	a.silent()
 	b2.silent()
 	a, b = s.pair("1a", "b")
@@ -342,12 +342,12 @@ func TestUnknown(t *testing.T) {
 	s := newSite(t)
 	x, b := s.pair("", "b")
 	stranger, b2 := s.pair("77", "b")
-	one := s.Lay(Layer{{"a", "b"}: {Hold: true}})
+	one := s.AddLayer(Layer{{"a", "b"}: {Hold: true}})
 	x.send("one")
 	b.expect("one")
 	stranger.send("two")
 	b2.expect("two")
-	all := s.Lay(Layer{{"c", "b"}: {Hold: true}})
+	all := s.AddLayer(Layer{{"c", "b"}: {Hold: true}})
 	x.send("three")
 	s.await("", "b", "hold", func(c Counts) bool { return c.Held == 5 })
 	b.send("back")
@@ -357,7 +357,7 @@ func TestUnknown(t *testing.T) {
 	one()
 
 	// etcd asks something else first and names itself later, on the same connection.
-	s.Lay(Layer{{"a", "b"}: {Drop: true}})
+	s.AddLayer(Layer{{"a", "b"}: {Drop: true}})
 	x.send("POST /raft HTTP/1.1\r\nx-server-from: 1a\r\n\r\n")
 	s.await("a", "b", "drop", func(c Counts) bool { return c.Dropped > 0 })
 	b.silent()
@@ -376,11 +376,11 @@ func TestNobodyListens(t *testing.T) {
 func TestClose(t *testing.T) {
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
-	s.Lay(Layer{{"a", "b"}: {Hold: true}, {"b", "a"}: {Delay: time.Hour}})
+	s.AddLayer(Layer{{"a", "b"}: {Hold: true}, {"b", "a"}: {Delay: time.Hour}})
 	a.send("held")
 	b.send("late")
 	s.await("a", "b", "hold", func(c Counts) bool { return c.Held == 4 })
-	s.await("b", "a", "delay", func(c Counts) bool { return c.Late == 4 })
+	s.await("b", "a", "delay", func(c Counts) bool { return c.Delayed == 4 })
 	s.Close()
 	s.Close()
 	a.fails(syscall.ECONNRESET)

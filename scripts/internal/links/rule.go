@@ -7,14 +7,14 @@ type Pair struct{ From, To string }
 
 // Rule describes the faults of one direction. The zero Rule forwards everything.
 type Rule struct {
-	// Drop discards bytes and closes. A connection that has lost any is reset when the rule ends.
+	// Drop discards bytes, and does not forward a close. A connection that has lost any is reset when the rule ends.
 	Drop bool
 	// Hold keeps bytes back until the rule ends, like packet loss with TCP retransmission.
 	Hold bool
 	// Reset ends connections with RST and refuses new ones.
 	Reset bool
-	// Deaf does not forward the close of a connection, so the receiver keeps it open.
-	Deaf bool
+	// HalfOpen does not forward the close of a connection, so the receiver keeps it open.
+	HalfOpen bool
 	// Delay is the added latency, plus or minus Jitter. Bytes stay in order.
 	Delay, Jitter time.Duration
 	// Rate limits all connections together, in bytes per second. 0 is unlimited.
@@ -35,7 +35,7 @@ func (r Rule) and(o Rule) Rule {
 	r.Drop = r.Drop || o.Drop
 	r.Hold = r.Hold || o.Hold
 	r.Reset = r.Reset || o.Reset
-	r.Deaf = r.Deaf || o.Deaf
+	r.HalfOpen = r.HalfOpen || o.HalfOpen
 	r.Delay += o.Delay
 	r.Jitter += o.Jitter
 	if r.Rate == 0 || (o.Rate > 0 && o.Rate < r.Rate) {

@@ -79,8 +79,8 @@ func (c *Cluster) Initial() string {
 	return strings.Join(peers, ",")
 }
 
-// Everyone returns the current and the dropped members.
-func (c *Cluster) Everyone() []*Member { return slices.Concat(c.Members, c.dropped) }
+// AllMembers returns the current and the dropped members.
+func (c *Cluster) AllMembers() []*Member { return slices.Concat(c.Members, c.dropped) }
 
 // Start starts every member. It does not wait until they serve.
 func (c *Cluster) Start() error {
@@ -117,7 +117,7 @@ func (c *Cluster) Kill() error {
 // Close kills all processes and releases the ports. It keeps the data and logs. It may be called at
 // any time and more than once.
 func (c *Cluster) Close() {
-	for _, m := range c.Everyone() {
+	for _, m := range c.AllMembers() {
 		m.destroy()
 	}
 	c.launch.close()

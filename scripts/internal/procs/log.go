@@ -68,11 +68,11 @@ func (m *Member) WithLog(err error) error {
 	return fmt.Errorf("%w; the log of %s ends with:\n%s", err, m.Name, text[max(0, len(text)-2000):])
 }
 
-// Complaints returns the unexpected exits of all members, and the log lines that show a crash or a
+// Crashes returns the unexpected exits of all members, and the log lines that show a crash or a
 // data race.
-func (c *Cluster) Complaints() ([]string, error) {
+func (c *Cluster) Crashes() ([]string, error) {
 	var out []string
-	for _, m := range c.Everyone() {
+	for _, m := range c.AllMembers() {
 		m.Running() // records an exit
 		if m.unexpectedExit != "" {
 			out = append(out, m.Name+" ended by itself: "+m.unexpectedExit)

@@ -181,9 +181,9 @@ func (m *Member) wait() error {
 	}
 }
 
-// Ended waits until the process exits by itself and returns its exit status, or -1 for a signal.
+// WaitExit waits until the process exits by itself and returns its exit status, or -1 for a signal.
 // This exit then no longer counts as unexpected.
-func (m *Member) Ended(ctx context.Context) (int, error) {
+func (m *Member) WaitExit(ctx context.Context) (int, error) {
 	p := m.process
 	if p == nil && m.unexpectedExit != "" { // Running has already seen the exit
 		m.unexpectedExit = ""

@@ -42,10 +42,10 @@ func TestKillWaitsForExit(t *testing.T) {
 		t.Error("the process is still there after Kill")
 	}
 	if err := m.Kill(); err == nil {
-		t.Error("Kill of nothing was no error: a fault that does not bite must show")
+		t.Error("Kill of nothing was no error: a fault without effect must be reported")
 	}
-	if lines, err := c.Complaints(); err != nil || len(lines) > 0 {
-		t.Errorf("an end that was asked for is complained of: %v, %v", lines, err)
+	if lines, err := c.Crashes(); err != nil || len(lines) > 0 {
+		t.Errorf("an end that was asked for counts as a crash: %v, %v", lines, err)
 	}
 	if err := m.Start(); err != nil {
 		t.Fatal(err)
@@ -68,16 +68,16 @@ func TestPauseAndResume(t *testing.T) {
 	}
 }
 
-func TestComplaints(t *testing.T) {
+func TestCrashes(t *testing.T) {
 	c, m := cluster(t, "echo all is well; echo 'panic: not so well'; exit 3")
 	await(t, func() bool { return !m.Running() })
-	lines, err := c.Complaints()
+	lines, err := c.Crashes()
 	if err != nil {
 		t.Fatal(err)
 	}
 	text := strings.Join(lines, "\n")
 	if len(lines) != 2 || !strings.Contains(text, "exit status 3") || !strings.Contains(text, "panic: not so well") {
-		t.Errorf("complaints are %q", lines)
+		t.Errorf("crashes: %q", lines)
 	}
 }
 
@@ -103,22 +103,22 @@ func TestCloseLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestEnded(t *testing.T) {
+func TestWaitExit(t *testing.T) {
 	c, m := cluster(t, "exit 3")
-	if status, err := m.Ended(t.Context()); status != 3 || err != nil {
+	if status, err := m.WaitExit(t.Context()); status != 3 || err != nil {
 		t.Errorf("ended with %d, %v", status, err)
 	}
 	if err := m.Start(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, func() bool { return !m.Running() }) // Running sees the exit before Ended
-	if status, err := m.Ended(t.Context()); status != 3 || err != nil {
+	await(t, func() bool { return !m.Running() }) // Running sees the exit before WaitExit
+	if status, err := m.WaitExit(t.Context()); status != 3 || err != nil {
 		t.Errorf("ended with %d, %v", status, err)
 	}
-	if lines, err := c.Complaints(); err != nil || len(lines) > 0 {
-		t.Errorf("an end that was judged is complained of: %v, %v", lines, err)
+	if lines, err := c.Crashes(); err != nil || len(lines) > 0 {
+		t.Errorf("an end that was judged counts as a crash: %v, %v", lines, err)
 	}
-	if _, err := m.Ended(t.Context()); err == nil {
+	if _, err := m.WaitExit(t.Context()); err == nil {
 		t.Error("nothing ran, and it is said to have ended")
 	}
 }
@@ -147,8 +147,8 @@ func TestMembersComeAndGo(t *testing.T) {
 	}
 	c.Drop(m)
 	pid := m.Pid()
-	if len(c.Members) != 1 || len(c.Everyone()) != 2 {
-		t.Errorf("%d members, %d in all", len(c.Members), len(c.Everyone()))
+	if len(c.Members) != 1 || len(c.AllMembers()) != 2 {
+		t.Errorf("%d members, %d in all", len(c.Members), len(c.AllMembers()))
 	}
 	c.Close()
 	if syscall.Kill(pid, 0) == nil {

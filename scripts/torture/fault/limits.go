@@ -141,7 +141,7 @@ func (nem *Nemesis) healMemoryLimit(m *procs.Member, l *memoryLimit) healFunc {
 			nem.release(m)
 			return nil
 		}
-		status, err := m.Ended(ctx)
+		status, err := m.WaitExit(ctx)
 		if err != nil {
 			return err
 		}

@@ -30,16 +30,16 @@ func (n *Network) Attach(run *harness.Run, c *procs.Config) {
 
 // LearnIDs tells the links the IDs of new members, by which they recognise a sender.
 func (n *Network) LearnIDs(ctx context.Context, c *procs.Cluster) error {
-	if n.known == len(c.Everyone()) {
+	if n.known == len(c.AllMembers()) {
 		return nil
 	}
 	ids, err := c.IDs(ctx)
 	if err != nil {
 		return err
 	}
-	n.Know(ids)
+	n.AddNames(ids)
 	if len(ids) == len(c.Members) {
-		n.known = len(c.Everyone())
+		n.known = len(c.AllMembers())
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func (n *Network) Flap(layer links.Layer, low, high time.Duration, seed uint64) 
 	var done sync.WaitGroup
 	done.Go(func() {
 		for ctx.Err() == nil {
-			lift := n.Lay(layer)
+			lift := n.AddLayer(layer)
 			_ = harness.Sleep(ctx, harness.Between(rng, low, high))
 			lift()
 			_ = harness.Sleep(ctx, harness.Between(rng, low, high))
@@ -64,7 +64,7 @@ func (n *Network) Flap(layer links.Layer, low, high time.Duration, seed uint64) 
 func (n *Network) Hits(l links.Layer) int64 {
 	var sum int64
 	for p := range l {
-		sum += n.Counts(p).Bitten()
+		sum += n.Counts(p).Affected()
 	}
 	return sum
 }

@@ -110,7 +110,7 @@ func (nem *Nemesis) removeExtraMember(ctx context.Context, m *procs.Member, id s
 	}
 	soon, cancel := context.WithTimeout(ctx, 4*queryTimeout)
 	defer cancel()
-	if _, err := m.Ended(soon); err != nil {
+	if _, err := m.WaitExit(soon); err != nil {
 		return errNotYet
 	}
 	nem.Logf("%s has left", m.Name)

@@ -53,7 +53,7 @@ func (n *Network) steady(p plan) injectFunc {
 		}
 		layer, description := p(ctx, nem)
 		before := n.Hits(layer)
-		lift := n.Lay(layer)
+		lift := n.AddLayer(layer)
 		if !n.AwaitHit(ctx, layer, before) {
 			lift()
 			return nil, errSkipped
@@ -117,7 +117,7 @@ func (n *Network) injectVanish(ctx context.Context, nem *Nemesis) (healFunc, err
 	}
 	layer := BothWays([]string{m.Name}, Others(nem.Cluster, m.Name), links.Rule{Drop: true})
 	before := n.Hits(layer)
-	lift := n.Lay(layer)
+	lift := n.AddLayer(layer)
 	if !n.AwaitHit(ctx, layer, before) {
 		lift()
 		nem.release(m)

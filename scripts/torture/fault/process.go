@@ -157,7 +157,7 @@ func restartAll(ctx context.Context, run *harness.Run, rng *rand.Rand) error {
 // CheckExit waits for m to exit by itself. It records a violation unless the status is not 0 and
 // the exit message in tail contains one of the reasons.
 func CheckExit(ctx context.Context, run *harness.Run, m *procs.Member, tail *procs.Tail, reasons []string) error {
-	status, err := m.Ended(ctx)
+	status, err := m.WaitExit(ctx)
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func (r *Run) checkCrashes() {
 	if r.Cluster == nil {
 		return
 	}
-	lines, err := r.Cluster.Complaints()
+	lines, err := r.Cluster.Crashes()
 	if err != nil {
 		r.Report.MarkInconclusive("logs: %v", err)
 	}

@@ -66,38 +66,38 @@ type shape struct {
 
 func shapes() []shape {
 	whole := func(r *partitionRun, m string, others []string) func() {
-		return r.Lay(fault.BothWays([]string{m}, others, r.randomCut()))
+		return r.AddLayer(fault.BothWays([]string{m}, others, r.randomCut()))
 	}
 	return []shape{
 		{name: "isolate-leader", minority: true, oneElection: true, apply: whole},
 		{name: "isolate-follower", follower: true, minority: true, oneElection: true, apply: whole},
 		{name: "mute", oneElection: true, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.OneWay([]string{m}, others, r.randomCut()))
+			return r.AddLayer(fault.OneWay([]string{m}, others, r.randomCut()))
 		}},
 		{name: "deaf", oneElection: true, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.OneWay(others, []string{m}, r.randomCut()))
+			return r.AddLayer(fault.OneWay(others, []string{m}, r.randomCut()))
 		}},
 		{name: "deaf-follower", follower: true, oneElection: true, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.OneWay(others, []string{m}, r.randomCut()))
+			return r.AddLayer(fault.OneWay(others, []string{m}, r.randomCut()))
 		}},
 		{name: "partial", oneElection: true, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.BothWays([]string{m}, others[:1], r.randomCut()))
+			return r.AddLayer(fault.BothWays([]string{m}, others[:1], r.randomCut()))
 		}},
 		{name: "split", minMembers: 5, oneElection: true, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.BothWays([]string{m, others[0]}, others[1:], r.randomCut()))
+			return r.AddLayer(fault.BothWays([]string{m, others[0]}, others[1:], r.randomCut()))
 		}},
 		{name: "ring", minMembers: 5, apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.Ring(append([]string{m}, others...), r.randomCut()))
+			return r.AddLayer(fault.Ring(append([]string{m}, others...), r.randomCut()))
 		}},
 		{name: "flap", apply: func(r *partitionRun, m string, others []string) func() {
 			l := fault.BothWays([]string{m}, others, r.randomCut())
 			return r.Flap(l, 200*time.Millisecond, 500*time.Millisecond, r.rng.Uint64())
 		}},
 		{name: "slow", apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.BothWays([]string{m}, others, links.Rule{Delay: 200 * time.Millisecond, Jitter: 150 * time.Millisecond}))
+			return r.AddLayer(fault.BothWays([]string{m}, others, links.Rule{Delay: 200 * time.Millisecond, Jitter: 150 * time.Millisecond}))
 		}},
 		{name: "low-bandwidth", apply: func(r *partitionRun, m string, others []string) func() {
-			return r.Lay(fault.BothWays([]string{m}, others, links.Rule{Rate: fault.LowBandwidth}))
+			return r.AddLayer(fault.BothWays([]string{m}, others, links.Rule{Rate: fault.LowBandwidth}))
 		}},
 		{name: "reset", apply: func(r *partitionRun, m string, others []string) func() {
 			l := fault.BothWays([]string{m}, others, links.Rule{Reset: true})

@@ -48,7 +48,7 @@ func (r *partitionRun) snapshotRound(ctx context.Context) ([]*workload.Watcher, 
 		watch(offset)
 	}
 	r.Logf("%s: %s at index %d", snapshotShape, m.Name, at)
-	lift := r.Lay(fault.BothWays([]string{m.Name}, others, r.randomCut()))
+	lift := r.AddLayer(fault.BothWays([]string{m.Name}, others, r.randomCut()))
 	for offset := 0; offset <= watchRange; offset += watchStep {
 		watch(offset)
 	}

@@ -160,7 +160,7 @@ func (o *operator) awaitBalanced(ctx context.Context) error {
 // loggedSteps returns the steps of membership changes from the logs of all members.
 func (o *operator) loggedSteps() ([]check.Step, error) {
 	var out []check.Step
-	for _, m := range o.Cluster.Everyone() {
+	for _, m := range o.Cluster.AllMembers() {
 		lines, err := m.Lines()
 		if err != nil {
 			return nil, err

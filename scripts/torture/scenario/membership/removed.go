@@ -18,7 +18,7 @@ func (o *operator) expectExit(ctx context.Context, m *procs.Member, limit time.D
 	begin := time.Now()
 	soon, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	status, err := m.Ended(soon)
+	status, err := m.WaitExit(soon)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -52,7 +52,7 @@ func (o *operator) expectRejected(ctx context.Context, m *procs.Member, texts ..
 	}
 	soon, cancel := context.WithTimeout(ctx, o.rejectTimeout)
 	defer cancel()
-	status, err := m.Ended(soon)
+	status, err := m.WaitExit(soon)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
