@@ -70,6 +70,9 @@ func TestFloorIsMeasured(t *testing.T) {
 }
 
 func TestEtcdIsMeasured(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts etcd for each workload")
+	}
 	needProc(t)
 	if _, err := exec.LookPath("etcd"); err != nil {
 		t.Skip("no etcd on this machine (Debian: etcd-server); nothing to measure")
