@@ -28,6 +28,7 @@ type member struct {
 	serveErrors chan error    // receives the result of each Serve
 	closing     chan struct{} // closed after the listeners; nil before serveClients
 	seam        *seam
+	removed     bool // from the cluster; set by wait
 
 	stopBackups     context.CancelFunc // nil without scheduled backups
 	stopMetricsURLs func()             // nil before they are served
@@ -128,6 +129,7 @@ func (m *member) wait(ctx context.Context) error {
 		m.delayShutdown(m.server.Drain)
 		return nil
 	case <-m.node.Removed():
+		m.removed = true
 		m.logRemoved()
 		return nil
 	case err := <-m.node.Failed():
@@ -154,7 +156,11 @@ func (m *member) close() error {
 		errs = append(errs, systemd.Notify("STOPPING=1"))
 		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 		defer cancel()
-		if err := m.server.Close(ctx); err != nil {
+		err := m.server.Close(ctx)
+		if m.removed && errors.Is(err, context.DeadlineExceeded) {
+			err = nil // requests that wait for raft cannot finish on a removed member
+		}
+		if err != nil {
 			errs = append(errs, fmt.Errorf("closing the API: %w", err))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -118,5 +119,36 @@ func TestReadyLines(t *testing.T) {
 		if !strings.Contains(p.logged(), line) {
 			t.Errorf("the log lacks %q", line)
 		}
+	}
+}
+
+// A removed member exits with status 0 even if a request outlasts drainTime.
+func TestRemovedWithRequestInProgress(t *testing.T) {
+	t.Parallel()
+	members := startMembers(t, membersNamed(t, "a", "b"), []string{t.TempDir(), t.TempDir()}, "--body-timeout=1h")
+	a, b := members[0], members[1]
+	conn, err := net.Dial("tcp", address(a.url))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(testTimeout))
+	fmt.Fprint(conn, "PUT /v2/keys/k HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\n"+
+		"Content-Type: application/x-www-form-urlencoded\r\nContent-Length: 9\r\n\r\n")
+	if _, err := conn.Read(make([]byte, 64)); err != nil { // the handler now waits for the body
+		t.Fatal(err)
+	}
+	id := idOf(t, a.url, "a")
+	eventually(t, "a is removed", func() bool {
+		code, _ := send(t, http.MethodDelete, b.url+"/v2/members/"+id)
+		return code == http.StatusNoContent || code == http.StatusGone
+	})
+	select {
+	case <-a.done:
+	case <-time.After(testTimeout):
+		t.Fatal("the removed member still runs")
+	}
+	if got := a.cmd.ProcessState.ExitCode(); got != exitOK {
+		t.Errorf("exit status %d", got)
 	}
 }
