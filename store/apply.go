@@ -39,19 +39,19 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 		return results, s.broken(fmt.Errorf("store: log entry %d comes after %d", raftIndex, last))
 	}
 	for i := range commands {
-		st := s.begin(commands[i].Floor)
-		before := st.head.removals
-		st.head.raftIndex, st.old = raftIndex, commands[i].Old
-		st.time, st.user = commands[i].Time, commands[i].User
-		r := s.run(&st, &commands[i])
-		if st.err != nil {
-			return results, s.broken(s.suspect(st.err))
+		tx := s.begin(commands[i].Floor)
+		before := tx.head.removals
+		tx.head.raftIndex, tx.old = raftIndex, commands[i].Old
+		tx.time, tx.user = commands[i].Time, commands[i].User
+		r := s.run(&tx, &commands[i])
+		if tx.err != nil {
+			return results, s.broken(s.suspect(tx.err))
 		}
-		s.publish(&st)
-		if st.head.removals != before {
+		s.publish(&tx)
+		if tx.head.removals != before {
 			signal(s.removed)
 		}
-		r.Index = st.head.frontier
+		r.Index = tx.head.frontier
 		results = append(results, r)
 	}
 	return results, nil
@@ -74,19 +74,19 @@ func (s *Store) broken(err error) error {
 }
 
 // run finds out whether the command was done before and does it if not.
-func (s *Store) run(st *step, c *Command) Result {
+func (s *Store) run(tx *txn, c *Command) Result {
 	if c.Origin != 0 {
-		switch index, done := s.repeats.find(c); {
+		switch index, done := s.dedup.find(c); {
 		case done && c.Op == OpBatch:
-			return Result{Repeat: true, Batch: st.batchAt(index, c.Batch)}
+			return Result{Repeat: true, Batch: tx.batchAt(index, c.Batch)}
 		case done:
-			return Result{Repeat: true, Event: st.eventAt(index)}
+			return Result{Repeat: true, Event: tx.eventAt(index)}
 		}
 	}
-	r := s.dispatch(st, c)
+	r := s.dispatch(tx, c)
 	s.counts.applied(c.Op, &r)
 	if c.Origin != 0 {
-		s.repeats.record(c, r.firstIndex())
+		s.dedup.record(c, r.firstIndex())
 	}
 	return r
 }
@@ -103,177 +103,177 @@ func (r *Result) firstIndex() uint64 {
 }
 
 // dispatch is the one switch over the operations.
-func (s *Store) dispatch(st *step, c *Command) (r Result) {
+func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 	switch c.Op {
 	case OpSet:
-		r.Event, r.Err = st.set(c)
+		r.Event, r.Err = tx.set(c)
 	case OpCreate:
-		r.Event, r.Err = st.create(c, c.Key)
+		r.Event, r.Err = tx.create(c, c.Key)
 	case OpCreateInOrder:
-		r.Event, r.Err = st.create(c, c.Key.Child(fmt.Sprintf("%020d", st.next())))
+		r.Event, r.Err = tx.create(c, c.Key.Child(fmt.Sprintf("%020d", tx.nextIndex())))
 	case OpUpdate:
-		r.Event, r.Err = st.update(c)
+		r.Event, r.Err = tx.update(c)
 	case OpCompareAndSwap:
-		r.Event, r.Err = st.compareAndSwap(c)
+		r.Event, r.Err = tx.compareAndSwap(c)
 	case OpDelete:
-		r.Event, r.Err = st.delete(c)
+		r.Event, r.Err = tx.delete(c)
 	case OpCompareAndDelete:
-		r.Event, r.Err = st.compareAndDelete(c)
+		r.Event, r.Err = tx.compareAndDelete(c)
 	case OpBatch:
-		r.Batch, r.Err = s.applyBatch(st, c.Batch)
+		r.Batch, r.Err = s.applyBatch(tx, c.Batch)
 	case OpCheck:
-		r.Err = st.check(c)
+		r.Err = tx.check(c)
 	case OpAdvance:
-		r.Expired = st.advance(c)
+		r.Expired = tx.advance(c)
 	case OpTick:
 	default:
-		st.err = fmt.Errorf("store: operation %d is unknown", c.Op)
+		tx.err = fmt.Errorf("store: operation %d is unknown", c.Op)
 	}
 	return r
 }
 
 // set writes a file or makes a directory, whatever file was there (contract §1.8, §1.14).
-func (st *step) set(c *Command) (*Event, *Error) {
-	if e := st.refuseKey(c.Key); e != nil {
+func (tx *txn) set(c *Command) (*Event, *Error) {
+	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
 	}
-	old, found := st.get(c.Key)
+	old, found := tx.get(c.Key)
 	value := c.Value
 	if c.Refresh {
 		if !found {
-			return nil, st.missing(c.Key)
+			return nil, tx.missing(c.Key)
 		}
 		value = old.value
 	}
 	if found && old.dir {
-		return nil, st.refuse(CodeNotFile, c.Key.String())
+		return nil, tx.refuse(CodeNotFile, c.Key.String())
 	}
 	if !found {
-		if e := st.makeParents(c.Key); e != nil {
+		if e := tx.makeParents(c.Key); e != nil {
 			return nil, e
 		}
 	}
-	return st.replace(ActionSet, c, c.Key, value, prior{old, found})
+	return tx.replace(ActionSet, c, c.Key, value, prior{old, found})
 }
 
 // create makes a node where none is (contract §1.10).
-func (st *step) create(c *Command, k Key) (*Event, *Error) {
-	if e := st.refuseKey(k); e != nil {
+func (tx *txn) create(c *Command, k Key) (*Event, *Error) {
+	if e := tx.checkKey(k); e != nil {
 		return nil, e
 	}
-	if _, found := st.get(k); found {
-		return nil, st.refuse(CodeNodeExist, k.String())
+	if _, found := tx.get(k); found {
+		return nil, tx.refuse(CodeNodeExist, k.String())
 	}
-	if e := st.makeParents(k); e != nil {
+	if e := tx.makeParents(k); e != nil {
 		return nil, e
 	}
 	fresh := *c
 	fresh.Refresh = false // ignored where nothing can have been there (contract §1.14)
-	return st.replace(ActionCreate, &fresh, k, c.Value, prior{})
+	return tx.replace(ActionCreate, &fresh, k, c.Value, prior{})
 }
 
 // replace puts a new node at k.
-func (st *step) replace(action Action, c *Command, k Key, value string, old prior) (*Event, *Error) {
-	index := st.next()
+func (tx *txn) replace(action Action, c *Command, k Key, value string, old prior) (*Event, *Error) {
+	index := tx.nextIndex()
 	r := record{dir: c.Dir, created: index, modified: index, value: value}
 	if r.dir {
 		r.value = ""
 	}
-	st.setTTL(&r, c)
-	return st.change(action, k, r, old, c.Refresh), nil
+	tx.setTTL(&r, c)
+	return tx.change(action, k, r, old, c.Refresh), nil
 }
 
 // update changes a node that is there (contract §1.9). The stored record of a
 // directory keeps its modifiedIndex, as in etcd; only the event shows a new one.
-func (st *step) update(c *Command) (*Event, *Error) {
-	if e := st.refuseKey(c.Key); e != nil {
+func (tx *txn) update(c *Command) (*Event, *Error) {
+	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
 	}
-	old, found := st.get(c.Key)
+	old, found := tx.get(c.Key)
 	if !found {
-		return nil, st.missing(c.Key)
+		return nil, tx.missing(c.Key)
 	}
 	if old.dir && c.Value != "" {
-		return nil, st.refuse(CodeNotFile, c.Key.String())
+		return nil, tx.refuse(CodeNotFile, c.Key.String())
 	}
 	r := old
 	if !old.dir {
-		r.modified = st.next()
+		r.modified = tx.nextIndex()
 		if !c.Refresh {
 			r.value = c.Value
 		}
 	}
-	st.setTTL(&r, c)
-	return st.change(ActionUpdate, c.Key, r, prior{old, true}, c.Refresh), nil
+	tx.setTTL(&r, c)
+	return tx.change(ActionUpdate, c.Key, r, prior{old, true}, c.Refresh), nil
 }
 
 // compareAndSwap changes a file that is as the client thinks (contract §1.11).
-func (st *step) compareAndSwap(c *Command) (*Event, *Error) {
-	if e := st.refuseKey(c.Key); e != nil {
+func (tx *txn) compareAndSwap(c *Command) (*Event, *Error) {
+	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
 	}
-	old, e := st.compare(c)
+	old, e := tx.compare(c)
 	if e != nil {
 		return nil, e
 	}
 	r := old
-	r.modified = st.next()
+	r.modified = tx.nextIndex()
 	if !c.Refresh {
 		r.value = c.Value
 	}
-	st.setTTL(&r, c)
-	return st.change(ActionCompareAndSwap, c.Key, r, prior{old, true}, c.Refresh), nil
+	tx.setTTL(&r, c)
+	return tx.change(ActionCompareAndSwap, c.Key, r, prior{old, true}, c.Refresh), nil
 }
 
 // delete takes a node away, and with Recursive all below it (contract §1.12).
-func (st *step) delete(c *Command) (*Event, *Error) {
-	if e := st.refuseKey(c.Key); e != nil {
+func (tx *txn) delete(c *Command) (*Event, *Error) {
+	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
 	}
-	old, found := st.get(c.Key)
+	old, found := tx.get(c.Key)
 	if !found {
-		return nil, st.missing(c.Key)
+		return nil, tx.missing(c.Key)
 	}
 	if old.dir && !c.Recursive {
 		if !c.Dir {
-			return nil, st.refuse(CodeNotFile, c.Key.String())
+			return nil, tx.refuse(CodeNotFile, c.Key.String())
 		}
-		if st.hasChildren(c.Key) {
-			return nil, st.refuse(CodeDirNotEmpty, c.Key.String())
+		if tx.hasChildren(c.Key) {
+			return nil, tx.refuse(CodeDirNotEmpty, c.Key.String())
 		}
 	}
-	return st.remove(ActionDelete, c.Key, old), nil
+	return tx.remove(ActionDelete, c.Key, old), nil
 }
 
 // compareAndDelete takes a file away that is as the client thinks (contract §1.11).
-func (st *step) compareAndDelete(c *Command) (*Event, *Error) {
+func (tx *txn) compareAndDelete(c *Command) (*Event, *Error) {
 	if c.Key.IsRoot() {
-		return nil, st.refuse(CodeNotFile, "")
+		return nil, tx.refuse(CodeNotFile, "")
 	}
-	if e := st.refuseKey(c.Key); e != nil {
+	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
 	}
-	old, e := st.compare(c)
+	old, e := tx.compare(c)
 	if e != nil {
 		return nil, e
 	}
-	return st.remove(ActionCompareAndDelete, c.Key, old), nil
+	return tx.remove(ActionCompareAndDelete, c.Key, old), nil
 }
 
 // compare returns the file at the command's key if it is as the command says.
-func (st *step) compare(c *Command) (record, *Error) {
-	old, found := st.get(c.Key)
+func (tx *txn) compare(c *Command) (record, *Error) {
+	old, found := tx.get(c.Key)
 	if !found {
-		return old, st.missing(c.Key)
+		return old, tx.missing(c.Key)
 	}
 	if old.dir {
-		return old, st.refuse(CodeNotFile, c.Key.String())
+		return old, tx.refuse(CodeNotFile, c.Key.String())
 	}
-	return old, st.mismatch(c, &old)
+	return old, tx.mismatch(c, &old)
 }
 
 // mismatch returns the answer if the node's value or index is not what the command expects.
-func (st *step) mismatch(c *Command, old *record) *Error {
+func (tx *txn) mismatch(c *Command, old *record) *Error {
 	var cause string
 	if c.comparesValue() && c.PrevValue != old.value {
 		cause = fmt.Sprintf("[%s != %s]", c.PrevValue, old.value)
@@ -285,7 +285,7 @@ func (st *step) mismatch(c *Command, old *record) *Error {
 		cause += fmt.Sprintf("[%d != %d]", c.PrevIndex, old.modified)
 	}
 	if cause != "" {
-		return st.refuse(CodeCompareFailed, cause)
+		return tx.refuse(CodeCompareFailed, cause)
 	}
 	return nil
 }

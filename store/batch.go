@@ -23,7 +23,7 @@ const (
 // read the database at the batch's own indexes: after a crash it may hold
 // versions there that belong to later log entries.
 type batchState struct {
-	written        *generation
+	written        *memtable
 	records, bytes int
 }
 
@@ -37,18 +37,18 @@ func (b *batchState) overLimit() bool {
 }
 
 // applyBatch does all operations or none. The events are not nil if it did all.
-func (s *Store) applyBatch(st *step, ops []Command) ([]*Event, *Error) {
-	before := st.head
-	st.batch = &batchState{written: newGeneration()}
+func (s *Store) applyBatch(tx *txn, ops []Command) ([]*Event, *Error) {
+	before := tx.head
+	tx.batch = &batchState{written: newMemtable()}
 	events := make([]*Event, 0, len(ops))
 	for i := range ops {
-		r := s.applyBatchOp(st, &ops[i])
-		if st.err != nil {
+		r := s.applyBatchOp(tx, &ops[i])
+		if tx.err != nil {
 			return nil, nil
 		}
 		if r.Err != nil {
-			clear(st.staged)
-			st.head, st.staged = before, st.staged[:0]
+			clear(tx.staged)
+			tx.head, tx.staged = before, tx.staged[:0]
 			s.upcoming = nil // the history is not trimmed after all
 			s.counts.ops[ops[i].Op].count(false)
 			r.Err.Index = before.frontier
@@ -65,88 +65,88 @@ func (s *Store) applyBatch(st *step, ops []Command) ([]*Event, *Error) {
 }
 
 // applyBatchOp stages one operation and makes it visible to those after it.
-func (s *Store) applyBatchOp(st *step, op *Command) Result {
-	first := len(st.staged)
-	r := s.dispatch(st, op)
-	for _, m := range st.staged[first:] {
-		st.batch.count(m.place, m.value)
+func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
+	first := len(tx.staged)
+	r := s.dispatch(tx, op)
+	for _, m := range tx.staged[first:] {
+		tx.batch.count(m.place, m.value)
 		if m.place[0] == spaceNode {
-			st.batch.written.add(m)
+			tx.batch.written.add(m)
 		}
 	}
-	if st.batch.overLimit() {
-		r.Err = st.refuse(CodeInvalidField, fmt.Sprintf("the batch touches more than %d records or %d bytes, "+
+	if tx.batch.overLimit() {
+		r.Err = tx.refuse(CodeInvalidField, fmt.Sprintf("the batch touches more than %d records or %d bytes, "+
 			"with the values it replaces and the directories it makes or removes; split it", maxBatchRecords, maxBatchBytes))
 	}
 	return r
 }
 
 // check tests the conditions of an OpCheck.
-func (st *step) check(c *Command) *Error {
+func (tx *txn) check(c *Command) *Error {
 	r, found := record{dir: true}, true
 	if !c.Key.IsRoot() {
-		if e := st.refuseKey(c.Key); e != nil {
+		if e := tx.checkKey(c.Key); e != nil {
 			return e
 		}
-		r, found = st.get(c.Key)
+		r, found = tx.get(c.Key)
 	}
 	switch {
 	case c.Absent && found:
-		return st.refuse(CodeNodeExist, c.Key.String())
+		return tx.refuse(CodeNodeExist, c.Key.String())
 	case c.Absent:
 		return nil
 	case !found:
-		return st.missing(c.Key)
+		return tx.missing(c.Key)
 	case r.dir && c.comparesValue():
-		return st.refuse(CodeNotFile, c.Key.String())
+		return tx.refuse(CodeNotFile, c.Key.String())
 	}
-	return st.mismatch(c, &r)
+	return tx.mismatch(c, &r)
 }
 
 // getInBatch is step.get with the changes of the batch so far.
-func (st *step) getInBatch(k Key) (record, bool) {
+func (tx *txn) getInBatch(k Key) (record, bool) {
 	place := nodePlace(k)
 	var v version
-	if c := st.batch.written.chains[place]; c != nil {
+	if c := tx.batch.written.chains[place]; c != nil {
 		v = c.versions[len(c.versions)-1]
 	} else {
-		value, index, found, err := st.view.get([]byte(place), st.view.head.frontier)
-		st.fail(err)
+		value, index, found, err := tx.view.get([]byte(place), tx.view.head.frontier)
+		tx.fail(err)
 		if !found || err != nil {
 			return record{}, false
 		}
 		v = version{index: index, value: value}
 	}
-	st.batch.bytes += len(v.value)
-	if st.removedInBatch(place, v) {
+	tx.batch.bytes += len(v.value)
+	if tx.removedInBatch(place, v) {
 		return record{}, false
 	}
 	r, err := decodeRecord(v.value, v.index)
-	st.fail(err)
+	tx.fail(err)
 	return r, true
 }
 
 // removedInBatch reports whether the newest version of a place is no node any more.
-func (st *step) removedInBatch(place string, v version) bool {
-	return v.gone || st.head.removals != nil && st.head.removals.hide(place, v.index, st.head.frontier)
+func (tx *txn) removedInBatch(place string, v version) bool {
+	return v.gone || tx.head.removals != nil && tx.head.removals.hides(place, v.index, tx.head.frontier)
 }
 
 // scanInBatch is step.scanBelow with the changes of the batch so far. It ends
 // early when the batch is over its limits.
-func (st *step) scanInBatch(dir Key, from, to string, each func(string, version) bool) {
-	written, _ := st.batch.written.collect(from, to, math.MaxUint64, math.MaxInt, nil)
+func (tx *txn) scanInBatch(dir Key, from, to string, each func(string, version) bool) {
+	written, _ := tx.batch.written.collect(from, to, math.MaxUint64, math.MaxInt, nil)
 	more := true
 	visit := func(m mutation) {
-		st.batch.count(m.place, m.value)
-		more = !st.batch.overLimit() && (st.removedInBatch(m.place, m.version) || each(m.place, m.version))
+		tx.batch.count(m.place, m.value)
+		more = !tx.batch.overLimit() && (tx.removedInBatch(m.place, m.version) || each(m.place, m.version))
 	}
 	// A directory that the batch has made holds nothing from before the batch.
-	if r, _ := st.get(dir); r.created <= st.view.head.frontier {
-		st.scanBefore(dir, from, to, func(place string, v version) bool {
+	if r, _ := tx.get(dir); r.created <= tx.view.head.frontier {
+		tx.scanBefore(dir, from, to, func(place string, v version) bool {
 			for ; more && len(written) > 0 && written[0].place < place; written = written[1:] {
 				visit(written[0])
 			}
-			if more && st.batch.written.chains[place] == nil {
+			if more && tx.batch.written.chains[place] == nil {
 				visit(mutation{place, v})
 			}
 			return more
@@ -159,8 +159,8 @@ func (st *step) scanInBatch(dir Key, from, to string, each func(string, version)
 
 // batchAt returns the events of a batch that was done before, of which the first
 // has the given index. It returns nil if they are no longer known.
-func (st *step) batchAt(first uint64, ops []Command) []*Event {
-	if first == 0 || first < st.view.head.oldest {
+func (tx *txn) batchAt(first uint64, ops []Command) []*Event {
+	if first == 0 || first < tx.view.head.oldest {
 		return nil
 	}
 	changes := 0
@@ -169,8 +169,8 @@ func (st *step) batchAt(first uint64, ops []Command) []*Event {
 			changes++
 		}
 	}
-	events, err := st.store.readEvents(&st.view, first, st.view.head.newest, changes)
-	st.fail(err)
+	events, err := tx.store.readEvents(&tx.view, first, tx.view.head.newest, changes)
+	tx.fail(err)
 	return events
 }
 
@@ -179,8 +179,8 @@ func (st *step) batchAt(first uint64, ops []Command) []*Event {
 func (v *view) batchEnd(at uint64) (uint64, error) {
 	var failed error
 	err := v.history(at+1, v.head.frontier, func(index uint64, value string) bool {
-		var t trace
-		if t, failed = decodeTrace(value); t.continues {
+		var t eventRef
+		if t, failed = decodeEventRef(value); t.continues {
 			at = index
 		}
 		return t.continues

@@ -75,10 +75,10 @@ func TestSweptPlaceIsWrittenAgain(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.kv.mu.Lock()
-			s.kv.recent = newRecent(0) // as if many other places had come since
+			s.kv.cache = newNodeCache(0) // as if many other places had come since
 			s.kv.mu.Unlock()
 		}
-		s.emptyHidden(m, found)
+		s.deleteHidden(m, found)
 		s.commit.pending.Add(-busy)
 		waitFor(t, s.Swept)
 		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != "new" {

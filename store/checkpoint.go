@@ -21,7 +21,7 @@ type ledger struct {
 	group, groups int
 	head          head
 	trimmed       uint64 // no stretch of the history ends below this index
-	repeats       repeats
+	repeats       dedup
 }
 
 func (l *ledger) encode() []byte {
@@ -30,7 +30,7 @@ func (l *ledger) encode() []byte {
 	if h.seed != "" || h.born != 0 {
 		format = ledgerFormatSeeded
 	}
-	if h.ahead != 0 || h.removals != nil {
+	if h.wallOffset != 0 || h.removals != nil {
 		format = ledgerFormatRemovals
 	}
 	b := append(make([]byte, 0, 128), format)
@@ -50,7 +50,7 @@ func (l *ledger) encode() []byte {
 		b = appendText(binary.AppendUvarint(b, h.born), h.seed)
 	}
 	if format >= ledgerFormatRemovals {
-		b = h.removals.appendTo(binary.AppendVarint(b, h.ahead))
+		b = h.removals.appendTo(binary.AppendVarint(b, h.wallOffset))
 	}
 	return l.repeats.appendTo(b)
 }
@@ -73,9 +73,9 @@ func decodeLedger(s string) (ledger, error) {
 		h.born, h.seed = in.uvarint(), in.text()
 	}
 	if format >= ledgerFormatRemovals {
-		h.ahead, h.removals = in.varint(), readRemovals(&in)
+		h.wallOffset, h.removals = in.varint(), readRemovals(&in)
 	}
-	l.repeats = readRepeats(&in)
+	l.repeats = readDedup(&in)
 	if err := in.end(); err != nil {
 		return ledger{}, fmt.Errorf("ledger: %w", err)
 	}

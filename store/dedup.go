@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// repeats remembers which proposals were done, per proposing member, so that
+// dedup remembers which proposals were done, per proposing member, so that
 // one that was proposed twice is done once (Command.Origin). What was refused
 // is remembered as well: its client may have been told, and would find it done
 // later.
@@ -17,9 +17,9 @@ import (
 // the old one. From then on whatever comes from an earlier boot is a
 // straggler: a copy that lay in the buffers of a leader that hung, of which
 // nobody can say any more whether another copy was done.
-type repeats map[uint64]*window
+type dedup map[uint64]*session
 
-type window struct {
+type session struct {
 	boot    uint64
 	settled uint64            // highest Settled seen: nothing up to here is done any more
 	done    map[uint64]uint64 // Seq → index of the event, 0 if there was none
@@ -28,10 +28,10 @@ type window struct {
 // find looks for the command among those that were done. A command numbered at
 // or below what its proposer has already called settled is a straggler, the
 // second copy of one whose fate is known: it counts as done, with index 0.
-func (r repeats) find(c *Command) (index uint64, done bool) {
+func (r dedup) find(c *Command) (index uint64, done bool) {
 	w := r[c.Origin]
 	if w == nil || w.boot < c.Boot {
-		w = &window{boot: c.Boot, done: map[uint64]uint64{}}
+		w = &session{boot: c.Boot, done: map[uint64]uint64{}}
 		r[c.Origin] = w
 	}
 	if c.Boot < w.boot || c.Seq <= w.settled {
@@ -44,9 +44,9 @@ func (r repeats) find(c *Command) (index uint64, done bool) {
 
 // record notes that the command was done by the event with the given index, or
 // refused. find was called for it before.
-func (r repeats) record(c *Command, index uint64) { r[c.Origin].done[c.Seq] = index }
+func (r dedup) record(c *Command, index uint64) { r[c.Origin].done[c.Seq] = index }
 
-func (w *window) settle(settled uint64) {
+func (w *session) settle(settled uint64) {
 	if settled <= w.settled {
 		return
 	}
@@ -60,7 +60,7 @@ func (w *window) settle(settled uint64) {
 	w.settled = settled
 }
 
-func (r repeats) appendTo(b []byte) []byte {
+func (r dedup) appendTo(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(r)))
 	for _, origin := range slices.Sorted(maps.Keys(r)) {
 		w := r[origin]
@@ -76,11 +76,11 @@ func (r repeats) appendTo(b []byte) []byte {
 	return b
 }
 
-func readRepeats(in *cursor) repeats {
-	r := repeats{}
+func readDedup(in *cursor) dedup {
+	r := dedup{}
 	for n := in.uvarint(); n > 0 && in.err == nil; n-- {
 		origin := in.uvarint()
-		w := &window{boot: in.uvarint(), settled: in.uvarint(), done: map[uint64]uint64{}}
+		w := &session{boot: in.uvarint(), settled: in.uvarint(), done: map[uint64]uint64{}}
 		for m := in.uvarint(); m > 0 && in.err == nil; m-- {
 			seq := in.uvarint()
 			w.done[seq] = in.uvarint()

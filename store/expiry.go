@@ -15,7 +15,7 @@ const oldExpired = 4096
 // one reading of the group clock.
 const spread = Tick * 3 / 5
 
-// within returns by how much the deadline of a command's key is later than the group
+// deadlineOffset returns by how much the deadline of a command's key is later than the group
 // clock alone would have it. That clock moves in steps of some 100 ms, and clients are
 // shown when a key expires to the nanosecond, by the wall clock of the member that took
 // the command. Keys written between two steps are to expire in the order that is shown.
@@ -23,21 +23,21 @@ const spread = Tick * 3 / 5
 // So the wall clock decides, but no more than this: it is compared with itself, by how far it
 // was ahead of the group clock before, and only as far as spread goes. If it has jumped, if it
 // is another member's and that is wrong, or if the group clock has stood still, there is a new beginning.
-func (h *head) within(c *Command) int64 {
+func (h *head) deadlineOffset(c *Command) int64 {
 	ahead := c.Expiration - c.TTL*int64(time.Second) - h.clock
-	offset := ahead - h.ahead
+	offset := ahead - h.wallOffset
 	switch {
 	case offset < -int64(spread) || offset > 2*int64(spread):
 		offset = int64(spread) / 2
 	default:
 		offset = min(max(offset, 0), int64(spread))
 	}
-	h.ahead = ahead - offset
+	h.wallOffset = ahead - offset
 	return offset
 }
 
-// due is a node that is to expire.
-type due struct {
+// dueNode is a node that is to expire.
+type dueNode struct {
 	deadline int64
 	key      Key
 	record   record
@@ -46,44 +46,44 @@ type due struct {
 
 // advance moves the group clock and lets expire what is due then (design §5). It
 // is void if the clock is not where the proposer saw it: another leader was faster.
-func (st *step) advance(c *Command) []*Event {
-	h := &st.head
+func (tx *txn) advance(c *Command) []*Event {
+	h := &tx.head
 	if c.Clock != h.clock || c.Step <= 0 {
 		return nil
 	}
 	h.clock += min(c.Step, int64(Tick))
-	most := st.store.opt.limits.expired
-	if st.old {
+	most := tx.store.opt.limits.expired
+	if tx.old {
 		most = oldExpired
 	}
-	notes := st.dueBy(h.clock, most)
+	notes := tx.dueBy(h.clock, most)
 	h.sweep = h.clock + 1
 	if len(notes) == most {
 		h.sweep = notes[len(notes)-1].deadline
 	}
-	return st.expire(notes)
+	return tx.expire(notes)
 }
 
 // expire removes the nodes in the order of the times that clients are shown, and then by path.
 // Old commands know the order of deadlines only, which the notes are in.
-func (st *step) expire(notes []due) []*Event {
+func (tx *txn) expire(notes []dueNode) []*Event {
 	if len(notes) == 0 {
 		return nil
 	}
 	for i := range notes {
-		notes[i].record, notes[i].found = st.get(notes[i].key)
+		notes[i].record, notes[i].found = tx.get(notes[i].key)
 	}
-	if !st.old {
-		slices.SortFunc(notes, func(a, b due) int {
+	if !tx.old {
+		slices.SortFunc(notes, func(a, b dueNode) int {
 			return cmp.Or(cmp.Compare(a.record.expiration, b.record.expiration), strings.Compare(a.key.path, b.key.path))
 		})
 	}
-	st.dead = make(map[string]struct{}, len(notes))
+	tx.deleted = make(map[string]struct{}, len(notes))
 	events := make([]*Event, 0, len(notes))
 	for i := range notes {
 		// A node may have gone with a directory above it a moment ago.
-		if n := &notes[i]; n.found && !st.isDead(nodePlace(n.key), n.key) {
-			events = append(events, st.remove(ActionExpire, n.key, n.record))
+		if n := &notes[i]; n.found && !tx.isDeleted(nodePlace(n.key), n.key) {
+			events = append(events, tx.remove(ActionExpire, n.key, n.record))
 		}
 	}
 	return events
@@ -92,19 +92,19 @@ func (st *step) expire(notes []due) []*Event {
 // dueBy returns the first notes of the queue that are due at clock, at most so many. It begins
 // where the last sweep ended, not at the start of the queue, where nothing is
 // but what was removed.
-func (st *step) dueBy(clock int64, most int) []due {
-	var notes []due
-	err := st.view.scan(queueStart(st.head.sweep), queueStart(clock+1), st.view.head.frontier,
+func (tx *txn) dueBy(clock int64, most int) []dueNode {
+	var notes []dueNode
+	err := tx.view.scan(queueStart(tx.head.sweep), queueStart(clock+1), tx.view.head.frontier,
 		func(place string, _ version) bool {
 			deadline, k, ok := parseQueueKey(place)
 			if !ok {
-				st.fail(errMalformed)
+				tx.fail(errMalformed)
 				return false
 			}
-			notes = append(notes, due{deadline: deadline, key: k})
+			notes = append(notes, dueNode{deadline: deadline, key: k})
 			return len(notes) < most
 		})
-	st.fail(err)
+	tx.fail(err)
 	return notes
 }
 

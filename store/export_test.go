@@ -70,7 +70,7 @@ func (s *Store) GetAt(k Key, recursive bool, index uint64) (*Event, *Error) {
 	at := min(index, v.head.frontier)
 	n, refused := s.find(&v, k, at)
 	if refused == nil && n.Dir {
-		refused = gather(n, newTree([]part{{s, v}}, k, recursive, at))
+		refused = gather(n, newTree([]source{{s, v}}, k, recursive, at))
 	} else {
 		v.release()
 	}
@@ -96,7 +96,7 @@ func gather(dir *Node, t *Tree) *Error {
 
 // Events is ReadHistory without a scope: all events with indexes from…to, at most max of them.
 func (s *Store) Events(from, to uint64, max int) ([]*Event, error) {
-	v, err := s.past(from)
+	v, err := s.viewFromEvent(from)
 	if err != nil {
 		return nil, err
 	}

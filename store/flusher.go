@@ -11,10 +11,10 @@ import (
 // it. From an eighth of it on all is written at once.
 const fullBytes = 16 << 20
 
-// committer writes what Apply left in the overlay to the disk, all that is
+// flusher writes what Apply left in the overlay to the disk, all that is
 // pending in one go, a few times a second while there is something.
 // It sleeps while there is nothing.
-type committer struct {
+type flusher struct {
 	interval time.Duration
 	full     int64         // fullBytes, or less where memory is scarce
 	pending  atomic.Int64  // bytes in the overlay
@@ -40,7 +40,7 @@ type flushed struct {
 	ledger []byte
 }
 
-func (c *committer) init(o *Options) {
+func (c *flusher) init(o *Options) {
 	c.interval, c.full = o.FlushInterval, o.part(fullBytes, 2<<20)
 	c.wake, c.urgent = make(chan struct{}, 1), make(chan struct{}, 1)
 	c.stop, c.stopped = make(chan struct{}), make(chan struct{})
@@ -57,7 +57,7 @@ func signal(c chan<- struct{}) {
 }
 
 // note says that a command was applied and the overlay has grown.
-func (c *committer) note(grown int64) {
+func (c *flusher) note(grown int64) {
 	if c.pending.Add(grown) > c.full/8 {
 		signal(c.urgent)
 	}
@@ -65,7 +65,7 @@ func (c *committer) note(grown int64) {
 }
 
 // room waits until Apply may go on, and returns the reason if it never may.
-func (c *committer) room() error {
+func (c *flusher) room() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.pending.Load() > c.full && c.err == nil {
@@ -76,7 +76,7 @@ func (c *committer) room() error {
 
 // calm waits until little is pending: a quarter of what may be, so that it is far from
 // where room would let everybody wait.
-func (c *committer) calm(ctx context.Context) error {
+func (c *flusher) calm(ctx context.Context) error {
 	if c.pending.Load() <= c.full/4 {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (c *committer) calm(ctx context.Context) error {
 }
 
 // fail notes that the store is broken, and reports whether that is news. The first reason stays.
-func (c *committer) fail(err error) (first bool) {
+func (c *flusher) fail(err error) (first bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.err != nil {
@@ -107,7 +107,7 @@ func (c *committer) fail(err error) (first bool) {
 }
 
 // finish makes everything that waits, or comes later, end with ErrClosed.
-func (c *committer) finish() {
+func (c *flusher) finish() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.err == nil {
@@ -117,7 +117,7 @@ func (c *committer) finish() {
 }
 
 // reached notes what is on the disk now.
-func (c *committer) reached(d flushed, written int64) {
+func (c *flusher) reached(d flushed, written int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.flushed = d
@@ -125,13 +125,13 @@ func (c *committer) reached(d flushed, written int64) {
 	c.moved.Broadcast()
 }
 
-func (c *committer) last() flushed {
+func (c *flusher) last() flushed {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.flushed
 }
 
-func (c *committer) reason() error {
+func (c *flusher) reason() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err
@@ -178,7 +178,7 @@ func (s *Store) writePending() {
 
 // writeGeneration makes a generation and the ledger of its end durable, and
 // drops it from the overlay. The caller holds committing.
-func (s *Store) writeGeneration(g *generation, d flushed) {
+func (s *Store) writeGeneration(g *memtable, d flushed) {
 	c := &s.commit
 	if d.head == c.last().head {
 		s.kv.drop(d.head.newest)
@@ -200,7 +200,7 @@ func (s *Store) writeGeneration(g *generation, d flushed) {
 
 // write writes the versions, and the ledger that vouches for them once they
 // are safe. With them go deletions of old history.
-func (s *Store) write(g *generation, record []byte) error {
+func (s *Store) write(g *memtable, record []byte) error {
 	trim := s.trimmable()
 	if g.bytes > 0 || len(trim) > 0 {
 		if err := s.kv.db.write(g, trim); err != nil {
@@ -251,6 +251,6 @@ func (s *Store) discard() {
 func (s *Store) ledgerLocked() ledger {
 	return ledger{
 		group: s.opt.Group, groups: s.opt.Groups,
-		head: s.kv.current(), trimmed: s.commit.trimmed, repeats: s.repeats,
+		head: s.kv.current(), trimmed: s.commit.trimmed, repeats: s.dedup,
 	}
 }

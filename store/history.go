@@ -6,9 +6,9 @@ import (
 	"fmt"
 )
 
-// trace is a record of the history: which node an event changed, and how. The
+// eventRef is a record of the history: which node an event changed, and how. The
 // node and its predecessor are versions of the tree, kept anyway (design §6).
-type trace struct {
+type eventRef struct {
 	action  Action
 	refresh bool
 	clock   int64 // the group clock at the event: TTLs are shown as they were then
@@ -21,55 +21,55 @@ type trace struct {
 
 // The flags of an encoded trace. They are part of the layout of the database.
 const (
-	traceRefresh = 1 << iota
-	traceContinues
-	traceTime // the time follows the clock
-	traceUser // the user follows
-	traceEnd
+	refRefresh = 1 << iota
+	refContinues
+	refTime // the time follows the clock
+	refUser // the user follows
+	refFlagsEnd
 )
 
-func (t *trace) encode() string {
+func (t *eventRef) encode() string {
 	var room [usualPlace]byte
 	b := binary.AppendVarint(append(room[:0], byte(t.action), 0), t.clock)
 	if t.refresh {
-		b[1] |= traceRefresh
+		b[1] |= refRefresh
 	}
 	if t.continues {
-		b[1] |= traceContinues
+		b[1] |= refContinues
 	}
 	if t.time != 0 {
-		b[1] |= traceTime
+		b[1] |= refTime
 		b = binary.AppendVarint(b, t.time)
 	}
 	if t.user != "" {
-		b[1] |= traceUser
+		b[1] |= refUser
 		b = appendText(b, t.user)
 	}
 	return string(append(b, t.key.path...))
 }
 
-func decodeTrace(s string) (trace, error) {
+func decodeEventRef(s string) (eventRef, error) {
 	in := cursor{rest: s}
 	action, flags := Action(in.byte()), in.byte()
-	t := trace{action: action, refresh: flags&traceRefresh != 0, continues: flags&traceContinues != 0, clock: in.varint()}
-	if flags&traceTime != 0 {
+	t := eventRef{action: action, refresh: flags&refRefresh != 0, continues: flags&refContinues != 0, clock: in.varint()}
+	if flags&refTime != 0 {
 		t.time = in.varint()
 	}
-	if flags&traceUser != 0 {
+	if flags&refUser != 0 {
 		t.user = in.text()
 	}
-	if flags >= traceEnd {
+	if flags >= refFlagsEnd {
 		in.fail()
 	}
 	t.key.path = in.rest
 	if in.err != nil || t.action < ActionCreate || t.action > ActionExpire || t.key.IsRoot() || !canonical(t.key.path) {
-		return trace{}, fmt.Errorf("store: read history: %w", errMalformed)
+		return eventRef{}, fmt.Errorf("store: read history: %w", errMalformed)
 	}
 	return t, nil
 }
 
-// past returns a view that may read the events from the given index on.
-func (s *Store) past(from uint64) (view, error) {
+// viewFromEvent returns a view that may read the events from the given index on.
+func (s *Store) viewFromEvent(from uint64) (view, error) {
 	low := from
 	if low > 0 {
 		low-- // what was there before the first event
@@ -103,8 +103,8 @@ func (s *Store) readEvents(v *view, from, to uint64, max int) ([]*Event, error) 
 	var events []*Event
 	var failed error
 	err := v.history(from, to, func(index uint64, value string) bool {
-		var t trace
-		if t, failed = decodeTrace(value); failed != nil {
+		var t eventRef
+		if t, failed = decodeEventRef(value); failed != nil {
 			return false
 		}
 		var e *Event
@@ -118,7 +118,7 @@ func (s *Store) readEvents(v *view, from, to uint64, max int) ([]*Event, error) 
 }
 
 // readEvent makes the event again that left the given trace.
-func (s *Store) readEvent(v *view, index uint64, t *trace) (*Event, error) {
+func (s *Store) readEvent(v *view, index uint64, t *eventRef) (*Event, error) {
 	old, existed, err := v.record(t.key, index-1)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 // somebody has looked back over. A restart costs reading the keys in the history
 // once more, which is done when it is first needed.
 type historyFilter struct {
-	turns chan struct{} // holds one for each look back at work
+	slots chan struct{} // holds one for each look back at work
 	seed  maphash.Seed  // clients must not be able to make marks collide
 	size  int           // events of a block
 
@@ -27,7 +27,7 @@ type historyFilter struct {
 
 func newHistoryFilter() *historyFilter {
 	return &historyFilter{
-		turns: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		seed:  maphash.MakeSeed(),
 		size:  256,
 	}
@@ -39,12 +39,12 @@ type block struct {
 	keys     []uint32 // marks of the keys that changed, ascending
 	dirs     []uint32 // marks of the directories whose recursive watchers saw it
 	removed  []uint32 // marks of the keys that were removed
-	anybody  bool     // nothing is known
+	matchAll bool     // nothing is known
 }
 
-// maxMarks is the depth of keys from which on an event is taken to concern
+// maxFilterDepth is the depth of keys from which on an event is taken to concern
 // anybody: the marks of a key cost memory for each of its components.
-const maxMarks = 256
+const maxFilterDepth = 256
 
 // find returns the block that index is in or, if there is none, the gap it is
 // in: what follows the block before, up to the block after or the highest number.
@@ -79,9 +79,9 @@ func (f *historyFilter) searchLocked(index uint64) int {
 	return i
 }
 
-// enter adds b unless somebody was faster, and drops what lies before the
+// insert adds b unless somebody was faster, and drops what lies before the
 // history, which begins at the given index.
-func (f *historyFilter) enter(db *database, b *block, begin uint64) {
+func (f *historyFilter) insert(db *database, b *block, begin uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.dir != db.dir { // each Restore makes another one
@@ -96,16 +96,16 @@ func (f *historyFilter) enter(db *database, b *block, begin uint64) {
 }
 
 // add marks whom an event concerns. See Scope.concern, which decides.
-func (b *block) add(seed maphash.Seed, t *trace) {
-	if t.refresh || b.anybody {
+func (b *block) add(seed maphash.Seed, t *eventRef) {
+	if t.refresh || b.matchAll {
 		return
 	}
-	if strings.Count(t.key.path, "/") > maxMarks {
-		b.anybody = true
+	if strings.Count(t.key.path, "/") > maxFilterDepth {
+		b.matchAll = true
 		return
 	}
 	hidden := strings.LastIndex(t.key.path, "/_") // not seen from there, and above
-	key := eachMark(seed, t.key, func(dir int, m uint32) {
+	key := fingerprintPath(seed, t.key, func(dir int, m uint32) {
 		if dir > hidden {
 			b.dirs = append(b.dirs, m)
 		}
@@ -124,9 +124,9 @@ func (b *block) finish() {
 	}
 }
 
-// eachMark calls each for the directories above k, the root first, with the
+// fingerprintPath calls each for the directories above k, the root first, with the
 // lengths of their paths, and returns the mark of k. Its cost grows with the length of k only.
-func eachMark(seed maphash.Seed, k Key, each func(dir int, m uint32)) uint32 {
+func fingerprintPath(seed maphash.Seed, k Key, each func(dir int, m uint32)) uint32 {
 	var h maphash.Hash
 	h.SetSeed(seed)
 	for begin := 0; begin < len(k.path); {
@@ -141,16 +141,16 @@ func eachMark(seed maphash.Seed, k Key, each func(dir int, m uint32)) uint32 {
 	return uint32(h.Sum64())
 }
 
-// scopeMarks are the marks that concern a scope.
-type scopeMarks struct {
+// scopePrints are the marks that concern a scope.
+type scopePrints struct {
 	recursive bool
 	key       uint32
 	above     []uint32 // the directories above the key, but for the root
 }
 
-func (f *historyFilter) marks(s Scope) scopeMarks {
-	m := scopeMarks{recursive: s.Recursive}
-	m.key = eachMark(f.seed, s.Key, func(dir int, mark uint32) {
+func (f *historyFilter) fingerprints(s Scope) scopePrints {
+	m := scopePrints{recursive: s.Recursive}
+	m.key = fingerprintPath(f.seed, s.Key, func(dir int, mark uint32) {
 		if dir > 0 {
 			m.above = append(m.above, mark)
 		}
@@ -158,10 +158,10 @@ func (f *historyFilter) marks(s Scope) scopeMarks {
 	return m
 }
 
-// concerns reports whether an event of the block may concern who watches the
+// mayMatch reports whether an event of the block may concern who watches the
 // scope. It is wrong in no more than one of some million cases, and only by a yes.
-func (b *block) concerns(m *scopeMarks) bool {
-	if b.anybody || has(b.keys, m.key) || m.recursive && has(b.dirs, m.key) {
+func (b *block) mayMatch(m *scopePrints) bool {
+	if b.matchAll || has(b.keys, m.key) || m.recursive && has(b.dirs, m.key) {
 		return true
 	}
 	return len(b.removed) > 0 && slices.ContainsFunc(m.above, func(dir uint32) bool { return has(b.removed, dir) })

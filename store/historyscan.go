@@ -24,7 +24,7 @@ type HistoryQuery struct {
 // is kept while something was dropped, also when no events are asked for;
 // anything else says that the history cannot be read.
 func (s *Store) ReadHistory(q HistoryQuery) (events []*Event, next uint64, err error) {
-	v, err := s.past(q.From)
+	v, err := s.viewFromEvent(q.From)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -32,35 +32,35 @@ func (s *Store) ReadHistory(q HistoryQuery) (events []*Event, next uint64, err e
 	if q.Events <= 0 {
 		return nil, q.From, nil
 	}
-	s.filter.turns <- struct{}{}
-	defer func() { <-s.filter.turns }()
-	l := s.newLookBack(&v, q)
+	s.filter.slots <- struct{}{}
+	defer func() { <-s.filter.slots }()
+	l := s.newHistoryScan(&v, q)
 	err = l.run()
 	return l.events, l.next, s.suspect(err)
 }
 
-// lookBackTraces is about how many records of the history one call looks at.
-const lookBackTraces = 4096
+// maxScannedRefs is about how many records of the history one call looks at.
+const maxScannedRefs = 4096
 
-// lookBack is one call of ReadHistory.
-type lookBack struct {
-	store  *Store
-	view   *view
-	query  HistoryQuery
-	marks  scopeMarks
-	there  presence // of a node at the scope's key, before next
-	next   uint64
-	events []*Event
-	bytes  int
-	traces int // looked at so far
+// historyScan is one call of ReadHistory.
+type historyScan struct {
+	store    *Store
+	view     *view
+	query    HistoryQuery
+	prints   scopePrints
+	presence presence // of a node at the scope's key, before next
+	next     uint64
+	events   []*Event
+	bytes    int
+	scanned  int // looked at so far
 
 	// onMatch, if set, gets the events that are wanted; none is read or collected then.
 	onMatch func(match)
 }
 
-func (s *Store) newLookBack(v *view, q HistoryQuery) *lookBack {
+func (s *Store) newHistoryScan(v *view, q HistoryQuery) *historyScan {
 	q.To = min(q.To, v.head.frontier)
-	return &lookBack{store: s, view: v, query: q, next: q.From, marks: s.filter.marks(q.Scope)}
+	return &historyScan{store: s, view: v, query: q, next: q.From, prints: s.filter.fingerprints(q.Scope)}
 }
 
 // presence is whether there is a node, as far as it is known.
@@ -72,32 +72,32 @@ const (
 	absent
 )
 
-func (l *lookBack) run() error {
-	for l.next <= l.query.To && !l.full() && l.traces < lookBackTraces {
+func (l *historyScan) run() error {
+	for l.next <= l.query.To && !l.full() && l.scanned < maxScannedRefs {
 		b, err := l.block()
 		if err != nil {
 			return err
 		}
-		if l.query.Scope.Hidden || b.concerns(&l.marks) { // hidden nodes leave no marks on directories
+		if l.query.Scope.Hidden || b.mayMatch(&l.prints) { // hidden nodes leave no marks on directories
 			if err := l.read(min(b.to, l.query.To)); err != nil {
 				return err
 			}
 			continue
 		}
 		l.next = b.to + 1
-		l.there = unknown
+		l.presence = unknown
 	}
 	l.next = min(l.next, max(l.query.From, l.query.To+1))
 	return nil
 }
 
-func (l *lookBack) full() bool {
+func (l *historyScan) full() bool {
 	return len(l.events) >= l.query.Events || len(l.events) > 0 && l.bytes >= l.query.Bytes
 }
 
 // block returns the block that next is in. The newest events are in none until
 // there are enough of them.
-func (l *lookBack) block() (*block, error) {
+func (l *historyScan) block() (*block, error) {
 	f, frontier := l.store.filter, l.view.head.frontier
 	b, gap := f.find(l.view.db, l.next)
 	if b != nil {
@@ -107,14 +107,14 @@ func (l *lookBack) block() (*block, error) {
 	width := uint64(f.size * l.store.opt.Groups)
 	b = &block{from: max(gap.from, l.next-l.next%width), to: min(gap.to, frontier)}
 	if b.to == frontier && frontier-b.from < width-1 {
-		b.anybody = true
+		b.matchAll = true
 		return b, nil
 	}
 	n := 0
 	var failed error
 	err := l.view.history(b.from, b.to, func(index uint64, value string) bool {
-		var t trace
-		if t, failed = decodeTrace(value); failed != nil {
+		var t eventRef
+		if t, failed = decodeEventRef(value); failed != nil {
 			return false
 		}
 		b.add(f.seed, &t)
@@ -123,26 +123,26 @@ func (l *lookBack) block() (*block, error) {
 		}
 		return n < f.size
 	})
-	l.traces += n
+	l.scanned += n
 	if err = errors.Join(err, failed); err != nil {
 		return nil, err
 	}
 	b.finish()
 	if n == f.size || b.to == gap.to {
-		f.enter(l.view.db, b, l.view.head.begin())
+		f.insert(l.view.db, b, l.view.head.begin())
 	}
 	return b, nil
 }
 
 // read looks at the events up to the given one, until there are enough.
-func (l *lookBack) read(to uint64) error {
+func (l *historyScan) read(to uint64) error {
 	var failed error
 	stopped := false
 	err := l.view.history(l.next, to, func(index uint64, value string) bool {
-		l.traces++
+		l.scanned++
 		l.next = index + 1
 		var fits bool
-		if fits, failed = l.look(index, value); !fits {
+		if fits, failed = l.visit(index, value); !fits {
 			l.next = index
 		}
 		stopped = failed != nil || !fits || l.full()
@@ -154,10 +154,10 @@ func (l *lookBack) read(to uint64) error {
 	return errors.Join(err, failed)
 }
 
-// look takes the event with the given index if it is wanted. Nothing of the
+// visit takes the event with the given index if it is wanted. Nothing of the
 // tree is read for others. It reports false if there is no room for the event.
-func (l *lookBack) look(index uint64, value string) (fits bool, err error) {
-	t, err := decodeTrace(value)
+func (l *historyScan) visit(index uint64, value string) (fits bool, err error) {
+	t, err := decodeEventRef(value)
 	if err != nil {
 		return false, err
 	}
@@ -182,27 +182,27 @@ func (l *lookBack) look(index uint64, value string) (fits bool, err error) {
 // wants reports whether the scope includes the event. The tree is asked only when a
 // directory above its key was removed, and not again before something can have
 // been made there.
-func (l *lookBack) wants(t *trace, index uint64) (bool, error) {
+func (l *historyScan) wants(t *eventRef, index uint64) (bool, error) {
 	scope := l.query.Scope
-	c := scope.concern(t.key, t.action, t.refresh)
-	if c != concernedIfThere {
+	c := scope.relevance(t.key, t.action, t.refresh)
+	if c != relevantIfExisted {
 		if t.key == scope.Key && t.action.Removes() {
-			l.there = absent
+			l.presence = absent
 		} else if scope.Key.Contains(t.key) {
-			l.there = present
+			l.presence = present
 		}
-		return c == concerned, nil
+		return c == relevant, nil
 	}
-	if l.there == unknown {
+	if l.presence == unknown {
 		_, found, err := l.view.record(scope.Key, index-1)
 		if err != nil {
 			return false, err
 		}
 		if found {
-			l.there = present
+			l.presence = present
 		}
 	}
-	was := l.there
-	l.there = absent
+	was := l.presence
+	l.presence = absent
 	return was == present, nil
 }

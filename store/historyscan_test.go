@@ -51,17 +51,17 @@ func TestQuietKeysSkipTheHistory(t *testing.T) {
 // lookBackOver reads the whole history for a scope, and returns how many events
 // it found and how many it has looked at.
 func lookBackOver(s *Store, scope Scope, last uint64) (found, traces int, err error) {
-	v, err := s.past(0)
+	v, err := s.viewFromEvent(0)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer v.release()
 	for q := (HistoryQuery{To: last, Scope: scope, Events: 10, Bytes: 1 << 20}); q.From <= last; {
-		l := s.newLookBack(&v, q)
+		l := s.newHistoryScan(&v, q)
 		if err := l.run(); err != nil {
 			return 0, 0, err
 		}
-		found, traces, q.From = found+len(l.events), traces+l.traces, l.next
+		found, traces, q.From = found+len(l.events), traces+l.scanned, l.next
 	}
 	return found, traces, nil
 }

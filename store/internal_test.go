@@ -408,7 +408,7 @@ func FuzzSnapshot(f *testing.F) {
 
 // FuzzLedger checks that no bytes make the decoder of the ledger panic.
 func FuzzLedger(f *testing.F) {
-	l := ledger{groups: 4, head: head{raftIndex: 7, frontier: 9, dropped: true}, repeats: repeats{}}
+	l := ledger{groups: 4, head: head{raftIndex: 7, frontier: 9, dropped: true}, repeats: dedup{}}
 	c := Command{Origin: 3, Boot: 4, Seq: 5, Settled: 2}
 	l.repeats.find(&c)
 	l.repeats.record(&c, 8)

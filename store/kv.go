@@ -31,9 +31,9 @@ type head struct {
 	count          int
 	dropped        bool // there were older events
 
-	// ahead is how far the wall clocks of members are ahead of the group clock, as
+	// wallOffset is how far the wall clocks of members are ahead of the group clock, as
 	// far as deadlines depend on it. See head.within.
-	ahead int64
+	wallOffset int64
 
 	removals *removals // what hides nodes that are still stored
 
@@ -64,9 +64,9 @@ func (h *head) begin() uint64 {
 type kv struct {
 	mu       sync.RWMutex
 	head     head
-	active   *generation
-	flushing *generation // being written to disk; nil when nothing is
-	recent   recent
+	active   *memtable
+	flushing *memtable // being written to disk; nil when nothing is
+	cache    nodeCache
 	flushed  uint64 // the last event that is not in the overlay
 	drops    uint64 // generations dropped
 	db       *database
@@ -101,10 +101,10 @@ func (s *kv) publish(staged []mutation, h head) int64 {
 
 // rotate makes the active generation the one that is written to disk.
 // No other is being written, and no Apply is going on.
-func (s *kv) rotate() *generation {
+func (s *kv) rotate() *memtable {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.flushing, s.active = s.active, newGeneration()
+	s.flushing, s.active = s.active, newMemtable()
 	return s.flushing
 }
 
@@ -140,7 +140,7 @@ func (s *kv) remember(chains []*chain) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range chains {
-		s.recent.put(c.place, c.versions[len(c.versions)-1])
+		s.cache.put(c.place, c.versions[len(c.versions)-1])
 	}
 }
 
@@ -151,7 +151,7 @@ func (s *kv) replace(db *database, h head) *database {
 	defer s.mu.Unlock()
 	old := s.db
 	s.db, s.head = db, h
-	s.active, s.flushing, s.recent, s.flushed = newGeneration(), nil, newRecent(s.recent.bytes), h.newest
+	s.active, s.flushing, s.cache, s.flushed = newMemtable(), nil, newNodeCache(s.cache.bytes), h.newest
 	s.drops++
 	return old
 }
@@ -222,7 +222,7 @@ func (v *view) release() { v.db.release(v.low) }
 // get returns what place held at the given index, and nothing if a removal hides that.
 func (v *view) get(place []byte, at uint64) (value string, index uint64, found bool, err error) {
 	value, index, found, err = v.getStored(place, at)
-	if r := v.head.removals; found && r != nil && index < r.newest() && r.hide(string(place), index, at) {
+	if r := v.head.removals; found && r != nil && index < r.newest() && r.hides(string(place), index, at) {
 		return "", 0, false, err
 	}
 	return value, index, found, err
@@ -239,7 +239,7 @@ func (v *view) getStored(place []byte, at uint64) (value string, index uint64, f
 		err = v.db.heard.compactions.complete()
 	}
 	if found && err == nil && place[0] == spaceNode && now.frontier == at {
-		v.kv.learn(place, version{index: index, value: value}, v.db, now.drops)
+		v.kv.fillCache(place, version{index: index, value: value}, v.db, now.drops)
 	}
 	return value, index, found, err
 }
@@ -276,7 +276,7 @@ func (v *view) known(place []byte, at uint64) (_ version, known bool, now moment
 	if v.kv.db != v.db {
 		return version{}, false, moment{flushed: math.MaxUint64}
 	}
-	for _, g := range []*generation{v.kv.active, v.kv.flushing} {
+	for _, g := range []*memtable{v.kv.active, v.kv.flushing} {
 		if g == nil {
 			continue
 		}
@@ -286,22 +286,22 @@ func (v *view) known(place []byte, at uint64) (_ version, known bool, now moment
 			}
 		}
 	}
-	if p, ok := v.kv.recent.get(place); ok && p.index <= at {
+	if p, ok := v.kv.cache.get(place); ok && p.index <= at {
 		return p, true, moment{}
 	}
 	return version{}, false, moment{frontier: v.kv.head.frontier, flushed: v.kv.flushed, drops: v.kv.drops}
 }
 
-// learn enters what was read of a place, the newest version at a moment with
+// fillCache enters what was read of a place, the newest version at a moment with
 // that many drops, if it certainly still is: what came since is in the overlay.
-func (s *kv) learn(place []byte, v version, db *database, drops uint64) {
+func (s *kv) fillCache(place []byte, v version, db *database, drops uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db != db || s.drops != drops || s.active.chains[string(place)] != nil ||
 		s.flushing != nil && s.flushing.chains[string(place)] != nil {
 		return
 	}
-	s.recent.put(string(place), v)
+	s.cache.put(string(place), v)
 }
 
 // failed returns a channel that is closed when the database fails that is used now.

@@ -13,9 +13,9 @@ const (
 	// Beyond that they are dropped and read again.
 	treePages = 4
 
-	// lookedBytes ends a page that holds little of what was looked at: large
+	// maxScannedBytes ends a page that holds little of what was looked at: large
 	// values or hidden nodes.
-	lookedBytes = 1 << 20
+	maxScannedBytes = 1 << 20
 
 	// childOverhead is what a child takes in a page beside its texts.
 	childOverhead = 64
@@ -33,12 +33,12 @@ type Tree struct {
 	selection Selection
 	work      int
 	at        uint64
-	parts     []part
+	sources   []source
 	page      int     // treePage, but in tests
 	open      []level // the directories that are being read, the innermost last
 	held      int     // bytes of what their pages still have
 	entry     Entry   // the last one returned
-	from      *part   // where it was read
+	from      *source // where it was read
 }
 
 // Entry is a node of a Tree.
@@ -55,8 +55,8 @@ type Entry struct {
 	Skipped bool
 }
 
-// part is what one store has of a tree.
-type part struct {
+// source is what one store has of a tree.
+type source struct {
 	store *Store
 	view  view
 }
@@ -64,13 +64,13 @@ type part struct {
 // level is a directory that is being read. Only the root may have a row in more
 // than one store.
 type level struct {
-	dir  Key
-	rows []row
+	dir     Key
+	cursors []childCursor
 }
 
-// row is the children that a directory has in one store, in order of their names.
-type row struct {
-	part   *part
+// childCursor is the children that a directory has in one store, in order of their names.
+type childCursor struct {
+	source *source
 	prefix int    // length of what all their places begin with
 	next   string // the place to read on from
 	end    string // the first place after them
@@ -88,27 +88,27 @@ type child struct {
 func (c *child) size() int { return len(c.place) + len(c.value) + childOverhead }
 
 // newTree returns the tree below dir. The tree releases the views.
-func newTree(parts []part, dir Key, recursive bool, at uint64) *Tree {
-	t := &Tree{recursive: recursive, at: at, parts: parts, page: treePage}
-	rows := make([]row, 0, len(parts))
+func newTree(parts []source, dir Key, recursive bool, at uint64) *Tree {
+	t := &Tree{recursive: recursive, at: at, sources: parts, page: treePage}
+	rows := make([]childCursor, 0, len(parts))
 	for i := range parts {
-		rows = append(rows, newRow(&parts[i], dir))
+		rows = append(rows, newChildCursor(&parts[i], dir))
 	}
-	t.open = append(t.open, level{dir: dir, rows: rows})
+	t.open = append(t.open, level{dir: dir, cursors: rows})
 	return t
 }
 
-func newRow(p *part, dir Key) row {
+func newChildCursor(p *source, dir Key) childCursor {
 	prefix := childrenPrefix(dir)
-	return row{part: p, prefix: len(prefix), next: prefix, end: after(prefix), more: true}
+	return childCursor{source: p, prefix: len(prefix), next: prefix, end: after(prefix), more: true}
 }
 
 // Close lets go of the tree.
 func (t *Tree) Close() {
-	for i := range t.parts {
-		t.parts[i].view.release()
+	for i := range t.sources {
+		t.sources[i].view.release()
 	}
-	t.parts, t.open = nil, nil
+	t.sources, t.open = nil, nil
 }
 
 // Next returns the next node, a directory before what is in it, or nil at the
@@ -125,13 +125,13 @@ func (t *Tree) Next() (*Entry, error) {
 			continue
 		}
 		if err := t.take(dir, r); err != nil {
-			return nil, r.part.store.unreadable(err)
+			return nil, r.source.store.unreadable(err)
 		}
 		if t.descends() && t.entry.Node.Dir {
 			if t.held > treePages*t.page {
 				t.drop(dir)
 			}
-			t.open = append(t.open, level{dir: t.entry.Node.Key, rows: []row{newRow(r.part, t.entry.Node.Key)}})
+			t.open = append(t.open, level{dir: t.entry.Node.Key, cursors: []childCursor{newChildCursor(r.source, t.entry.Node.Key)}})
 		}
 		return &t.entry, nil
 	}
@@ -173,13 +173,13 @@ func (t *Tree) ReadAll() ([]*Node, error) {
 }
 
 // lowest returns the row with the next child of a directory, nil after the last one.
-func (t *Tree) lowest(dir *level) (*row, error) {
-	var first *row
-	for i := range dir.rows {
-		r := &dir.rows[i]
+func (t *Tree) lowest(dir *level) (*childCursor, error) {
+	var first *childCursor
+	for i := range dir.cursors {
+		r := &dir.cursors[i]
 		for r.taken == len(r.page) && r.more {
-			if err := t.fill(r, t.page/len(dir.rows)); err != nil {
-				return nil, r.part.store.unreadable(err)
+			if err := t.fill(r, t.page/len(dir.cursors)); err != nil {
+				return nil, r.source.store.unreadable(err)
 			}
 		}
 		if r.taken < len(r.page) && (first == nil || r.page[r.taken].place < first.page[first.taken].place) {
@@ -190,15 +190,15 @@ func (t *Tree) lowest(dir *level) (*row, error) {
 }
 
 // fill reads the next page of a row, of about so many bytes.
-func (t *Tree) fill(r *row, size int) error {
-	if err := r.part.store.interrupted(nil)(); err != nil {
+func (t *Tree) fill(r *childCursor, size int) error {
+	if err := r.source.store.interrupted(nil)(); err != nil {
 		return err
 	}
 	r.page, r.taken, r.more = r.page[:0], 0, false
 	var held, looked int
 	var failed error
-	since := r.part.view.head.removals.since(parentOf(r.next), t.at)
-	err := r.part.view.scanSince(r.next, r.end, t.at, since, func(place string, v version) bool {
+	since := r.source.view.head.removals.since(parentOf(r.next), t.at)
+	err := r.source.view.scanSince(r.next, r.end, t.at, since, func(place string, v version) bool {
 		looked += len(place) + len(v.value) + keyWork
 		listed := !v.gone && (place[r.prefix] != '_' || t.selection.Hidden)
 		if listed {
@@ -209,7 +209,7 @@ func (t *Tree) fill(r *row, size int) error {
 			r.page = append(r.page, c)
 			held += c.size()
 		}
-		if r.more = held >= size || looked >= lookedBytes; r.more {
+		if r.more = held >= size || looked >= maxScannedBytes; r.more {
 			r.next = place + "\x00"
 		}
 		if r.more && !listed && t.selection.Progress {
@@ -244,7 +244,7 @@ func (c *child) cut(limit int) error {
 }
 
 // take makes the next child of a row the entry.
-func (t *Tree) take(dir *level, r *row) error {
+func (t *Tree) take(dir *level, r *childCursor) error {
 	c := r.page[r.taken]
 	r.page[r.taken] = child{}
 	r.taken++
@@ -257,9 +257,9 @@ func (t *Tree) take(dir *level, r *row) error {
 	if err != nil {
 		return fmt.Errorf("store: read node: %w", err)
 	}
-	t.from = r.part
+	t.from = r.source
 	t.entry = Entry{
-		Node:  *found.node(dir.dir.Child(c.place[r.prefix:]), r.part.view.head.clock),
+		Node:  *found.node(dir.dir.Child(c.place[r.prefix:]), r.source.view.head.clock),
 		Level: len(t.open), Large: c.large,
 	}
 	return nil
@@ -267,8 +267,8 @@ func (t *Tree) take(dir *level, r *row) error {
 
 // drop forgets what the pages of a directory still have, to be read again.
 func (t *Tree) drop(dir *level) {
-	for i := range dir.rows {
-		r := &dir.rows[i]
+	for i := range dir.cursors {
+		r := &dir.cursors[i]
 		if r.taken == len(r.page) {
 			continue
 		}

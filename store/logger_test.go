@@ -22,7 +22,7 @@ func TestFailureKeptByBadger(t *testing.T) {
 		t.Errorf("a remark was taken for a failure: %v", err)
 	}
 	l.Errorf("Error while curlf sync: %v\n", error(unix.EIO))
-	if err := s.write(newGeneration(), nil); !errors.Is(err, unix.EIO) {
+	if err := s.write(newMemtable(), nil); !errors.Is(err, unix.EIO) {
 		t.Errorf("the ledger was written: %v", err)
 	}
 	select {

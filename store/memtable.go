@@ -38,10 +38,10 @@ func (c *chain) at(index uint64) (version, bool) {
 	return version{}, false
 }
 
-// generation is the versions that came between two commits. It grows while it
+// memtable is the versions that came between two commits. It grows while it
 // is the active one; then it is being written to disk and does not change any
 // more; and when it is safe there it is dropped as a whole.
-type generation struct {
+type memtable struct {
 	chains map[string]*chain
 	order  *btree.BTreeG[*chain] // the same chains by place
 	past   []past                // the events, in order; only appended to
@@ -49,8 +49,8 @@ type generation struct {
 	bytes  int64
 }
 
-func newGeneration() *generation {
-	return &generation{
+func newMemtable() *memtable {
+	return &memtable{
 		chains: make(map[string]*chain),
 		order: btree.NewBTreeGOptions(func(a, b *chain) bool { return a.place < b.place },
 			btree.Options{NoLocks: true}),
@@ -66,7 +66,7 @@ const (
 
 // add appends a version to a place and returns how much bigger the generation is now.
 // Indexes of one place only go up. What happened comes after the versions it made.
-func (g *generation) add(m mutation) int64 {
+func (g *memtable) add(m mutation) int64 {
 	grown := g.bytes
 	g.size += len(m.place) + len(m.value)
 	g.bytes += int64(len(m.value)) + versionOverhead
@@ -90,7 +90,7 @@ func (g *generation) add(m mutation) int64 {
 }
 
 // since returns the events from the given index on.
-func (g *generation) since(index uint64) []past {
+func (g *memtable) since(index uint64) []past {
 	i, _ := slices.BinarySearchFunc(g.past, index, func(p past, index uint64) int { return cmp.Compare(p.index, index) })
 	return g.past[i:]
 }
@@ -98,7 +98,7 @@ func (g *generation) since(index uint64) []past {
 // collect appends to out, in order, what the places in [from, to) held at
 // index, emptied places included, at most limit of them. more says that the
 // limit was hit; the last place in out is then the last one looked at.
-func (g *generation) collect(from, to string, index uint64, limit int, out []mutation) (_ []mutation, more bool) {
+func (g *memtable) collect(from, to string, index uint64, limit int, out []mutation) (_ []mutation, more bool) {
 	if len(g.chains) == 0 {
 		return out, false
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// recent remembers the newest versions of places that were read or written
+// nodeCache remembers the newest versions of places that were read or written
 // lately, so that they need not be looked up in Badger: a PUT reads the node it
 // replaces, and what is written is soon read. It is guarded by kv.mu.
 //
@@ -25,7 +25,7 @@ import (
 //
 // A look-up in Badger takes 20 µs of CPU, one in here less than 1. So a GET among
 // a million keys costs what it costs among a thousand (docs/performance.md).
-type recent struct {
+type nodeCache struct {
 	bytes  int64             // that the slabs may have
 	slabs  [][]byte          // of slabBytes each, made when they are needed
 	filled int               // the one that is being filled
@@ -39,13 +39,13 @@ const (
 	rememberedBytes = slabBytes / 2
 )
 
-// newRecent returns one that keeps about so many bytes, but two slabs at least.
-func newRecent(bytes int64) recent {
+// newNodeCache returns one that keeps about so many bytes, but two slabs at least.
+func newNodeCache(bytes int64) nodeCache {
 	bytes = min(max(bytes, 2*slabBytes), math.MaxUint32)
-	return recent{bytes: bytes, places: make(map[uint32]uint32)}
+	return nodeCache{bytes: bytes, places: make(map[uint32]uint32)}
 }
 
-func (r *recent) get(place []byte) (version, bool) {
+func (r *nodeCache) get(place []byte) (version, bool) {
 	wanted := unsafe.String(unsafe.SliceData(place), len(place))
 	at, ok := r.places[placeHash(wanted)]
 	if !ok {
@@ -60,7 +60,7 @@ func (r *recent) get(place []byte) (version, bool) {
 }
 
 // put enters the newest version of a place.
-func (r *recent) put(place string, v version) {
+func (r *nodeCache) put(place string, v version) {
 	hash := placeHash(place)
 	size := len(place) + len(v.value) + rememberedHead
 	if size > rememberedBytes {
@@ -73,7 +73,7 @@ func (r *recent) put(place string, v version) {
 }
 
 // room returns a slab that takes in so many bytes more.
-func (r *recent) room(size int) *[]byte {
+func (r *nodeCache) room(size int) *[]byte {
 	if len(r.slabs) > 0 && len(r.slabs[r.filled])+size > slabBytes {
 		if r.filled++; int64(r.filled) == r.bytes/slabBytes {
 			r.filled = 0
@@ -90,7 +90,7 @@ func (r *recent) room(size int) *[]byte {
 }
 
 // forget empties a slab.
-func (r *recent) forget(slab int) {
+func (r *nodeCache) forget(slab int) {
 	content := r.slabs[slab]
 	for at := 0; at < len(content); {
 		has, _ := readRemembered(content[at:])

@@ -64,7 +64,7 @@ func packLength(versions []version, ends []uint64) int {
 
 // endsPack tells whether no newer version is in a pack with this one. See past.endsStretch.
 func (v *version) endsPack() bool {
-	return lot(v.index, stretchBits) < uint64(len(v.value)+packOverhead)
+	return indexHash(v.index, stretchBits) < uint64(len(v.value)+packOverhead)
 }
 
 // packOverhead is about what a version takes up in a pack beside its value.

@@ -52,7 +52,7 @@ func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error
 	}
 	r.Event = &Event{Action: ActionGet, Node: n, Index: at}
 	if n.Dir {
-		r.Tree = newTree([]part{{s, *v}}, k, recursive, at)
+		r.Tree = newTree([]source{{s, *v}}, k, recursive, at)
 	} else {
 		v.release()
 	}
@@ -63,7 +63,7 @@ func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error
 // right after index, which none of them is behind. TTLs are those of now. The error has
 // code 401 if that tree is no longer kept.
 func ReadRoot(stores []*Store, recursive bool, index uint64) (Reading, *Error) {
-	var parts []part
+	var parts []source
 	for _, s := range stores {
 		v, err := s.kv.since(index)
 		if err != nil {
@@ -72,7 +72,7 @@ func ReadRoot(stores []*Store, recursive bool, index uint64) (Reading, *Error) {
 			}
 			return Reading{}, s.unreadable(err)
 		}
-		parts = append(parts, part{s, v})
+		parts = append(parts, source{s, v})
 	}
 	return Reading{
 		Event: &Event{Action: ActionGet, Node: &Node{Dir: true}, Index: index},

@@ -93,7 +93,7 @@ func TestRecentDoesNotLearnLate(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			s.kv.recent = newRecent(0) // as if many other places had come since
+			s.kv.cache = newNodeCache(0) // as if many other places had come since
 		}
 		commit()
 
@@ -117,7 +117,7 @@ func TestRecentDoesNotLearnLate(t *testing.T) {
 		}
 		mustApply(t, s, command)
 		commit()
-		s.kv.learn(place, version{index: index, value: value}, v.db, now.drops)
+		s.kv.fillCache(place, version{index: index, value: value}, v.db, now.drops)
 
 		e, _, refused := s.Get(k, false)
 		if removed && refused == nil || !removed && (refused != nil || e.Node.Value != "new") {
@@ -130,7 +130,7 @@ func TestRecentDoesNotLearnLate(t *testing.T) {
 // put in lately comes out.
 func TestRecentForgetsTheOldest(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	r, newest, order := newRecent(3*slabBytes), map[string]version{}, []string{}
+	r, newest, order := newNodeCache(3*slabBytes), map[string]version{}, []string{}
 	for i := range uint64(20_000) {
 		place := nodePlace(ParseKey(fmt.Sprintf("/d%d/k%d", random.IntN(9), random.IntN(3000))))
 		v := version{index: i + 1, value: strings.Repeat("v", random.IntN(300))}
@@ -165,7 +165,7 @@ func TestRecentForgetsTheOldest(t *testing.T) {
 // among so many.
 func TestRecentTellsPlacesApart(t *testing.T) {
 	const places = 300_000
-	r := newRecent(DefaultCacheBytes)
+	r := newNodeCache(DefaultCacheBytes)
 	place := func(i int) string { return nodePlace(ParseKey(fmt.Sprintf("/k%d", i))) }
 	for i := range places {
 		r.put(place(i), version{index: uint64(i + 1)})

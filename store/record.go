@@ -77,14 +77,14 @@ func (r *record) node(k Key, clock int64) *Node {
 }
 
 // setTTL gives the record the TTL that the command asks for, or none.
-func (st *step) setTTL(r *record, c *Command) {
+func (tx *txn) setTTL(r *record, c *Command) {
 	r.hasTTL, r.deadline, r.expiration = c.HasTTL, 0, 0
 	if !c.HasTTL {
 		return
 	}
-	r.deadline, r.expiration = deadline(st.head.clock, c.TTL), c.Expiration
-	if !st.old {
-		r.deadline += min(st.head.within(c), math.MaxInt64-r.deadline)
+	r.deadline, r.expiration = deadline(tx.head.clock, c.TTL), c.Expiration
+	if !tx.old {
+		r.deadline += min(tx.head.deadlineOffset(c), math.MaxInt64-r.deadline)
 	}
 }
 

@@ -94,8 +94,8 @@ func (r *removals) since(parent string, at uint64) uint64 {
 	return 0
 }
 
-// hide reports whether what a place got at index is hidden at the index at.
-func (r *removals) hide(place string, index, at uint64) bool {
+// hides reports whether what a place got at index is hidden at the index at.
+func (r *removals) hides(place string, index, at uint64) bool {
 	return index < r.newest() && index < r.since(parentOf(place), at)
 }
 
@@ -118,8 +118,8 @@ func parentOf(place string) string {
 // parentLength returns how long the path of the parent is that a place of the node space names.
 func parentLength(place string) int { return int(binary.BigEndian.Uint32([]byte(place[1:5]))) }
 
-// below returns where the nodes below dir are whose parents' paths have the given length.
-func below(dir Key, length int) (from, to string) {
+// descendantRange returns where the nodes below dir are whose parents' paths have the given length.
+func descendantRange(dir Key, length int) (from, to string) {
 	b := make([]byte, 0, 6+len(dir.path))
 	b = append(b, spaceNode)
 	b = binary.BigEndian.AppendUint32(b, uint32(length))
@@ -130,48 +130,48 @@ func below(dir Key, length int) (from, to string) {
 	return string(b), after(string(b))
 }
 
-// taken is a node that is removed with a directory above it.
-type taken struct {
+// descendant is a node that is removed with a directory above it.
+type descendant struct {
 	key Key
 	record
 }
 
 // removeBelow removes everything below the directory dir, at once or by hiding it, and
 // returns what tells whether a node was among it.
-func (st *step) removeBelow(dir Key, index uint64) func(Key) bool {
-	nodes, all := st.listBelow(dir)
+func (tx *txn) removeBelow(dir Key, index uint64) func(Key) bool {
+	nodes, all := tx.listBelow(dir)
 	if !all {
-		from, _ := below(dir, len(dir.path))
-		st.head.removals = st.head.removals.with(removal{dir: dir, index: index, next: from})
-		if st.dead != nil {
-			st.gone = append(st.gone, dir)
+		from, _ := descendantRange(dir, len(dir.path))
+		tx.head.removals = tx.head.removals.with(removal{dir: dir, index: index, next: from})
+		if tx.deleted != nil {
+			tx.hiddenDirs = append(tx.hiddenDirs, dir)
 		}
-		return st.store.removedAt(index)
+		return tx.store.removedAt(index)
 	}
 	paths := make([]string, len(nodes))
 	for i := range nodes {
-		st.take(nodes[i].key, &nodes[i].record, index)
+		tx.deleteNode(nodes[i].key, &nodes[i].record, index)
 		paths[i] = nodes[i].key.path
 	}
 	slices.Sort(paths)
-	return among(paths)
+	return containsPath(paths)
 }
 
 // listBelow lists what is below dir, in order of places. all is false if that is more than is removed at once.
-func (st *step) listBelow(dir Key) (nodes []taken, all bool) {
-	most := st.store.opt.limits
+func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
+	most := tx.store.opt.limits
 	size := 0
 	for lengths := []int{len(dir.path)}; len(lengths) > 0; lengths = lengths[1:] {
-		from, to := below(dir, lengths[0])
+		from, to := descendantRange(dir, lengths[0])
 		all = true
-		st.scanBelow(dir, from, to, func(place string, v version) bool {
+		tx.scanBelow(dir, from, to, func(place string, v version) bool {
 			k, ok := parseNodePlace(place)
 			r, err := decodeRecord(v.value, v.index)
 			if !ok || err != nil {
-				st.fail(errMalformed)
+				tx.fail(errMalformed)
 				return false
 			}
-			if st.isDead(place, k) {
+			if tx.isDeleted(place, k) {
 				return true
 			}
 			if size += len(v.value); len(nodes) == most.removed || size > removedBytes {
@@ -179,28 +179,28 @@ func (st *step) listBelow(dir Key) (nodes []taken, all bool) {
 				return false
 			}
 			r.value = ""
-			nodes = append(nodes, taken{k, r})
+			nodes = append(nodes, descendant{k, r})
 			if i, found := slices.BinarySearch(lengths, len(k.path)); r.dir && !found {
 				lengths = slices.Insert(lengths, i, len(k.path))
 			}
 			return true
 		})
-		if !all || st.err != nil {
+		if !all || tx.err != nil {
 			return nil, false
 		}
 	}
 	return nodes, true
 }
 
-// isDead reports whether a node has gone earlier in this step.
-func (st *step) isDead(place string, k Key) bool {
-	if st.dead == nil {
+// isDeleted reports whether a node has gone earlier in this step.
+func (tx *txn) isDeleted(place string, k Key) bool {
+	if tx.deleted == nil {
 		return false
 	}
-	if _, dead := st.dead[place]; dead {
+	if _, dead := tx.deleted[place]; dead {
 		return true
 	}
-	return slices.ContainsFunc(st.gone, func(dir Key) bool { return dir.Contains(k) })
+	return slices.ContainsFunc(tx.hiddenDirs, func(dir Key) bool { return dir.Contains(k) })
 }
 
 // appendTo appends the removals as the ledger keeps them.

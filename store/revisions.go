@@ -35,7 +35,7 @@ const (
 // match is an event of the history whose nodes are not read yet.
 type match struct {
 	index uint64
-	trace trace
+	ref   eventRef
 }
 
 // Revisions returns the kept events that a watcher of the key was shown, newest
@@ -58,12 +58,12 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 			page.Next = matches[i-1].index
 			break
 		}
-		e, err := s.readEvent(&v, m.index, &m.trace)
+		e, err := s.readEvent(&v, m.index, &m.ref)
 		if err != nil {
 			return RevisionPage{}, s.suspect(err)
 		}
 		size += e.size()
-		page.Revisions = append(page.Revisions, Revision{Event: e, Time: m.trace.time, User: m.trace.user})
+		page.Revisions = append(page.Revisions, Revision{Event: e, Time: m.ref.time, User: m.ref.user})
 	}
 	return page, nil
 }
@@ -98,20 +98,20 @@ func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match,
 
 // lastMatches returns the last q.Events events that the query includes, ascending.
 func (s *Store) lastMatches(v *view, q HistoryQuery) (found []match, err error) {
-	l := s.newLookBack(v, q)
+	l := s.newHistoryScan(v, q)
 	l.onMatch = func(m match) {
-		if m.trace.key == q.Scope.Key { // so that a long key is in memory once
-			m.trace.key, m.trace.user = q.Scope.Key, strings.Clone(m.trace.user)
+		if m.ref.key == q.Scope.Key { // so that a long key is in memory once
+			m.ref.key, m.ref.user = q.Scope.Key, strings.Clone(m.ref.user)
 		}
 		if found = append(found, m); len(found) > q.Events {
 			found = found[1:]
 		}
 	}
 	for l.next <= q.To && err == nil {
-		l.traces = 0
-		s.filter.turns <- struct{}{}
+		l.scanned = 0
+		s.filter.slots <- struct{}{}
 		err = l.run()
-		<-s.filter.turns
+		<-s.filter.slots
 	}
 	return found, err
 }

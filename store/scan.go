@@ -23,7 +23,7 @@ func (v *view) scanSince(from, to string, at, since uint64, each func(place stri
 		return v.scanStored(from, to, at, since, each)
 	}
 	return v.scanStored(from, to, at, since, func(place string, p version) bool {
-		return p.index < since || r.hide(place, p.index, at) || each(place, p)
+		return p.index < since || r.hides(place, p.index, at) || each(place, p)
 	})
 }
 

@@ -14,40 +14,40 @@ type Scope struct {
 // statement of etcd's rules, for live events and for the history alike, so that
 // a watcher cannot tell where an event came from.
 func (s Scope) Includes(e *Event) bool {
-	switch s.concern(e.Node.Key, e.Action, e.Refresh) {
-	case concerned:
+	switch s.relevance(e.Node.Key, e.Action, e.Refresh) {
+	case relevant:
 		return true
-	case concernedIfThere:
+	case relevantIfExisted:
 		return e.Removed(s.Key)
 	default:
 		return false
 	}
 }
 
-// concern is what a change means for who watches a scope.
-type concern uint8
+// relevance is what a change means for who watches a scope.
+type relevance uint8
 
 const (
-	unconcerned      concern = iota
-	concerned                // it is shown
-	concernedIfThere         // it is shown if it took away a node at the scope's key
+	irrelevant        relevance = iota
+	relevant                    // it is shown
+	relevantIfExisted           // it is shown if it took away a node at the scope's key
 )
 
-// concern tells from the key that changed, and how, without a look at any node.
-func (s Scope) concern(changed Key, a Action, refresh bool) concern {
+// relevance tells from the key that changed, and how, without a look at any node.
+func (s Scope) relevance(changed Key, a Action, refresh bool) relevance {
 	switch {
 	case refresh:
-		return unconcerned
+		return irrelevant
 	case changed == s.Key:
-		return concerned
+		return relevant
 	case s.Key.Contains(changed):
 		if s.Recursive && (s.Hidden || !hiddenBelow(s.Key, changed)) {
-			return concerned
+			return relevant
 		}
 	case a.Removes() && changed.Contains(s.Key):
-		return concernedIfThere
+		return relevantIfExisted
 	}
-	return unconcerned
+	return irrelevant
 }
 
 // hiddenBelow reports whether a component of k strictly below dir starts with

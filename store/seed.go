@@ -71,7 +71,7 @@ func NewSeeder(o Options) (_ *Seeder, err error) {
 	h := head{frontier: o.FirstIndex, born: o.FirstIndex}
 	s := &Seeder{
 		opt: o, lock: lock, db: db, stream: db.badger.NewStreamWriter(), page: z.NewBuffer(seedPage, "seed"),
-		ledger: ledger{group: o.Group, groups: o.Groups, head: h, repeats: repeats{}},
+		ledger: ledger{group: o.Group, groups: o.Groups, head: h, repeats: dedup{}},
 	}
 	if err := s.stream.Prepare(); err != nil {
 		s.stream.Cancel()

@@ -50,14 +50,14 @@ const (
 // the event, and so not on where generations are cut. The multiplication spreads
 // the indexes evenly over 0…stretchBytes-1: of events of equal size every
 // (stretchBytes/size)th one ends a stretch, roughly.
-func (p *past) endsStretch() bool { return lot(p.index, stretchBits) < uint64(p.size) }
+func (p *past) endsStretch() bool { return indexHash(p.index, stretchBits) < uint64(p.size) }
 
 // endsWindow tells whether a window of the versions ends with an event, which
 // then ends a stretch as well. See pack.
-func (p *past) endsWindow() bool { return lot(p.index, windowBits) < uint64(p.size) }
+func (p *past) endsWindow() bool { return indexHash(p.index, windowBits) < uint64(p.size) }
 
-// lot spreads the indexes over so many bits.
-func lot(index uint64, bits int) uint64 { return index * 0x9e3779b97f4a7c15 >> (64 - bits) }
+// indexHash spreads the indexes over so many bits.
+func indexHash(index uint64, bits int) uint64 { return index * 0x9e3779b97f4a7c15 >> (64 - bits) }
 
 // cutStretches calls each for the stretches that the events make.
 func cutStretches(events []past, each func(stretch []past) error) error {

@@ -26,8 +26,8 @@ type Selection struct {
 // The error is an *Error.
 func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 	t.selection = s
-	for i := range t.parts {
-		t.parts[i].view.tombstones = s.Progress
+	for i := range t.sources {
+		t.sources[i].view.tombstones = s.Progress
 	}
 	for {
 		dir := &t.open[len(t.open)-1]
@@ -36,8 +36,8 @@ func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 		}
 		name, _, _ := strings.Cut(s.After.path[len(dir.dir.path)+1:], "/")
 		child := dir.dir.Child(name)
-		for i := range dir.rows {
-			dir.rows[i].next = nodePlace(child) + "\x00"
+		for i := range dir.cursors {
+			dir.cursors[i].next = nodePlace(child) + "\x00"
 		}
 		if !t.descends() || child.Hidden() && !s.Hidden {
 			return entered, nil
@@ -52,14 +52,14 @@ func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 
 // enter opens a child of dir and returns its node, or nil if it is no directory.
 func (t *Tree) enter(dir *level, child Key) (*Node, error) {
-	for i := range dir.rows {
-		p := dir.rows[i].part
+	for i := range dir.cursors {
+		p := dir.cursors[i].source
 		r, found, err := p.view.record(child, t.at)
 		if err != nil {
 			return nil, p.store.unreadable(err)
 		}
 		if found && r.dir {
-			t.open = append(t.open, level{dir: child, rows: []row{newRow(p, child)}})
+			t.open = append(t.open, level{dir: child, cursors: []childCursor{newChildCursor(p, child)}})
 			return r.node(child, p.view.head.clock), nil
 		}
 	}

@@ -22,10 +22,10 @@ type Stats struct {
 	ExpireCount             uint64
 }
 
-// tally counts outcomes of one operation.
-type tally struct{ success, fail atomic.Uint64 }
+// outcomes counts outcomes of one operation.
+type outcomes struct{ success, fail atomic.Uint64 }
 
-func (t *tally) count(ok bool) {
+func (t *outcomes) count(ok bool) {
 	if ok {
 		t.success.Add(1)
 	} else {
@@ -34,8 +34,8 @@ func (t *tally) count(ok bool) {
 }
 
 type counts struct {
-	gets    tally
-	ops     [OpCheck + 1]tally
+	gets    outcomes
+	ops     [OpCheck + 1]outcomes
 	expired atomic.Uint64
 }
 

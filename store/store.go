@@ -104,14 +104,14 @@ func (o *Options) validate() error {
 type Store struct {
 	opt    Options
 	kv     kv
-	commit committer
+	commit flusher
 	counts counts
 	filter *historyFilter
 
 	// applyMu is held by Apply, by the committer while it takes a generation,
 	// and by Restore. It guards what follows.
 	applyMu  sync.Mutex
-	repeats  repeats
+	dedup    dedup
 	digest   digest
 	upcoming []uint64   // indexes of the events after the oldest; see nextEvent
 	staged   []mutation // memory of the last step, used again
@@ -147,7 +147,7 @@ func Open(o Options) (_ *Store, err error) {
 		opt: o, filter: newHistoryFilter(), removed: make(chan struct{}, 1), closing: make(chan struct{}), snapshots: map[*Snapshot]struct{}{},
 	}
 	s.commit.init(&o)
-	s.kv.recent = newRecent(o.CacheBytes)
+	s.kv.cache = newNodeCache(o.CacheBytes)
 	if s.lock, err = openLock(o.Dir); err != nil {
 		return nil, err
 	}
@@ -274,7 +274,7 @@ func (s *Store) makeFirst() error {
 // adopt goes on with a database and returns the one used so far, nil at first.
 // Nothing is being applied or committed.
 func (s *Store) adopt(db *database, l ledger) *database {
-	s.repeats, s.upcoming = l.repeats, nil
+	s.dedup, s.upcoming = l.repeats, nil
 	s.commit.trimmed = l.trimmed
 	old := s.kv.replace(db, l.head)
 	s.commit.reached(flushed{head: l.head, ledger: l.encode()}, s.commit.pending.Load())
@@ -324,9 +324,9 @@ func (s *Store) Digest() (raftIndex, index, hash uint64) {
 	return h.raftIndex, h.frontier, h.hash
 }
 
-// Calm waits until the disk has caught up with what was applied, nearly, or ctx ends. Whoever is
+// WaitForBacklog waits until the disk has caught up with what was applied, nearly, or ctx ends. Whoever is
 // about to bring much should wait for it: when too much is pending Apply waits, for small changes too.
-func (s *Store) Calm(ctx context.Context) error { return s.commit.calm(ctx) }
+func (s *Store) WaitForBacklog(ctx context.Context) error { return s.commit.calm(ctx) }
 
 // Failed is closed when the store is broken: it can no longer be written, or
 // Apply could not read it. Err says why.

@@ -61,7 +61,7 @@ func (s *Store) sweep() (more bool) {
 		return false
 	}
 	if m.next >= queueEnd {
-		return s.sweepDone(m)
+		return s.finishSweep(m)
 	}
 	found, err := s.findHidden(m)
 	if errors.Is(err, ErrClosed) {
@@ -71,11 +71,11 @@ func (s *Store) sweep() (more bool) {
 		_ = s.broken(s.suspect(err))
 		return false
 	}
-	return s.emptyHidden(m, found)
+	return s.deleteHidden(m, found)
 }
 
-// hidden is what a step of the sweeper finds: places that a removal hides.
-type hidden struct {
+// sweepBatch is what a step of the sweeper finds: places that a removal hides.
+type sweepBatch struct {
 	removal removal
 	view    *view
 	drops   uint64 // of generations, before the search
@@ -86,50 +86,50 @@ type hidden struct {
 
 // findHidden looks for the next places to be emptied. It holds nobody up, because there may be a million
 // between them that were emptied before. No place becomes hidden later; one that is found may be written again.
-func (s *Store) findHidden(m removal) (*hidden, error) {
+func (s *Store) findHidden(m removal) (*sweepBatch, error) {
 	drops := s.kv.dropped()
 	v, err := s.kv.latest()
 	if err != nil {
 		return nil, err
 	}
 	defer v.release()
-	h := &hidden{removal: m, view: &v, drops: drops}
+	h := &sweepBatch{removal: m, view: &v, drops: drops}
 	if m.next[0] == spaceNode {
 		h.next = h.findNodes(s.opt.limits.swept)
 	} else {
-		h.next = h.findNotes(s.opt.limits.swept)
+		h.next = h.findExpiryEntries(s.opt.limits.swept)
 	}
 	return h, h.err
 }
 
-// emptyHidden empties what was found, and reports whether there is more to be swept.
-func (s *Store) emptyHidden(m removal, found *hidden) (more bool) {
+// deleteHidden empties what was found, and reports whether there is more to be swept.
+func (s *Store) deleteHidden(m removal, found *sweepBatch) (more bool) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	st := s.begin(0)
-	if now, ok := st.head.removals.unswept(); !ok || now != m || st.view.db != found.view.db {
+	tx := s.begin(0)
+	if now, ok := tx.head.removals.unswept(); !ok || now != m || tx.view.db != found.view.db {
 		return ok // a Restore has come in between
 	}
 	for _, place := range found.places {
-		still, err := found.stillHidden(&st.view, place)
-		st.fail(err)
+		still, err := found.stillHidden(&tx.view, place)
+		tx.fail(err)
 		if still {
-			st.empty(place, st.head.frontier)
+			tx.stageTombstone(place, tx.head.frontier)
 		}
 	}
-	if st.err != nil {
-		_ = s.broken(s.suspect(st.err))
+	if tx.err != nil {
+		_ = s.broken(s.suspect(tx.err))
 		return false
 	}
 	m.next = found.next
-	st.head.removals = st.head.removals.replace(m)
-	s.publishSwept(&st)
+	tx.head.removals = tx.head.removals.replace(m)
+	s.publishSwept(&tx)
 	return true
 }
 
 // stillHidden reports whether nothing was written to a place since it was found. What was is in
 // memory, unless a generation has been dropped meanwhile.
-func (h *hidden) stillHidden(now *view, place string) (bool, error) {
+func (h *sweepBatch) stillHidden(now *view, place string) (bool, error) {
 	p, known, moment := now.known([]byte(place), now.head.frontier)
 	if known {
 		return !p.gone && p.index < h.removal.index, nil
@@ -141,17 +141,17 @@ func (h *hidden) stillHidden(now *view, place string) (bool, error) {
 	return found && index < h.removal.index, err
 }
 
-func (h *hidden) fail(err error) {
+func (h *sweepBatch) fail(err error) {
 	if h.err == nil {
 		h.err = err
 	}
 }
 
 // publishSwept is publish for changes that nobody can see.
-func (s *Store) publishSwept(st *step) {
-	s.commit.note(s.kv.publish(st.staged, st.head))
-	clear(st.staged)
-	s.staged = st.staged[:0]
+func (s *Store) publishSwept(tx *txn) {
+	s.commit.note(s.kv.publish(tx.staged, tx.head))
+	clear(tx.staged)
+	s.staged = tx.staged[:0]
 }
 
 // queueEnd is behind all notes of the expiry queue.
@@ -165,11 +165,11 @@ const seekCost = 16
 //
 // Places sort by the length of the parent's path first. So what is below a
 // directory is in as many runs as there are such lengths.
-func (h *hidden) findNodes(left int) (next string) {
+func (h *sweepBatch) findNodes(left int) (next string) {
 	m := &h.removal
 	next = m.next
 	for ; left > 0; left -= seekCost {
-		from, to := below(m.dir, parentLength(next))
+		from, to := descendantRange(m.dir, parentLength(next))
 		rest := ""
 		h.fail(h.view.scanStored(max(from, next), to, h.view.head.frontier, 0, func(place string, v version) bool {
 			if left <= 0 {
@@ -194,8 +194,8 @@ func (h *hidden) findNodes(left int) (next string) {
 
 // nextRun returns where nodes below dir may be whose parents' paths have the given
 // length or more, "" if there are none.
-func (h *hidden) nextRun(dir Key, length int) string {
-	from, _ := below(dir, length)
+func (h *sweepBatch) nextRun(dir Key, length int) string {
+	from, _ := descendantRange(dir, length)
 	found := ""
 	h.fail(h.view.scanStored(from, string(rune(spaceNode+1)), h.view.head.frontier, 0, func(place string, _ version) bool {
 		found = place
@@ -204,15 +204,15 @@ func (h *hidden) nextRun(dir Key, length int) string {
 	if found == "" {
 		return ""
 	}
-	from, to := below(dir, parentLength(found))
+	from, to := descendantRange(dir, parentLength(found))
 	if found >= to {
-		from, _ = below(dir, parentLength(found)+1)
+		from, _ = descendantRange(dir, parentLength(found)+1)
 	}
 	return from
 }
 
-// findNotes looks at so many notes of the expiry queue, and returns where to go on.
-func (h *hidden) findNotes(left int) (next string) {
+// findExpiryEntries looks at so many notes of the expiry queue, and returns where to go on.
+func (h *sweepBatch) findExpiryEntries(left int) (next string) {
 	if h.view.head.timed == 0 {
 		return queueEnd
 	}
@@ -231,10 +231,10 @@ func (h *hidden) findNotes(left int) (next string) {
 	return next
 }
 
-// sweepDone says that a removal hides nothing any more. Until then nodes that it has hidden
+// finishSweep says that a removal hides nothing any more. Until then nodes that it has hidden
 // were counted as having a TTL. How many they were is not counted while they are swept,
 // because what a crash leaves of that cannot be told from what was not begun.
-func (s *Store) sweepDone(m removal) (more bool) {
+func (s *Store) finishSweep(m removal) (more bool) {
 	surplus, err := s.countSurplus()
 	if errors.Is(err, ErrClosed) {
 		return false
@@ -245,15 +245,15 @@ func (s *Store) sweepDone(m removal) (more bool) {
 	}
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	st := s.begin(0)
-	if now, ok := st.head.removals.unswept(); !ok || now != m {
+	tx := s.begin(0)
+	if now, ok := tx.head.removals.unswept(); !ok || now != m {
 		return ok // a Restore has come in between
 	}
-	m.next, m.swept = "", st.head.frontier
-	st.head.timed -= surplus
-	st.head.removals = st.head.removals.replace(m)
-	s.publishSwept(&st)
-	_, more = st.head.removals.unswept()
+	m.next, m.swept = "", tx.head.frontier
+	tx.head.timed -= surplus
+	tx.head.removals = tx.head.removals.replace(m)
+	s.publishSwept(&tx)
+	_, more = tx.head.removals.unswept()
 	return more
 }
 

@@ -11,7 +11,7 @@ import (
 // the history that end at the given indexes. Versions of one generation reach
 // the disk in no particular order, so nothing is there for a reader after a
 // crash until writeLedger has said so.
-func (d *database) write(g *generation, trim []uint64) error {
+func (d *database) write(g *memtable, trim []uint64) error {
 	w := d.requests()
 	defer w.cancel()
 	if err := d.entries(g, trim, w.add); err != nil {
@@ -92,7 +92,7 @@ const (
 
 // collect has Badger free value log files of which more than half is garbage.
 // It does not find them before the tables that pointed there were compacted.
-func (d *database) collect(g *generation) error {
+func (d *database) collect(g *memtable) error {
 	if g.bytes < int64(d.threshold) {
 		return nil
 	}
@@ -122,7 +122,7 @@ func (d *database) collect(g *generation) error {
 }
 
 // entries calls each for what a commit writes before the ledger.
-func (d *database) entries(g *generation, trim []uint64, each func(entry) error) error {
+func (d *database) entries(g *memtable, trim []uint64, each func(entry) error) error {
 	for _, end := range trim {
 		if err := each(entry{place: historyKey(end), version: d.ledger + 1, gone: true}); err != nil {
 			return err

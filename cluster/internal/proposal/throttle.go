@@ -66,7 +66,7 @@ func (t *throttle) acquire(ctx context.Context, cmd *store.Command) (release fun
 	}
 	// The store applies large values faster than it flushes them, and it blocks all writes when
 	// too much is unflushed. Wait here, before it comes to that.
-	if err := t.store.Calm(ctx); err != nil {
+	if err := t.store.WaitForBacklog(ctx); err != nil {
 		release()
 		return nil, err
 	}
