@@ -47,7 +47,7 @@ func (n *Node) openStore(ctx context.Context, group int, o store.Options) (*stor
 			"it is left as it is; look after the disk, or restore a backup (witan restore)", err)
 	}
 	n.log.Error().Err(err).Int("group", group).Str("kept", o.Dir+".damaged").Msg("the store of a group is damaged; it is set aside and rebuilt")
-	if err := store.SetAside(o.Dir); err != nil {
+	if err := store.Quarantine(o.Dir); err != nil {
 		return nil, err
 	}
 	o.Rebuild = true
@@ -184,13 +184,13 @@ func (n *Node) checkStore(g *keyspace.Group, log raftio.ILogDB) error {
 	behind := applied < snapshot.OnDiskIndex && !hasImage(&snapshot)
 	if behind || applied == 0 && snapshot.OnDiskIndex == 0 && g.Store.Seed() != n.id.Seed {
 		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, snapshot.OnDiskIndex)
-		if err := store.Condemn(dir, reason); err != nil {
+		if err := store.MarkCorrupt(dir, reason); err != nil {
 			return err
 		}
 		return fmt.Errorf("cluster: group %d: %s: what is in between only other members have; start this member when another one runs, which gives it its store, or %s",
 			g.ID, reason, lossAdvice)
 	}
-	return g.Store.Acquit()
+	return g.Store.ClearCorrupt()
 }
 
 // hasImage reports whether a snapshot that came from another member still holds

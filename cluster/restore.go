@@ -174,7 +174,7 @@ func removeSync(dir, name string) error {
 // filler spreads the nodes of a backup over the stores of the new groups.
 type filler struct {
 	groups  int
-	seeders []*store.Seeder
+	seeders []*store.BulkLoader
 }
 
 // checkEvery is after how many nodes a restore looks whether it is to stop.
@@ -189,7 +189,7 @@ func (f *filler) fill(ctx context.Context, c *Config, in *store.BackupReader, fi
 	}()
 	id := identity{Groups: f.groups, FirstIndex: first}
 	for g := range f.groups {
-		s, err := store.NewSeeder(storeOptions(c, &id, g))
+		s, err := store.NewBulkLoader(storeOptions(c, &id, g))
 		if err != nil {
 			return "", fmt.Errorf("cluster: restore: group %d: %w", g, err)
 		}

@@ -45,7 +45,7 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 		tx.time, tx.user = commands[i].Time, commands[i].User
 		r := s.run(&tx, &commands[i])
 		if tx.err != nil {
-			return results, s.broken(s.suspect(tx.err))
+			return results, s.broken(s.failIfDamaged(tx.err))
 		}
 		s.publish(&tx)
 		if tx.head.removals != before {

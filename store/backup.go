@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // A backup is a file that says what it is and whether it is whole:
@@ -107,7 +109,7 @@ func (n *SavedNode) appendTo(b []byte) []byte {
 		flags |= savedTTL
 	}
 	b = append(b, flags)
-	b = appendText(b, n.Key.path)
+	b = wire.AppendText(b, n.Key.path)
 	b = binary.AppendUvarint(b, n.CreatedIndex)
 	b = binary.AppendUvarint(b, n.ModifiedIndex-n.CreatedIndex)
 	if n.HasTTL {
@@ -115,29 +117,29 @@ func (n *SavedNode) appendTo(b []byte) []byte {
 		b = binary.AppendVarint(b, n.Expiration)
 	}
 	if !n.Dir {
-		b = appendText(b, n.Value)
+		b = wire.AppendText(b, n.Value)
 	}
 	return b
 }
 
 // readSavedNode is the inverse of appendTo. The node shares in's memory.
-func readSavedNode(in *cursor) (SavedNode, error) {
-	flags := in.byte()
+func readSavedNode(in *wire.Reader) (SavedNode, error) {
+	flags := in.Byte()
 	n := SavedNode{Dir: flags&savedDir != 0, HasTTL: flags&savedTTL != 0}
-	n.Key.path = in.text()
-	n.CreatedIndex = in.uvarint()
-	n.ModifiedIndex = n.CreatedIndex + in.uvarint()
+	n.Key.path = in.Text()
+	n.CreatedIndex = in.Uvarint()
+	n.ModifiedIndex = n.CreatedIndex + in.Uvarint()
 	if n.HasTTL {
-		n.Left, n.Expiration = time.Duration(in.uvarint()), in.varint()
+		n.Left, n.Expiration = time.Duration(in.Uvarint()), in.Varint()
 	}
 	if !n.Dir {
-		n.Value = in.text()
+		n.Value = in.Text()
 	}
 	if flags > savedDir|savedTTL || n.Left < 0 || n.ModifiedIndex < n.CreatedIndex ||
-		n.Key.IsRoot() || !canonical(n.Key.path) || len(n.Key.path) > MaxKeyBytes {
-		in.fail()
+		n.Key.IsRoot() || !wire.CanonicalPath(n.Key.path) || len(n.Key.path) > MaxKeyBytes {
+		in.Fail()
 	}
-	return n, in.err
+	return n, in.Err()
 }
 
 // errBlockTooLong cannot happen to what is written today.
@@ -153,7 +155,7 @@ func makeBlock(letter byte, content []byte) ([]byte, error) {
 	binary.LittleEndian.PutUint32(b[4:], backupBlock-8)
 	b[8] = letter
 	copy(b[9:], content)
-	binary.LittleEndian.PutUint32(b[backupBlock-4:], checksum(b[:backupBlock-4]))
+	binary.LittleEndian.PutUint32(b[backupBlock-4:], wire.Checksum(b[:backupBlock-4]))
 	return b, nil
 }
 

@@ -92,11 +92,11 @@ func readBackup(b []byte) (info store.BackupInfo, nodes []store.SavedNode, sum s
 func seed(t tester, root string, backup []byte, groups int, first uint64) []*replica {
 	t.Helper()
 	var replicas []*replica
-	var seeders []*store.Seeder
+	var seeders []*store.BulkLoader
 	for g := range groups {
 		r := &replica{t: t, root: root, opt: store.Options{Group: g, Groups: groups, FirstIndex: first, FlushInterval: never, History: 20}}
 		r.opt.Dir = r.newDir()
-		s, err := store.NewSeeder(r.opt)
+		s, err := store.NewBulkLoader(r.opt)
 		r.must(err)
 		replicas, seeders = append(replicas, r), append(seeders, s)
 	}
@@ -439,16 +439,16 @@ func TestBackupEnds(t *testing.T) {
 
 func TestSeederRefuses(t *testing.T) {
 	o := oneGroup(never)
-	if _, err := store.NewSeeder(o); err == nil {
+	if _, err := store.NewBulkLoader(o); err == nil {
 		t.Error("no directory")
 	}
 	o.Dir = t.TempDir()
 	r := newReplica(t, t.TempDir(), o)
 	r.close()
-	if _, err := store.NewSeeder(r.opt); err == nil || !strings.Contains(err.Error(), "holds a store already") {
+	if _, err := store.NewBulkLoader(r.opt); err == nil || !strings.Contains(err.Error(), "holds a store already") {
 		t.Errorf("over a store: %v", err)
 	}
-	s, err := store.NewSeeder(o)
+	s, err := store.NewBulkLoader(o)
 	if err != nil {
 		t.Fatal(err)
 	}

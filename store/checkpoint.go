@@ -3,6 +3,8 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // The first byte of a ledger record. The second format also tells what the
@@ -47,7 +49,7 @@ func (l *ledger) encode() []byte {
 		b = append(b, 0)
 	}
 	if format >= ledgerFormatSeeded {
-		b = appendText(binary.AppendUvarint(b, h.born), h.seed)
+		b = wire.AppendText(binary.AppendUvarint(b, h.born), h.seed)
 	}
 	if format >= ledgerFormatRemovals {
 		b = h.removals.appendTo(binary.AppendVarint(b, h.wallOffset))
@@ -56,27 +58,27 @@ func (l *ledger) encode() []byte {
 }
 
 func decodeLedger(s string) (ledger, error) {
-	in := cursor{rest: s}
-	format := in.byte()
-	if in.err == nil && (format < ledgerFormat || format > ledgerFormatRemovals) {
+	in := wire.NewReader(s)
+	format := in.Byte()
+	if in.Err() == nil && (format < ledgerFormat || format > ledgerFormatRemovals) {
 		return ledger{}, fmt.Errorf("ledger format %d is unknown", format)
 	}
 	var l ledger
 	h := &l.head
-	l.group, l.groups = int(in.uvarint()), int(in.uvarint())
-	h.raftIndex, h.frontier, h.hash = in.uvarint(), in.uvarint(), in.uvarint()
-	h.clock, h.timed, h.sweep = int64(in.uvarint()), int(in.uvarint()), int64(in.uvarint())
-	h.oldest, h.newest, h.count = in.uvarint(), in.uvarint(), int(in.uvarint())
-	l.trimmed = in.uvarint()
-	h.dropped = in.byte() == 1
+	l.group, l.groups = int(in.Uvarint()), int(in.Uvarint())
+	h.raftIndex, h.frontier, h.hash = in.Uvarint(), in.Uvarint(), in.Uvarint()
+	h.clock, h.timed, h.sweep = int64(in.Uvarint()), int(in.Uvarint()), int64(in.Uvarint())
+	h.oldest, h.newest, h.count = in.Uvarint(), in.Uvarint(), int(in.Uvarint())
+	l.trimmed = in.Uvarint()
+	h.dropped = in.Byte() == 1
 	if format >= ledgerFormatSeeded {
-		h.born, h.seed = in.uvarint(), in.text()
+		h.born, h.seed = in.Uvarint(), in.Text()
 	}
 	if format >= ledgerFormatRemovals {
-		h.wallOffset, h.removals = in.varint(), readRemovals(&in)
+		h.wallOffset, h.removals = in.Varint(), readRemovals(&in)
 	}
 	l.repeats = readDedup(&in)
-	if err := in.end(); err != nil {
+	if err := in.End(); err != nil {
 		return ledger{}, fmt.Errorf("ledger: %w", err)
 	}
 	return l, nil

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // commandFormat is the first byte of an encoded Command. It says not only how to
@@ -53,12 +55,12 @@ func (c *Command) AppendTo(b []byte) []byte {
 	}
 	b = append(b, format, byte(c.Op))
 	b = binary.AppendUvarint(b, flags)
-	b = appendText(b, c.Key.path)
+	b = wire.AppendText(b, c.Key.path)
 	if flags&flagValue != 0 {
-		b = appendText(b, c.Value)
+		b = wire.AppendText(b, c.Value)
 	}
 	if flags&flagPrevValue != 0 {
-		b = appendText(b, c.PrevValue)
+		b = wire.AppendText(b, c.PrevValue)
 	}
 	if flags&flagPrevIndex != 0 {
 		b = binary.AppendUvarint(b, c.PrevIndex)
@@ -84,7 +86,7 @@ func (c *Command) AppendTo(b []byte) []byte {
 		b = binary.AppendVarint(b, c.Time)
 	}
 	if flags&flagUser != 0 {
-		b = appendText(b, c.User)
+		b = wire.AppendText(b, c.User)
 	}
 	if c.Op == OpBatch {
 		b = c.appendBatch(b)
@@ -145,23 +147,23 @@ func Decode(b []byte) (Command, error) {
 
 // decodeCommand reads a command of the log, or an operation of a batch.
 func decodeCommand(s string, inBatch bool) (Command, error) {
-	in := cursor{rest: s}
-	format := in.byte()
-	if in.err == nil && format != commandFormat && format != commandFormatOld {
+	in := wire.NewReader(s)
+	format := in.Byte()
+	if in.Err() == nil && format != commandFormat && format != commandFormatOld {
 		return Command{}, fmt.Errorf("format %d is unknown", format)
 	}
-	c := Command{Old: format == commandFormatOld, Op: Op(in.byte())}
-	if in.err == nil && !c.allowed(inBatch) {
+	c := Command{Old: format == commandFormatOld, Op: Op(in.Byte())}
+	if in.Err() == nil && !c.allowed(inBatch) {
 		return Command{}, fmt.Errorf("operation %d is unknown", c.Op)
 	}
-	flags := in.uvarint()
+	flags := in.Uvarint()
 	c.readFields(&in, flags)
 	if c.Op == OpBatch {
 		if err := c.readBatch(&in); err != nil {
 			return Command{}, err
 		}
 	}
-	if err := in.end(); err != nil {
+	if err := in.End(); err != nil {
 		return Command{}, err
 	}
 	return c, c.check(flags)
@@ -183,15 +185,15 @@ func (c *Command) allowed(inBatch bool) bool {
 
 // readBatch reads the operations of a batch. Each gets its own copy of its bytes,
 // so that an event that is kept does not keep the whole batch in memory.
-func (c *Command) readBatch(in *cursor) error {
-	n := in.uvarint()
+func (c *Command) readBatch(in *wire.Reader) error {
+	n := in.Uvarint()
 	if n == 0 || n > MaxBatchOps {
 		return fmt.Errorf("a batch of %d operations", n)
 	}
 	c.Batch = make([]Command, n)
 	for i := range c.Batch {
 		var err error
-		if c.Batch[i], err = decodeCommand(strings.Clone(in.text()), true); err != nil {
+		if c.Batch[i], err = decodeCommand(strings.Clone(in.Text()), true); err != nil {
 			return fmt.Errorf("operation %d of a batch: %w", i, err)
 		}
 	}
@@ -199,38 +201,38 @@ func (c *Command) readBatch(in *cursor) error {
 }
 
 // readFields reads the key and the fields that the flags announce.
-func (c *Command) readFields(in *cursor, flags uint64) {
-	c.Key.path = in.text()
+func (c *Command) readFields(in *wire.Reader, flags uint64) {
+	c.Key.path = in.Text()
 	if flags&flagValue != 0 {
-		c.Value = in.text()
+		c.Value = in.Text()
 	}
 	if flags&flagPrevValue != 0 {
-		c.PrevValue = in.text()
+		c.PrevValue = in.Text()
 	}
 	if flags&flagPrevIndex != 0 {
-		c.PrevIndex = in.uvarint()
+		c.PrevIndex = in.Uvarint()
 	}
 	if flags&flagTTL != 0 {
-		c.TTL = int64(in.uvarint())
-		c.Expiration = in.varint()
+		c.TTL = int64(in.Uvarint())
+		c.Expiration = in.Varint()
 	}
 	if flags&flagFloor != 0 {
-		c.Floor = in.uvarint()
+		c.Floor = in.Uvarint()
 	}
 	if flags&flagOrigin != 0 {
-		c.Origin, c.Boot, c.Seq, c.Settled = in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint()
+		c.Origin, c.Boot, c.Seq, c.Settled = in.Uvarint(), in.Uvarint(), in.Uvarint(), in.Uvarint()
 		if c.Origin == 0 { // never repeated, so the rest means nothing
 			c.Boot, c.Seq, c.Settled = 0, 0, 0
 		}
 	}
 	if c.Op == OpAdvance {
-		c.Clock, c.Step = in.varint(), in.varint()
+		c.Clock, c.Step = in.Varint(), in.Varint()
 	}
 	if flags&flagTime != 0 {
-		c.Time = in.varint()
+		c.Time = in.Varint()
 	}
 	if flags&flagUser != 0 {
-		c.User = in.text()
+		c.User = in.Text()
 	}
 	c.Dir, c.Recursive = flags&flagDir != 0, flags&flagRecursive != 0
 	c.Refresh, c.HasTTL = flags&flagRefresh != 0, flags&flagTTL != 0
@@ -242,7 +244,7 @@ func (c *Command) check(flags uint64) error {
 	switch {
 	case flags >= flagsEnd || c.Old && flags >= flagTime:
 		return fmt.Errorf("flags %#x are unknown", flags)
-	case !canonical(c.Key.path):
+	case !wire.CanonicalPath(c.Key.path):
 		return fmt.Errorf("key %q is not canonical", c.Key.path)
 	case len(c.Value) > maxStoredValue:
 		return fmt.Errorf("a value of %d bytes is too long", len(c.Value))

@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // damagedFile stands in the directory of a store that must not be used again,
 // and says why.
 const damagedFile = "DAMAGED"
 
-// Condemn makes every later Open of the store in dir fail with ErrDamaged, but for one with Options.Rebuild.
-func Condemn(dir, reason string) error {
+// MarkCorrupt makes every later Open of the store in dir fail with ErrDamaged, but for one with Options.Rebuild.
+func MarkCorrupt(dir, reason string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
@@ -28,16 +29,16 @@ func Condemn(dir, reason string) error {
 	return errors.Join(durable.Sync(path), durable.Sync(dir))
 }
 
-// Acquit undoes Condemn, when the store has been rebuilt.
-func (s *Store) Acquit() error {
+// ClearCorrupt undoes Condemn, when the store has been rebuilt.
+func (s *Store) ClearCorrupt() error {
 	if err := os.Remove(filepath.Join(s.opt.Dir, damagedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
 	}
 	return durable.Sync(s.opt.Dir)
 }
 
-// condemned returns ErrDamaged if the store in dir must not be used.
-func condemned(dir string) error {
+// checkCorruptMark returns ErrDamaged if the store in dir must not be used.
+func checkCorruptMark(dir string) error {
 	reason, err := os.ReadFile(filepath.Join(dir, damagedFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -48,22 +49,22 @@ func condemned(dir string) error {
 	return fmt.Errorf("store: %s: %.300s: %w", filepath.Join(dir, damagedFile), reason, ErrDamaged)
 }
 
-// suspect looks at why a read failed and returns that. If the store is damaged, it takes no
+// failIfDamaged looks at why a read failed and returns that. If the store is damaged, it takes no
 // more commands and is not opened again: reads must not go on beside it, and
 // only another replica can tell what was there.
-func (s *Store) suspect(err error) error {
-	if !errors.Is(err, ErrDamaged) && !errors.Is(err, errMalformed) {
+func (s *Store) failIfDamaged(err error) error {
+	if !errors.Is(err, ErrDamaged) && !errors.Is(err, wire.ErrMalformed) {
 		return err
 	}
 	if s.commit.fail(err) {
-		s.condemn(err)
+		s.markCorrupt(err)
 	}
 	return err
 }
 
-func (s *Store) condemn(reason error) {
+func (s *Store) markCorrupt(reason error) {
 	s.opt.Logger.Error().Err(reason).Msg("the store is damaged; it is not used again, and rebuilt at the next start")
-	if err := Condemn(s.opt.Dir, reason.Error()); err != nil {
+	if err := MarkCorrupt(s.opt.Dir, reason.Error()); err != nil {
 		s.opt.Logger.Error().Err(err).Msg("that the store is damaged cannot be written down")
 	}
 }
@@ -76,8 +77,8 @@ const (
 	scrubEvery = 20
 )
 
-// patrol looks after the database, and hears at once of what Badger fails in.
-func (s *Store) patrol() {
+// runMonitor looks after the database, and hears at once of what Badger fails in.
+func (s *Store) runMonitor() {
 	ticker := time.NewTicker(glanceEvery)
 	defer ticker.Stop()
 	last, round, glances := uint64(0), 0, 0
@@ -120,7 +121,7 @@ func (s *Store) lookAfter(round int, last uint64) (verified uint64, failed bool)
 	defer v.release()
 	if err := v.db.failure(); err != nil {
 		if errors.Is(err, ErrDamaged) {
-			_ = s.suspect(err) // it is told by Failed
+			_ = s.failIfDamaged(err) // it is told by Failed
 		} else if s.commit.fail(err) {
 			s.opt.Logger.Error().Err(err).Msg("the database has failed; the store takes no more changes")
 		}
@@ -145,15 +146,15 @@ func (s *Store) scrub(db *database, after uint64) uint64 {
 		return 0
 	}
 	if err := checkTable(tablePath(db.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) { // compacted meanwhile
-		_ = s.suspect(err) // it is told by Failed
+		_ = s.failIfDamaged(err) // it is told by Failed
 	}
 	return next
 }
 
-// SetAside moves a damaged store out of the way, to dir.damaged, and leaves
+// Quarantine moves a damaged store out of the way, to dir.damaged, and leaves
 // one in its place that can only be opened with Options.Rebuild. What an
 // earlier rebuild has left unfinished goes; what was damaged last is kept.
-func SetAside(dir string) error {
+func Quarantine(dir string) error {
 	reason, err := os.ReadFile(filepath.Join(dir, damagedFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
@@ -166,7 +167,7 @@ func SetAside(dir string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
 	}
-	if err := Condemn(dir, unfinished); err != nil {
+	if err := MarkCorrupt(dir, unfinished); err != nil {
 		return err
 	}
 	return durable.Sync(filepath.Dir(dir))

@@ -275,7 +275,7 @@ func TestCondemned(t *testing.T) {
 	if _, err := Open(o); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("no store where one must be: %v", err)
 	}
-	if err := Condemn(o.Dir, "bad luck"); err != nil {
+	if err := MarkCorrupt(o.Dir, "bad luck"); err != nil {
 		t.Fatal(err)
 	}
 	o.Rebuild = true
@@ -289,7 +289,7 @@ func TestCondemned(t *testing.T) {
 	}
 	o.Rebuild = true
 	s = openFor(t, o)
-	if err := s.Acquit(); err != nil {
+	if err := s.ClearCorrupt(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // ErrDamaged says that there is a database but it cannot be opened or read as
@@ -340,7 +341,7 @@ func (d *database) readLedger() (string, error) {
 		return "", err
 	}
 	if record == "" {
-		return "", errMalformed
+		return "", wire.ErrMalformed
 	}
 	if record[0] < oldestLayout || record[0] > layout {
 		return "", fmt.Errorf("%w: its layout is %d, this version reads %d", errLayout, record[0], layout)

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // dedup remembers which proposals were done, per proposing member, so that
@@ -76,14 +78,14 @@ func (r dedup) appendTo(b []byte) []byte {
 	return b
 }
 
-func readDedup(in *cursor) dedup {
+func readDedup(in *wire.Reader) dedup {
 	r := dedup{}
-	for n := in.uvarint(); n > 0 && in.err == nil; n-- {
-		origin := in.uvarint()
-		w := &session{boot: in.uvarint(), settled: in.uvarint(), done: map[uint64]uint64{}}
-		for m := in.uvarint(); m > 0 && in.err == nil; m-- {
-			seq := in.uvarint()
-			w.done[seq] = in.uvarint()
+	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
+		origin := in.Uvarint()
+		w := &session{boot: in.Uvarint(), settled: in.Uvarint(), done: map[uint64]uint64{}}
+		for m := in.Uvarint(); m > 0 && in.Err() == nil; m-- {
+			seq := in.Uvarint()
+			w.done[seq] = in.Uvarint()
 		}
 		r[origin] = w
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // oldExpired is how many notes an old OpAdvance sees to at most. For what is due
@@ -98,7 +100,7 @@ func (tx *txn) dueBy(clock int64, most int) []dueNode {
 		func(place string, _ version) bool {
 			deadline, k, ok := parseQueueKey(place)
 			if !ok {
-				tx.fail(errMalformed)
+				tx.fail(wire.ErrMalformed)
 				return false
 			}
 			notes = append(notes, dueNode{deadline: deadline, key: k})

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // eventRef is a record of the history: which node an event changed, and how. The
@@ -43,27 +45,27 @@ func (t *eventRef) encode() string {
 	}
 	if t.user != "" {
 		b[1] |= refUser
-		b = appendText(b, t.user)
+		b = wire.AppendText(b, t.user)
 	}
 	return string(append(b, t.key.path...))
 }
 
 func decodeEventRef(s string) (eventRef, error) {
-	in := cursor{rest: s}
-	action, flags := Action(in.byte()), in.byte()
-	t := eventRef{action: action, refresh: flags&refRefresh != 0, continues: flags&refContinues != 0, clock: in.varint()}
+	in := wire.NewReader(s)
+	action, flags := Action(in.Byte()), in.Byte()
+	t := eventRef{action: action, refresh: flags&refRefresh != 0, continues: flags&refContinues != 0, clock: in.Varint()}
 	if flags&refTime != 0 {
-		t.time = in.varint()
+		t.time = in.Varint()
 	}
 	if flags&refUser != 0 {
-		t.user = in.text()
+		t.user = in.Text()
 	}
 	if flags >= refFlagsEnd {
-		in.fail()
+		in.Fail()
 	}
-	t.key.path = in.rest
-	if in.err != nil || t.action < ActionCreate || t.action > ActionExpire || t.key.IsRoot() || !canonical(t.key.path) {
-		return eventRef{}, fmt.Errorf("store: read history: %w", errMalformed)
+	t.key.path = in.Rest()
+	if in.Err() != nil || t.action < ActionCreate || t.action > ActionExpire || t.key.IsRoot() || !wire.CanonicalPath(t.key.path) {
+		return eventRef{}, fmt.Errorf("store: read history: %w", wire.ErrMalformed)
 	}
 	return t, nil
 }
@@ -114,7 +116,7 @@ func (s *Store) readEvents(v *view, from, to uint64, max int) ([]*Event, error) 
 		events = append(events, e)
 		return len(events) < max
 	})
-	return events, s.suspect(errors.Join(err, failed))
+	return events, s.failIfDamaged(errors.Join(err, failed))
 }
 
 // readEvent makes the event again that left the given trace.
@@ -206,7 +208,7 @@ func (s *Store) nextEvent(v *view, h *head, staged []mutation) (uint64, error) {
 			return index, nil
 		}
 	}
-	return 0, fmt.Errorf("store: no event after %d: %w", h.oldest, errMalformed)
+	return 0, fmt.Errorf("store: no event after %d: %w", h.oldest, wire.ErrMalformed)
 }
 
 // lookUpEvents reads the indexes of the next published events into s.upcoming.

@@ -36,7 +36,7 @@ func (s *Store) ReadHistory(q HistoryQuery) (events []*Event, next uint64, err e
 	defer func() { <-s.filter.slots }()
 	l := s.newHistoryScan(&v, q)
 	err = l.run()
-	return l.events, l.next, s.suspect(err)
+	return l.events, l.next, s.failIfDamaged(err)
 }
 
 // maxScannedRefs is about how many records of the history one call looks at.

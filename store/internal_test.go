@@ -13,6 +13,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 func openFor(t testing.TB, o Options) *Store {
@@ -358,7 +360,7 @@ func TestPlaces(t *testing.T) {
 		"": true, "/a": true, "/a/b": true, "/...": true, "/a b/ü": true,
 		"a": false, "/": false, "/a/": false, "//a": false, "/a//b": false, "/.": false, "/a/..": false,
 	} {
-		if canonical(path) != want {
+		if wire.CanonicalPath(path) != want {
 			t.Errorf("canonical(%q) = %v", path, !want)
 		}
 		if want != (path == "" || ParseKey(path).path == path) {

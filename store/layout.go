@@ -3,6 +3,8 @@ package store
 import (
 	"encoding/binary"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // The keys of the store itself. Each kind of record has a space of its own,
@@ -52,7 +54,7 @@ func parseNodePlace(place string) (Key, bool) {
 		return Key{}, false
 	}
 	k := Key{path: rest[:parent] + "/" + rest[parent:]}
-	return k, canonical(k.path) && uint64(len(k.Parent().path)) == parent
+	return k, wire.CanonicalPath(k.path) && uint64(len(k.Parent().path)) == parent
 }
 
 // childrenPrefix returns what the places of all children of dir begin with.

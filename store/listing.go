@@ -3,6 +3,8 @@ package store
 import (
 	"fmt"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 const (
@@ -142,7 +144,7 @@ func (t *Tree) Next() (*Entry, error) {
 func (t *Tree) Value() (string, error) {
 	r, found, err := t.from.view.record(t.entry.Node.Key, t.at)
 	if err == nil && !found {
-		err = fmt.Errorf("store: read node: %w", errMalformed)
+		err = fmt.Errorf("store: read node: %w", wire.ErrMalformed)
 	}
 	if err != nil {
 		return "", t.from.store.unreadable(err)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // Errors of BackupReader beside those of its source.
@@ -37,7 +39,7 @@ type BackupReader struct {
 	number uint64 // of the chunk that is being read
 	packed []byte
 	plain  []byte
-	chunk  cursor
+	chunk  wire.Reader
 	nodes  uint64
 	last   string              // place of the node before
 	dirs   map[uint64]struct{} // hashes of the directories so far
@@ -151,7 +153,7 @@ func (b *BackupReader) readAuth(size int) error {
 // that there are no more and that all of them are what was written. The node
 // is good until the next call.
 func (b *BackupReader) Next() (SavedNode, error) {
-	for b.chunk.rest == "" {
+	for b.chunk.Rest() == "" {
 		if err := b.nextChunk(); err != nil {
 			return SavedNode{}, err
 		}
@@ -200,7 +202,7 @@ func (b *BackupReader) unpackChunk(head chunkHead) error {
 		return err
 	}
 	_, _ = b.sum.Write(b.packed)
-	if checksum(b.packed) != head.sum {
+	if wire.Checksum(b.packed) != head.sum {
 		return b.damaged("chunk %d has the wrong checksum", head.number)
 	}
 	plain, err := b.unpack.DecodeAll(b.packed, b.plain[:0])
@@ -208,7 +210,7 @@ func (b *BackupReader) unpackChunk(head chunkHead) error {
 		return b.damaged("chunk %d cannot be unpacked", head.number)
 	}
 	b.plain = plain
-	b.chunk = cursor{rest: string(plain)}
+	b.chunk = wire.NewReader(string(plain))
 	return nil
 }
 

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"testing"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // FuzzBackup reads files whose checksums are right and whose content is
@@ -64,7 +66,7 @@ func forged(t *testing.T, content []byte, pack bool) []byte {
 	if out.chunk = content; pack {
 		err = out.flush()
 	} else {
-		head := chunkHead{number: 1, packed: uint32(len(content)), unpacked: 100, sum: checksum(content)}
+		head := chunkHead{number: 1, packed: uint32(len(content)), unpacked: 100, sum: wire.Checksum(content)}
 		var block []byte
 		if block, err = makeBlock(blockChunk, head.encode()); err == nil {
 			err = errors.Join(out.write(block), out.write(content))

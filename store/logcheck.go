@@ -5,11 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // checkMemtables verifies the logs of memtables, in which Badger takes
@@ -119,7 +120,7 @@ func (r *logReader) entry() bool {
 		return false
 	}
 	b := r.take(int64(content) + 4)
-	if r.err == nil && crc32.Checksum(b[:content], castagnoli) != binary.BigEndian.Uint32(b[content:]) {
+	if r.err == nil && wire.Checksum(b[:content]) != binary.BigEndian.Uint32(b[content:]) {
 		r.err = fmt.Errorf("the checksum of an entry is wrong: %w", ErrDamaged)
 	}
 	return r.err == nil

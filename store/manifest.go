@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4/pb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // manifest is the log in which Badger notes what tables there are: 8 bytes of
@@ -59,7 +60,7 @@ func parseManifest(b []byte, begin int64) (m manifest) {
 			break
 		}
 		set := &pb.ManifestChangeSet{}
-		if crc32.Checksum(b[:size], castagnoli) != sum || proto.Unmarshal(b[:size], set) != nil {
+		if wire.Checksum(b[:size]) != sum || proto.Unmarshal(b[:size], set) != nil {
 			m.bad = true
 			break
 		}
@@ -133,7 +134,7 @@ func appendManifest(dir string, end int64, set *pb.ManifestChangeSet) (err error
 		return err
 	}
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(body)))
-	b = binary.BigEndian.AppendUint32(b, crc32.Checksum(body, castagnoli))
+	b = binary.BigEndian.AppendUint32(b, wire.Checksum(body))
 	f, err := os.OpenFile(manifestPath(dir), os.O_WRONLY, 0)
 	if err != nil {
 		return err

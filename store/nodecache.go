@@ -7,6 +7,8 @@ import (
 	"unsafe"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // nodeCache remembers the newest versions of places that were read or written
@@ -119,14 +121,14 @@ func appendRemembered(b []byte, place string, v version) []byte {
 	if v.gone {
 		index |= 1
 	}
-	b = appendText(b, place)
+	b = wire.AppendText(b, place)
 	b = binary.AppendUvarint(b, index)
-	return appendText(b, v.value)
+	return wire.AppendText(b, v.value)
 }
 
 // readRemembered is the inverse of appendRemembered. The value shares the slab's memory.
 func readRemembered(b []byte) (remembered, version) {
-	in := cursor{rest: unsafe.String(unsafe.SliceData(b), len(b))}
-	place, index, value := in.text(), in.uvarint(), in.text()
-	return remembered{place, len(b) - len(in.rest)}, version{index: index >> 1, gone: index&1 == 1, value: value}
+	in := wire.NewReader(unsafe.String(unsafe.SliceData(b), len(b)))
+	place, index, value := in.Text(), in.Uvarint(), in.Text()
+	return remembered{place, len(b) - len(in.Rest())}, version{index: index >> 1, gone: index&1 == 1, value: value}
 }

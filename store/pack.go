@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // The versions that a place got in one commit are few entries of Badger's, in
@@ -107,7 +109,7 @@ func encodePack(versions []version) []byte {
 			b = binary.AppendUvarint(b, distance)
 		}
 		if !v.gone {
-			b = appendText(b, v.value)
+			b = wire.AppendText(b, v.value)
 		}
 		newer = v.index
 	}
@@ -117,18 +119,18 @@ func encodePack(versions []version) []byte {
 // decodePack calls each for the versions of a pack, newest first, until it
 // returns false. newest is the index of the first one.
 func decodePack(s string, newest uint64, each func(version) bool) error {
-	in := cursor{rest: s}
+	in := wire.NewReader(s)
 	for v := (version{index: newest}); ; {
 		v.value = ""
 		if !v.gone {
-			v.value = in.text()
+			v.value = in.Text()
 		}
-		if in.err != nil || !each(v) || in.rest == "" {
-			return in.err
+		if in.Err() != nil || !each(v) || in.Rest() == "" {
+			return in.Err()
 		}
-		distance := in.uvarint()
+		distance := in.Uvarint()
 		if distance>>1 == 0 || distance>>1 > v.index {
-			return errMalformed
+			return wire.ErrMalformed
 		}
 		v.index, v.gone = v.index-distance>>1, distance&1 == 1
 	}
@@ -143,7 +145,7 @@ func itemValue(item *badger.Item) (value string, err error) {
 		if item.UserMeta() == metaPack {
 			n, size := binary.Uvarint(b)
 			if size <= 0 || n > uint64(len(b)-size) {
-				return errMalformed
+				return wire.ErrMalformed
 			}
 			b = b[size:][:n]
 		}

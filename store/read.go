@@ -86,7 +86,7 @@ func (s *Store) unreadable(err error) *Error {
 	if errors.Is(err, errGone) {
 		return &Error{Code: CodeEventIndexCleared, Cause: err.Error(), Index: h.frontier}
 	}
-	return &Error{Code: CodeRaftInternal, Cause: s.suspect(err).Error(), Index: h.frontier}
+	return &Error{Code: CodeRaftInternal, Cause: s.failIfDamaged(err).Error(), Index: h.frontier}
 }
 
 // find returns the node at k as it was at the given index, without what is in it.

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"math"
 	"time"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // Tick is the unit of the group clock: one OpAdvance moves it by a tick at
@@ -50,21 +52,21 @@ func (r *record) encode(index uint64) string {
 
 // decodeRecord is the inverse of encode. The value shares the memory of s.
 func decodeRecord(s string, index uint64) (record, error) {
-	in := cursor{rest: s}
-	flags := in.byte()
+	in := wire.NewReader(s)
+	flags := in.Byte()
 	r := record{dir: flags&recordDir != 0, hasTTL: flags&recordTTL != 0, modified: index}
-	r.created = index - in.uvarint()
+	r.created = index - in.Uvarint()
 	if flags&recordModified != 0 {
-		r.modified = index - in.uvarint()
+		r.modified = index - in.Uvarint()
 	}
 	if r.hasTTL {
-		r.deadline, r.expiration = in.varint(), in.varint()
+		r.deadline, r.expiration = in.Varint(), in.Varint()
 	}
 	if flags >= recordEnd {
-		in.fail()
+		in.Fail()
 	}
-	r.value = in.rest
-	return r, in.err
+	r.value = in.Rest()
+	return r, in.Err()
 }
 
 // node returns the record as a client sees it when the group clock shows clock.

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // Removing a directory is one event, whatever is below it, and takes effect at
@@ -168,7 +170,7 @@ func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
 			k, ok := parseNodePlace(place)
 			r, err := decodeRecord(v.value, v.index)
 			if !ok || err != nil {
-				tx.fail(errMalformed)
+				tx.fail(wire.ErrMalformed)
 				return false
 			}
 			if tx.isDeleted(place, k) {
@@ -210,26 +212,26 @@ func (r *removals) appendTo(b []byte) []byte {
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.list)))
 	for _, m := range r.list {
-		b = appendText(b, m.dir.path)
+		b = wire.AppendText(b, m.dir.path)
 		b = binary.AppendUvarint(b, m.index)
-		b = appendText(b, m.next)
+		b = wire.AppendText(b, m.next)
 		b = binary.AppendUvarint(b, m.swept)
 	}
 	return b
 }
 
-func readRemovals(in *cursor) *removals {
+func readRemovals(in *wire.Reader) *removals {
 	var list []removal
 	last := uint64(0)
-	for n := in.uvarint(); n > 0 && in.err == nil; n-- {
-		m := removal{dir: Key{path: in.text()}, index: in.uvarint(), next: in.text(), swept: in.uvarint()}
-		if m.dir.IsRoot() || !canonical(m.dir.path) || m.index <= last || m.index == math.MaxUint64 || m.swept == 0 && m.next == "" {
-			in.fail()
+	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
+		m := removal{dir: Key{path: in.Text()}, index: in.Uvarint(), next: in.Text(), swept: in.Uvarint()}
+		if m.dir.IsRoot() || !wire.CanonicalPath(m.dir.path) || m.index <= last || m.index == math.MaxUint64 || m.swept == 0 && m.next == "" {
+			in.Fail()
 		}
 		last = m.index
 		list = append(list, m)
 	}
-	if len(list) == 0 || in.err != nil {
+	if len(list) == 0 || in.Err() != nil {
 		return nil
 	}
 	return &removals{list: list}

@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"hash"
-	"hash/crc32"
 	"io"
 	"os"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // ErrBadSnapshot says that what Restore was given is no complete, undamaged
@@ -159,7 +159,7 @@ type snapshotReader struct {
 }
 
 func newSnapshotReader(r io.Reader) *snapshotReader {
-	return &snapshotReader{in: bufio.NewReaderSize(r, 1<<18), sum: crc32.New(castagnoli)}
+	return &snapshotReader{in: bufio.NewReaderSize(r, 1<<18), sum: wire.NewHash()}
 }
 
 // bad turns an error of reading into one that says what it means.
@@ -215,7 +215,7 @@ func (r *snapshotReader) next(h *head) (mutation, error) {
 		}
 	}
 	if kind > snapshotEmptied || !validPlace(place) || index > h.frontier || place[0] == spaceHistory && !r.happened(&m) {
-		return mutation{}, bad("record", errMalformed)
+		return mutation{}, bad("record", wire.ErrMalformed)
 	}
 	r.count++
 	return m, nil
@@ -275,7 +275,7 @@ func (r *snapshotReader) text() (string, error) {
 // the data does not fill.
 func (r *snapshotReader) bytes(n uint64) (string, error) {
 	if n > 1<<40 {
-		return "", errMalformed
+		return "", wire.ErrMalformed
 	}
 	r.value.Reset()
 	if _, err := io.CopyN(&r.value, r.in, int64(n)); err != nil {

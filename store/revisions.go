@@ -49,7 +49,7 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 	defer v.release()
 	matches, next, err := s.newestMatches(&v, k, q)
 	if err != nil {
-		return RevisionPage{}, s.suspect(err)
+		return RevisionPage{}, s.failIfDamaged(err)
 	}
 	page := RevisionPage{Position: Position{Index: v.head.frontier, RaftIndex: v.head.raftIndex}, Next: next}
 	size := 0
@@ -60,7 +60,7 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 		}
 		e, err := s.readEvent(&v, m.index, &m.ref)
 		if err != nil {
-			return RevisionPage{}, s.suspect(err)
+			return RevisionPage{}, s.failIfDamaged(err)
 		}
 		size += e.size()
 		page.Revisions = append(page.Revisions, Revision{Event: e, Time: m.ref.time, User: m.ref.user})

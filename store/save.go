@@ -5,13 +5,14 @@ import (
 	"encoding/hex"
 	"fmt"
 	"hash"
-	"hash/crc32"
 	"io"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // Backup is the whole tree, over all groups of a cluster, as it was right
@@ -136,7 +137,7 @@ func (p *pager) fill(stop <-chan struct{}) error {
 	if p.more {
 		p.from = p.page[len(p.page)-1].place + "\x00"
 	}
-	return p.store.suspect(err)
+	return p.store.failIfDamaged(err)
 }
 
 // take returns the next node.
@@ -145,7 +146,7 @@ func (p *pager) take() (SavedNode, error) {
 	p.page = p.page[1:]
 	k, ok := parseNodePlace(m.place)
 	if !ok {
-		return SavedNode{}, fmt.Errorf("store: read node: %w", errMalformed)
+		return SavedNode{}, fmt.Errorf("store: read node: %w", wire.ErrMalformed)
 	}
 	r, err := decodeRecord(m.value, m.index)
 	if err != nil {
@@ -223,7 +224,7 @@ func (o *backupWriter) flush() error {
 	o.packed = o.pack.EncodeAll(o.chunk, o.packed[:0])
 	o.number++
 	head := chunkHead{
-		number: o.number, packed: uint32(len(o.packed)), unpacked: uint32(len(o.chunk)), sum: checksum(o.packed),
+		number: o.number, packed: uint32(len(o.packed)), unpacked: uint32(len(o.chunk)), sum: wire.Checksum(o.packed),
 	}
 	o.chunk = o.chunk[:0]
 	block, err := makeBlock(blockChunk, head.encode())
@@ -249,6 +250,3 @@ func (o *backupWriter) finish() error {
 	}
 	return o.write(end)
 }
-
-// checksum is the CRC of everything this package writes into files.
-func checksum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }

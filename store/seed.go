@@ -12,9 +12,9 @@ import (
 	"github.com/dgraph-io/ristretto/v2/z"
 )
 
-// Seeder makes a store whose tree comes from a backup. To the log it is as
+// BulkLoader makes a store whose tree comes from a backup. To the log it is as
 // empty as any new store: the first entry is yet to be applied.
-type Seeder struct {
+type BulkLoader struct {
 	opt    Options
 	lock   *os.File
 	db     *database
@@ -40,10 +40,10 @@ const (
 	leastSeedTable = 2 << 20
 )
 
-// NewSeeder begins a store in o.Dir, where none is. Its frontier is
+// NewBulkLoader begins a store in o.Dir, where none is. Its frontier is
 // o.FirstIndex, which lies above all indexes of the nodes to come; what
 // happened up to there is not known to watchers.
-func NewSeeder(o Options) (_ *Seeder, err error) {
+func NewBulkLoader(o Options) (_ *BulkLoader, err error) {
 	o.setDefaults()
 	if err := o.validate(); err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func NewSeeder(o Options) (_ *Seeder, err error) {
 		return nil, err
 	}
 	h := head{frontier: o.FirstIndex, born: o.FirstIndex}
-	s := &Seeder{
+	s := &BulkLoader{
 		opt: o, lock: lock, db: db, stream: db.badger.NewStreamWriter(), page: z.NewBuffer(seedPage, "seed"),
 		ledger: ledger{group: o.Group, groups: o.Groups, head: h, repeats: dedup{}},
 	}
@@ -81,7 +81,7 @@ func NewSeeder(o Options) (_ *Seeder, err error) {
 }
 
 // Add puts a node into the store. Nodes come in the order of a backup.
-func (s *Seeder) Add(n *SavedNode) error {
+func (s *BulkLoader) Add(n *SavedNode) error {
 	h := &s.ledger.head
 	place := nodePlace(n.Key)
 	if n.ModifiedIndex > h.frontier {
@@ -109,7 +109,7 @@ func (s *Seeder) Add(n *SavedNode) error {
 	return s.flush()
 }
 
-func (s *Seeder) flush() error {
+func (s *BulkLoader) flush() error {
 	if err := s.stream.Write(s.page); err != nil {
 		return fmt.Errorf("store: seed: %w", err)
 	}
@@ -119,7 +119,7 @@ func (s *Seeder) flush() error {
 
 // Finish completes the store and makes it durable. seed names the backup and
 // is not empty. Whatever Finish returns, the Seeder is of no use afterwards.
-func (s *Seeder) Finish(seed string) error {
+func (s *BulkLoader) Finish(seed string) error {
 	s.ledger.head.seed = seed
 	if err := s.complete(); err != nil {
 		return errors.Join(err, s.Abort())
@@ -131,7 +131,7 @@ func (s *Seeder) Finish(seed string) error {
 }
 
 // complete writes what Add has left.
-func (s *Seeder) complete() error {
+func (s *BulkLoader) complete() error {
 	if err := s.flush(); err != nil {
 		return err
 	}
@@ -155,12 +155,12 @@ func (s *Seeder) complete() error {
 }
 
 // Abort ends without a store. What is in the directory is to be removed.
-func (s *Seeder) Abort() error {
+func (s *BulkLoader) Abort() error {
 	s.stream.Cancel()
 	return errors.Join(s.page.Release(), s.closeDatabase(), s.lock.Close())
 }
 
-func (s *Seeder) closeDatabase() error {
+func (s *BulkLoader) closeDatabase() error {
 	s.db.retire(false)
 	<-s.db.closed
 	return s.db.err

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // What the generations of one commit hold of the history is written in stretches:
@@ -88,7 +90,7 @@ func encodeStretch(stretch []past) []byte {
 	var last uint64
 	for i := range stretch {
 		b = binary.AppendUvarint(b, stretch[i].index-last)
-		b = appendText(b, stretch[i].trace)
+		b = wire.AppendText(b, stretch[i].trace)
 		last = stretch[i].index
 	}
 	return b
@@ -98,10 +100,10 @@ func encodeStretch(stretch []past) []byte {
 // index, until it returns false.
 func decodeStretch(s string, end uint64, each func(index uint64, trace string) bool) error {
 	var index uint64
-	for in := (cursor{rest: s}); in.rest != ""; {
-		step, trace := in.uvarint(), in.text()
-		if in.err != nil || step == 0 || step > end-index || (in.rest == "") != (index+step == end) {
-			return fmt.Errorf("store: read history: %w", errMalformed)
+	for in := wire.NewReader(s); in.Rest() != ""; {
+		step, trace := in.Uvarint(), in.Text()
+		if in.Err() != nil || step == 0 || step > end-index || (in.Rest() == "") != (index+step == end) {
+			return fmt.Errorf("store: read history: %w", wire.ErrMalformed)
 		}
 		if index += step; !each(index, trace) {
 			break

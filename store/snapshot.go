@@ -6,12 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"math"
 	"sync"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // A snapshot on the wire:
@@ -104,18 +105,18 @@ func (n *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	if n.released {
 		return ErrClosed
 	}
-	sum := crc32.New(castagnoli)
+	sum := wire.NewHash()
 	buffered := bufio.NewWriterSize(w, 1<<18)
 	out := snapshotWriter{w: io.MultiWriter(buffered, sum), head: &n.head, base: historyBase(&n.head)}
 	if err := out.header(n.raw); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
 	}
 	if err := out.history(&n.view, n.store.interrupted(stop)); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", n.store.suspect(err))
+		return fmt.Errorf("store: write snapshot: %w", n.store.failIfDamaged(err))
 	}
 	for _, space := range []byte{spaceNode, spaceQueue} {
 		if err := out.space(&n.view, space, n.store.interrupted(stop)); err != nil {
-			return fmt.Errorf("store: write snapshot: %w", n.store.suspect(err))
+			return fmt.Errorf("store: write snapshot: %w", n.store.failIfDamaged(err))
 		}
 	}
 	if err := out.end(); err != nil {
@@ -170,9 +171,6 @@ func (s *Store) closeSnapshots() {
 		n.Close()
 	}
 }
-
-// castagnoli is computed once by the library and only read.
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // snapshotWriter picks the versions that belong into a snapshot.
 type snapshotWriter struct {
@@ -270,10 +268,10 @@ func (o *snapshotWriter) record(m mutation) error {
 		kind = snapshotEmptied
 	}
 	b := append(o.buf[:0], kind)
-	b = appendText(b, m.place)
+	b = wire.AppendText(b, m.place)
 	b = binary.AppendUvarint(b, m.index)
 	if !m.gone {
-		b = appendText(b, m.value)
+		b = wire.AppendText(b, m.value)
 	}
 	o.buf = b
 	o.count++

@@ -157,7 +157,7 @@ func Open(o Options) (_ *Store, err error) {
 		}
 	}()
 	if !o.Rebuild {
-		if err := condemned(o.Dir); err != nil {
+		if err := checkCorruptMark(o.Dir); err != nil {
 			return nil, err
 		}
 	}
@@ -169,7 +169,7 @@ func Open(o Options) (_ *Store, err error) {
 		return nil, err
 	}
 	go s.runCommitter()
-	s.patrols.Go(s.patrol)
+	s.patrols.Go(s.runMonitor)
 	s.patrols.Go(s.runSweeper)
 	return s, nil
 }
@@ -380,7 +380,7 @@ func (s *Store) shutDown() error {
 		<-db.closed
 		err = errors.Join(err, db.err)
 		if errors.Is(db.err, ErrDamaged) { // since patrol has ended
-			s.condemn(db.err)
+			s.markCorrupt(db.err)
 		}
 	}
 	return errors.Join(err, s.lock.Close())

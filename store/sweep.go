@@ -68,7 +68,7 @@ func (s *Store) sweep() (more bool) {
 		return false
 	}
 	if err != nil {
-		_ = s.broken(s.suspect(err))
+		_ = s.broken(s.failIfDamaged(err))
 		return false
 	}
 	return s.deleteHidden(m, found)
@@ -118,7 +118,7 @@ func (s *Store) deleteHidden(m removal, found *sweepBatch) (more bool) {
 		}
 	}
 	if tx.err != nil {
-		_ = s.broken(s.suspect(tx.err))
+		_ = s.broken(s.failIfDamaged(tx.err))
 		return false
 	}
 	m.next = found.next
@@ -240,7 +240,7 @@ func (s *Store) finishSweep(m removal) (more bool) {
 		return false
 	}
 	if err != nil {
-		_ = s.broken(s.suspect(err))
+		_ = s.broken(s.failIfDamaged(err))
 		return false
 	}
 	s.applyMu.Lock()

@@ -17,6 +17,8 @@ import (
 	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/badger/v4/y"
 	"github.com/klauspost/compress/snappy"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // checkTables reads the tables of a database and verifies all that is in them,
@@ -157,18 +159,18 @@ func (t *tableTail) read(b []byte) {
 // 2 the sum. What it cannot read is the checksum of nothing.
 func parseChecksum(b []byte) *pb.Checksum {
 	sum := &pb.Checksum{}
-	in := cursor{rest: string(b)}
-	for in.rest != "" && in.err == nil {
-		switch tag := in.uvarint(); tag {
+	in := wire.NewReader(string(b))
+	for in.Rest() != "" && in.Err() == nil {
+		switch tag := in.Uvarint(); tag {
 		case 1 << 3:
-			sum.Algo = pb.Checksum_Algorithm(in.uvarint())
+			sum.Algo = pb.Checksum_Algorithm(in.Uvarint())
 		case 2 << 3:
-			sum.Sum = in.uvarint()
+			sum.Sum = in.Uvarint()
 		default:
-			in.fail()
+			in.Fail()
 		}
 	}
-	if in.err != nil || len(b) == 0 || sum.Algo != pb.Checksum_CRC32C && sum.Algo != pb.Checksum_XXHash64 {
+	if in.Err() != nil || len(b) == 0 || sum.Algo != pb.Checksum_CRC32C && sum.Algo != pb.Checksum_XXHash64 {
 		return &pb.Checksum{Sum: ^uint64(0)} // no CRC-32C is that high
 	}
 	return sum

@@ -4,10 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // witness tells how far a database had come, so that one that has lost its
@@ -29,7 +30,7 @@ const (
 func (w witness) encode() []byte {
 	b := binary.LittleEndian.AppendUint64(make([]byte, 0, witnessSize), w.ledger)
 	b = binary.LittleEndian.AppendUint64(b, w.table)
-	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+	return binary.LittleEndian.AppendUint32(b, wire.Checksum(b))
 }
 
 // openWitness opens the witness of a database, or makes it. One that cannot be

@@ -137,7 +137,11 @@ func rooms() map[string]room {
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "tests drive members through what cluster exports",
 		},
+		"store/internal/wire":        {reason: "it knows bytes only"},
+		"store/internal/badgerguard": {ours: []string{"store/internal/wire"}, reason: "it knows Badger's files, not what the keys mean"},
+		"store/backup":               {ours: []string{"store/internal/wire"}, not: map[string]string{badger: noStore}, reason: "tools read backups without a database"},
 		"store": {
+			ours: []string{"store/internal/wire", "store/internal/badgerguard", "store/backup"},
 			not: map[string]string{
 				dragonboat: noRaft, "net": noHTTP, "net/http": noHTTP, "math/rand": noClock, "math/rand/v2": noClock, "crypto/rand": noClock,
 			},
