@@ -20,14 +20,6 @@ type Answer struct {
 	History *store.RevisionPage // the result for Read.History, in place of Event
 }
 
-// Member is one server of the cluster, as /v2/members shows it.
-type Member struct {
-	ID         uint64   `json:"id,string"`
-	Name       string   `json:"name,omitempty"`       // empty until the member has started
-	PeerURLs   []string `json:"peerURLs"`             // sorted
-	ClientURLs []string `json:"clientURLs,omitempty"` // sorted; empty until the member has started
-}
-
 // Errors of requests, other than *store.Error. Compare with errors.Is.
 var (
 	// ErrTimeout means that no result came in time. A write may still happen.

@@ -12,8 +12,6 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -29,13 +27,8 @@ type aside struct {
 // openAside opens the stores of a member. Its data directory is locked.
 func openAside(c *Config, id *identity) (*aside, error) {
 	copied := *id // Started is not to be changed by this
-	_, stop := context.WithCancel(context.Background())
-	a := &aside{Node: &Node{
-		latency: newLatencies(),
-		cfg:     *c, started: time.Now(), log: c.Logger.With().Str("component", "cluster").Logger(),
-		id: &copied, meta: newMeta(&copied),
-		life: lifecycle.New(), keys: new(keyspace.Keyspace), stop: stop,
-	}}
+	a := &aside{Node: newNode(*c)}
+	a.id, a.meta = &copied, newMeta(&copied)
 	a.transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Addresses: func(uint64) []string { return nil }, Logger: a.log,
 	})
@@ -54,7 +47,7 @@ func (a *aside) start() error {
 		return err
 	}
 	machine := func(uint64, uint64) sm.IStateMachine { return &countingMeta{a.meta, &a.metaApplied} }
-	if err := a.startMetaWith(t, machine); err != nil {
+	if err := a.startMeta(t, machine); err != nil {
 		return err
 	}
 	for _, g := range a.keys.Groups {

@@ -7,25 +7,20 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
 )
 
-const (
-	peerCloseTimeout = 500 * time.Millisecond
-)
+// peerCloseTimeout is how long Close waits for requests on the peer port.
+const peerCloseTimeout = 500 * time.Millisecond
 
-// Close stops the member in order: leaderships are handed over, whoever waits
-// inside is told, raft stops, and then the stores are flushed and closed, by
-// us and last, since Dragonboat may not get to it (engine §6.11). The API is
-// to be closed before.
-func (n *Node) Close() error {
-	n.closing.Do(func() { n.closeErr = n.close() })
-	return n.closeErr
-}
+// Close stops the member. It hands over its leaderships, fails waiting requests with ErrStopped,
+// stops raft, and then flushes and closes the stores. After a disk error it writes nothing.
+// The caller should stop serving clients first. Further calls return the result of the first.
+func (n *Node) Close() error { return n.closeOnce() }
 
 func (n *Node) close() error {
 	if n.life.HaltErr() != nil {
-		return n.abandon() // others of Dragonboat's goroutines may meet the error only now: they halt, too
+		return n.abandon()
 	}
 	if n.lock != nil {
 		if err := checkLocked(n.cfg.DataDir, n.lock); err != nil {
@@ -37,24 +32,19 @@ func (n *Node) close() error {
 	if n.life.Reached(lifecycle.Serving) {
 		leadership.HandOver(n.raftGroups(), n.others(), n.transport)
 	}
-	n.life.Enter(lifecycle.Closing)
-	n.stop()
-	for _, hub := range n.keys.Hubs() {
-		hub.Close()
-	}
+	n.stopServing()
 	var errs []error
 	if n.nh != nil {
 		errs = append(errs, n.nh.Close())
 	}
 	if n.server != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), peerCloseTimeout)
-		_ = n.server.Close(ctx) // what is left are connections of others, which end with the process
-		cancel()
+		closePeerServer(n.server)
 		errs = append(errs, n.transport.Close())
 	}
 	n.wg.Wait()
-	for _, g := range n.keys.Groups {
-		errs = append(errs, g.Store.Close())
+	// Dragonboat does not always close its state machines (engine §6.11).
+	for _, st := range n.keys.Stores() {
+		errs = append(errs, st.Close())
 	}
 	if n.lock != nil {
 		raftRooms.Delete(raftRoomOf(n.cfg.DataDir))
@@ -63,37 +53,28 @@ func (n *Node) close() error {
 	return errors.Join(errs...)
 }
 
-// abandon lets go of what others could wait for. Raft and the stores stay as they are: goroutines that have met an error of
-// the disk hold locks in them, and closing would write.
+// abandon closes a halted member. Raft and the stores stay open, because closing them would write,
+// and because halted goroutines hold locks in them. The handler for Dragonboat's panics stays too:
+// more of its goroutines may still meet the disk error.
 func (n *Node) abandon() error {
+	n.stopServing()
+	if n.server != nil {
+		closePeerServer(n.server)
+	}
+	return n.lock.Close()
+}
+
+// stopServing ends waiting requests, watches and background work. It does not wait for them.
+func (n *Node) stopServing() {
+	n.life.Enter(lifecycle.Closing)
 	n.stop()
 	for _, hub := range n.keys.Hubs() {
 		hub.Close()
 	}
-	var errs []error
-	if n.server != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), peerCloseTimeout)
-		_ = n.server.Close(ctx)
-		cancel()
-	}
-	if n.lock != nil {
-		errs = append(errs, n.lock.Close())
-	}
-	return errors.Join(errs...)
 }
 
-// raftGroups lists the meta group and the key groups.
-func (n *Node) raftGroups() []*replica.Replica {
-	return append([]*replica.Replica{n.metaGroup}, n.keys.Replicas()...)
-}
-
-// others lists the ids of the other members.
-func (n *Node) others() []uint64 {
-	var ids []uint64
-	for _, m := range n.meta.members() {
-		if m.ID != n.id.MemberID {
-			ids = append(ids, m.ID)
-		}
-	}
-	return ids
+func closePeerServer(s *peer.Server) {
+	ctx, cancel := context.WithTimeout(context.Background(), peerCloseTimeout)
+	defer cancel()
+	_ = s.Close(ctx) // the remaining connections end with the process
 }

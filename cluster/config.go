@@ -46,7 +46,7 @@ type Config struct {
 	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
 
-	mistaken bool // it founded a cluster once and was told that there is one
+	mistaken bool // an earlier attempt of Open tried to found a cluster that exists already
 
 	// StrictReconfig refuses membership changes after which the started
 	// members would not be a quorum.
@@ -128,4 +128,11 @@ func (c *Config) validate() error {
 // (contract §1.13).
 func (c *Config) requestTimeout() time.Duration {
 	return 5*time.Second + 2*c.ElectionTimeout
+}
+
+// reportWaiting calls c.Waiting if it is set.
+func (c *Config) reportWaiting(what string) {
+	if c.Waiting != nil {
+		c.Waiting(what)
+	}
 }

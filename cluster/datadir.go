@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"github.com/rs/zerolog"
 
@@ -89,4 +90,8 @@ func refuseNameless(dir string) error {
 		}
 	}
 	return nil
+}
+
+func groupDir(dataDir string, group int) string {
+	return filepath.Join(dataDir, "group-"+strconv.Itoa(group))
 }

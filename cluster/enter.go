@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -46,16 +47,16 @@ func (n *Node) found(ctx context.Context) (*identity, error) {
 	if err := n.cfg.checkOwnURLs(id); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
-	n.waits("it asks the other members of the initial cluster who they are")
+	n.cfg.reportWaiting("it asks the other members of the initial cluster who they are")
 	answers := n.askOthers(ctx, askTimeout)
 	for _, a := range answers {
 		if err := n.refuseToFound(id, a); err != nil {
 			return nil, err
 		}
 	}
-	var members []Member
+	var members []peer.Member
 	for _, m := range id.Members {
-		members = append(members, Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
+		members = append(members, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
 	}
 	return id, n.checkStrangers(id, len(members), strangersAmong(id, members, answers))
 }
@@ -135,7 +136,7 @@ func (n *Node) enterEither(ctx context.Context) (*identity, error) {
 		return nil, err
 	}
 	told := ""
-	n.waits("it asks the other members whether there is a cluster")
+	n.cfg.reportWaiting("it asks the other members whether there is a cluster")
 	for heard := n.cfg.mistaken; ; {
 		answers := slices.DeleteFunc(n.askOthers(ctx, askTimeout), func(a answer) bool { return !a.exists() && !a.lists(id.MemberID) })
 		if heard = heard || len(answers) > 0; !heard {
@@ -164,13 +165,13 @@ func (n *Node) sayNotTakenIn(answers []answer, err error, told string) string {
 	if len(answers) > 0 {
 		if answering, all := answers[0].quorum(answers); answering < all/2+1 {
 			why = fmt.Sprintf("only %d of %d members of its cluster answer, and without a quorum nobody is taken in", answering, all)
-			help = lostAdvice
+			help = healthlog.LostQuorumAdvice
 		}
 	}
 	if help == "" {
-		n.waits(why + ": " + err.Error())
+		n.cfg.reportWaiting(why + ": " + err.Error())
 	} else {
-		n.waits(why + "; " + help)
+		n.cfg.reportWaiting(why + "; " + help)
 	}
 	switch {
 	case why == told:

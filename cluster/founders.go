@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -16,19 +17,17 @@ import (
 
 // stranger is a member of the initial cluster that is of another one.
 type stranger struct {
-	member Member // as the initial cluster has it
-	answer        // what it says
+	member peer.Member // as the initial cluster has it
+	answer             // what it says
 }
 
 const (
-	foundersAdvice = "--initial-cluster and --initial-cluster-token must be the same on all members that found a cluster; " +
-		"correct those of the member that is wrong and start it again with an empty data directory"
 	joinAdvice = "to join that one add this member to it (etcdctl member add NAME URL) and start with --initial-cluster-state=existing " +
 		"and an empty data directory"
 )
 
 // strangersAmong returns which of the members that answered are of another cluster than this identity.
-func strangersAmong(id *identity, members []Member, answers []answer) []stranger {
+func strangersAmong(id *identity, members []peer.Member, answers []answer) []stranger {
 	var out []stranger
 	for _, m := range members {
 		i := slices.IndexFunc(answers, func(a answer) bool { return slices.Contains(m.PeerURLs, a.url) })
@@ -50,7 +49,7 @@ func (n *Node) checkStrangers(id *identity, all int, strangers []stranger) error
 	for i := range running {
 		expected := func(m peer.Member) bool { return SameURLs(m.PeerURLs, n.cfg.AdvertisePeerURLs) }
 		if slices.ContainsFunc(running[i].Members, expected) {
-			return refuse(&running[i], "it expects this member; "+foundersAdvice)
+			return refuse(&running[i], "it expects this member; "+healthlog.FoundersAdvice)
 		}
 	}
 	if left := all - len(running); left < all/2+1 {
@@ -121,12 +120,12 @@ func (n *Node) meetStrangers(ctx context.Context, r refusal, told map[uint64]str
 		}
 		told[s.member.ID] = s.Cluster
 		n.log.Warn().Str("name", s.member.Name).Strs("peers", s.member.PeerURLs).Str("here", here).
-			Str("there", s.Cluster+": "+describeMembers(s.Members)).Str("help", foundersAdvice).
+			Str("there", s.Cluster+": "+describeMembers(s.Members)).Str("help", healthlog.FoundersAdvice).
 			Msg("a member is of another cluster; this one goes on without it")
 	}
 	if told[r.member] == "" { // it has ended since
 		told[r.member] = "unknown"
-		n.log.Warn().Str("name", n.nameOf(r.member)).Err(r.err).Str("here", here).Str("help", foundersAdvice).
+		n.log.Warn().Str("name", n.nameOf(r.member)).Err(r.err).Str("here", here).Str("help", healthlog.FoundersAdvice).
 			Msg("a member is of another cluster; this one goes on without it")
 	}
 	return n.checkStrangers(n.id, len(members)+1, strangers)

@@ -13,21 +13,19 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
 
-// halt reports an error after which nothing of this member may be written any
-// more, least of all by trying again: after a failed fsync the next one
-// succeeds without what the first has lost. It does not return, because its
-// caller would go on, or panic: Dragonboat knows no other end for an error of
-// the disk, and what it leaves is a trace of its own goroutines.
+// halt reports a disk error and blocks for ever. Nothing may be written after such an error, and a
+// retry is unsafe: after a failed fsync the next one succeeds although data is lost. If halt
+// returned, its caller would continue or, inside Dragonboat, panic. Close then leaves the files as
+// a crash would.
 //
-// Close then gives up what is open as a crash does.
-//
-// A node that serves nobody does not halt: there the error is returned, or panicked with.
+// Before the phase OpeningLog, and so on an offline member, halt does nothing and the caller
+// handles the error.
 func (n *Node) halt(err error) {
 	if !n.life.Reached(lifecycle.OpeningLog) {
 		return
 	}
 	if lost := checkLocked(n.cfg.DataDir, n.lock); lost != nil {
-		err = lost // and whatever failed did so for that
+		err = lost // the lost directory is the real cause
 	}
 	n.life.Halt(err)
 	select {}
@@ -44,8 +42,8 @@ func (n *Node) haltGroup(group int, err error) error {
 	return err
 }
 
-// unlessHalted does a part of opening the node. If the disk fails meanwhile it
-// returns why, and leaves the rest of that part waiting for ever.
+// unlessHalted runs one part of the start. If the member halts meanwhile, it returns the reason and
+// leaves that part's goroutine blocked.
 func (n *Node) unlessHalted(part func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- part() }()
@@ -59,20 +57,21 @@ func (n *Node) unlessHalted(part func() error) error {
 	return n.life.HaltErr()
 }
 
-// diskError says what is to be done when the disk has failed or is full, or no more files may be open.
+// diskError adds advice for the operator to the error of a failed disk, a full disk or too many
+// open files.
 func diskError(what string, err error) error {
 	advice := "nothing is written any more, since what has been lost is not known; look after the disk, then start the member again"
 	switch {
 	case errors.Is(err, unix.ENOSPC):
 		advice = "nothing is written any more; free some space, then start the member again"
-	case strings.Contains(err.Error(), unix.EMFILE.Error()): // what raft panics for is text only
+	case strings.Contains(err.Error(), unix.EMFILE.Error()): // Dragonboat's panics carry only text
 		advice = "raise the limit of open files (ulimit -n), then start the member again"
 	}
 	return fmt.Errorf("cluster: %s: %w: %s", what, err, advice)
 }
 
-// panicked turns what was recovered into an error, if it may be one of the
-// disk's. Mistakes in the program go on as panics.
+// panicked converts a recovered value into an error. A runtime error is a bug and not a disk error,
+// so it panics again.
 func panicked(p any) error {
 	switch p := p.(type) {
 	case runtime.Error:
@@ -83,31 +82,33 @@ func panicked(p any) error {
 	return fmt.Errorf("%v", p)
 }
 
-// panics has what Dragonboat panics for, in goroutines of its own. Its logger
-// is the process's, so this is too: of several nodes in one it is the last.
+// panics is the handler for panics in Dragonboat's goroutines. It is global because Dragonboat's
+// logger is. With several nodes in one process, the last one started has it.
 //
 //nolint:gochecknoglobals // see loggerOnce
 var panics atomic.Pointer[func(string)]
 
-// takePanics makes this node the one that halts when Dragonboat panics. While
-// raft is opened or closed it must not be: there panics are recovered.
+// takePanics makes this node halt when Dragonboat panics. It must not be in effect while raft is
+// opened or closed, where panics are recovered instead.
 func (n *Node) takePanics() {
 	f := func(text string) { n.halt(n.raftPanicked(text)) }
 	n.panics = &f
 	panics.Store(n.panics)
 }
 
-// raftPanicked says what to do when Dragonboat cannot go on. At start that is damage more often than not.
+// raftPanicked converts the text of a Dragonboat panic into an error with advice. During the start,
+// the usual cause is a damaged log.
 func (n *Node) raftPanicked(text string) error {
 	err := errors.New(firstLine(text))
-	if !n.life.Reached(lifecycle.Serving) && !ofTheDisk(text) {
+	if !n.life.Reached(lifecycle.Serving) && !mentionsDiskError(text) {
 		return n.logDamaged("the raft log", err)
 	}
 	return diskError("raft", err)
 }
 
-// ofTheDisk says whether a text is about an error of the disk: sometimes all there is of one is its text.
-func ofTheDisk(text string) bool {
+// mentionsDiskError reports whether a text contains the message of EIO or ENOSPC. Some errors reach
+// us only as text.
+func mentionsDiskError(text string) bool {
 	return strings.Contains(text, unix.EIO.Error()) || strings.Contains(text, unix.ENOSPC.Error())
 }
 

@@ -65,7 +65,7 @@ type pebbleLog struct{ log zerolog.Logger }
 // Write implements io.Writer for one line.
 func (l pebbleLog) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
-	if halt := panics.Load(); halt != nil && ofTheDisk(text) {
+	if halt := panics.Load(); halt != nil && mentionsDiskError(text) {
 		l.log.Error().Msg(text)
 		(*halt)(text)
 	}

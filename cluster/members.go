@@ -36,3 +36,22 @@ func (n *Node) peerMembers() []peer.Member {
 	}
 	return out
 }
+
+// others lists the ids of the other members.
+func (n *Node) others() []uint64 {
+	var ids []uint64
+	for _, m := range n.meta.members() {
+		if m.ID != n.id.MemberID {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// Member is one server of the cluster, as /v2/members shows it.
+type Member struct {
+	ID         uint64   `json:"id,string"`
+	Name       string   `json:"name,omitempty"`       // empty until the member has started
+	PeerURLs   []string `json:"peerURLs"`             // sorted
+	ClientURLs []string `json:"clientURLs,omitempty"` // sorted; empty until the member has started
+}

@@ -163,3 +163,20 @@ func decodeOutcome(r sm.Result) (outcome, error) {
 		reason:  string(r.Data[8:]),
 	}, nil
 }
+
+func checkMetaCommand(data []byte) error {
+	var cmd metaCommand
+	if err := json.Unmarshal(data, &cmd); err != nil {
+		return err
+	}
+	switch cmd.Op {
+	case opAdd, opUpdate:
+		return checkPeerURLs(cmd.PeerURLs)
+	case opPublish, opRemove, opClaim, opReached, opAuthChange, opAuthSeen, opAuthSeed:
+		return nil
+	}
+	return fmt.Errorf("the unknown operation %q", cmd.Op)
+}
+
+// newStateMachine is the sm.CreateStateMachineFunc that starts the meta group.
+func (m *meta) newStateMachine(_, _ uint64) sm.IStateMachine { return m }

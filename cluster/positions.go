@@ -1,14 +1,11 @@
 package cluster
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/lni/dragonboat/v4/raftio"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -61,39 +58,3 @@ func (p *positions) written(updates []pb.Update) {
 		p.at[u.ShardID] = at
 	}
 }
-
-// replicas is what the peer port has to know of this member's replicas.
-type replicas struct{ n *Node }
-
-var _ peer.Replicas = replicas{}
-
-// Position implements peer.Replicas.
-func (r replicas) Position(shard uint64) (peer.Position, bool) {
-	if !r.n.life.Reached(lifecycle.StartingReplicas) {
-		return peer.Position{}, false // raft does not run yet
-	}
-	return r.n.raftLog.positions.get(shard)
-}
-
-// Log implements peer.Replicas.
-func (r replicas) Log(shard, index uint64) (last, term uint64, ok bool) {
-	if !r.n.life.Reached(lifecycle.StartingReplicas) {
-		return 0, 0, false
-	}
-	log, err := r.n.nh.GetLogReader(shard)
-	if err != nil {
-		return 0, 0, false
-	}
-	if _, last = log.GetRange(); index <= last {
-		term, _ = log.Term(index) // 0 if it is gone
-	}
-	return last, term, true
-}
-
-// Votes implements peer.Replicas.
-func (r replicas) Votes(shard uint64) bool {
-	return slices.Contains(replica.VotersByShard(r.n.nh)[shard], r.n.id.MemberID)
-}
-
-// Behind implements peer.Replicas.
-func (r replicas) Behind(shard, last, expected uint64) { r.n.behind(shard, last, expected) }

@@ -2,9 +2,14 @@ package cluster
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/metrics"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -97,5 +102,30 @@ func (n *Node) Healthy(ctx context.Context) error {
 	return replica.ReadIndexAll(ctx, n.raftGroups())
 }
 
-// Caught reports whether the member has caught up with its cluster since it started.
-func (n *Node) Caught() bool { return n.life.Reached(lifecycle.Serving) }
+// CaughtUp reports whether the member has caught up with its cluster since it started.
+func (n *Node) CaughtUp() bool { return n.life.Reached(lifecycle.Serving) }
+
+func (n *Node) storeBytes(g *keyspace.Group) int64 {
+	return n.storeUsage[g.ID].of(groupDir(n.cfg.DataDir, g.ID))
+}
+
+// Metrics returns the collector of this member's metrics, which docs/monitoring.md lists. A scrape
+// does not wait for other members.
+func (n *Node) Metrics() prometheus.Collector {
+	source := &metrics.Source{
+		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
+		Meta: n.metaGroup, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
+		Members: n.peerMembers, Position: replicas{n}.Position, Disk: n.diskMetrics,
+	}
+	return prometheus.CollectorFunc(source.Collect)
+}
+
+func (n *Node) diskMetrics() metrics.Disk {
+	d := metrics.Disk{RaftLog: n.raftUsage.of(filepath.Join(n.cfg.DataDir, raftDir)), ReadOnly: n.ReadOnly()}
+	for _, g := range n.keys.Groups {
+		d.Stores = append(d.Stores, n.storeBytes(g))
+	}
+	d.Free, d.Size, d.Err = freeSpace(n.cfg.DataDir)
+	d.Required = lowSpace(len(n.keys.Groups), d.Size)
+	return d
+}

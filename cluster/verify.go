@@ -103,7 +103,7 @@ func (r *DirReport) verifyLog(c *Config, id *identity) (err error) {
 		return err
 	}
 	t.election = math.MaxInt32 // nobody is to be elected, not even itself
-	if err := a.startMeta(t); err != nil {
+	if err := a.startMeta(t, a.meta.newStateMachine); err != nil {
 		return err
 	}
 	var faults []error

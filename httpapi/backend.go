@@ -38,8 +38,8 @@ type Backend interface {
 	Status() cluster.Status
 	// Healthy returns nil if a quorum read succeeds.
 	Healthy(ctx context.Context) error
-	// Caught reports whether the member has caught up with its cluster since it started.
-	Caught() bool
+	// CaughtUp reports whether the member has caught up with its cluster since it started.
+	CaughtUp() bool
 	// ReadOnly reports whether writes are refused because the disk is nearly full.
 	ReadOnly() bool
 }

@@ -262,7 +262,7 @@ func (m *member) Healthy(context.Context) error { return m.failing() }
 
 func (m *member) ReadOnly() bool { return errors.Is(m.failing(), cluster.ErrReadOnly) }
 
-func (m *member) Caught() bool { return m.failing() == nil }
+func (m *member) CaughtUp() bool { return m.failing() == nil }
 
 // addedID is the id of the members that a test adds.
 const addedID = 0x0282b16e923af92f // with a leading zero, which is not shown

@@ -47,7 +47,7 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	}
 	httpserver.WriteProbe(w, r,
 		httpserver.Require("shutdown", !s.drainer.Draining() && s.closing.Err() == nil, "the server is shutting down"),
-		httpserver.Require("started", s.backend.Caught(), "the member has not caught up with its cluster since it started"),
+		httpserver.Require("started", s.backend.CaughtUp(), "the member has not caught up with its cluster since it started"),
 		httpserver.Require("leader", hasLeader, "the cluster has no leader"),
 		quorum,
 		httpserver.Require("disk", !s.backend.ReadOnly(), lowDisk),

@@ -83,7 +83,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
@@ -126,6 +126,16 @@ func rooms() map[string]room {
 			ours:   []string{"cluster/peer", "cluster/internal/replica"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "it moves leaders and knows no keys",
+		},
+		"cluster/internal/healthlog": {
+			ours:   []string{"cluster/peer", "cluster/internal/lifecycle", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it only observes",
+		},
+		"cluster/internal/metrics": {
+			ours:   []string{"watch", "cluster/peer", "cluster/internal/keyspace", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it only observes",
 		},
 		"cluster/discovery": {
 			ours:   []string{"cluster"},

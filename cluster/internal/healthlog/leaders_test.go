@@ -1,19 +1,16 @@
-package cluster
+package healthlog
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/rs/zerolog"
 )
 
-// TestLeaderLog goes through what leaders may do, second by second. A state is
-// the leader of each group, 0 for none.
+// TestLeaderLog simulates leader changes second by second. A state is one digit for the leader of
+// each group (0 for none), followed by its duration in seconds.
 func TestLeaderLog(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -28,10 +25,10 @@ func TestLeaderLog(t *testing.T) {
 		{"a quorum lost and back", []string{"11 9", "00 9", "11 9"}, "3s: 1 leads 0,1; 12s: lost; 18s: back"},
 		{"always another one", []string{"10 2", "20 2", "10 2", "20 2", "10 2", "20 2"}, "3s: lost"},
 	} {
-		l := leaderLog{patience: 3 * time.Second, told: map[string]uint64{}}
-		var told []string
+		l := leaderTracker{grace: 3 * time.Second, reported: map[string]uint64{}}
+		var reported []string
 		start := time.Unix(1000, 0)
-		now, leads := start, []lead{{group: "0", since: start}, {group: "1", since: start}}
+		now, leads := start, []groupLeader{{group: "0", since: start}, {group: "1", since: start}}
 		for _, s := range tt.states {
 			var leaders string
 			var seconds int
@@ -44,23 +41,23 @@ func TestLeaderLog(t *testing.T) {
 				}
 			}
 			for range seconds {
-				told = append(told, tellNext(&l, now, now.Sub(start), leads)...)
+				reported = append(reported, describeNext(&l, now, now.Sub(start), leads)...)
 				now = now.Add(time.Second)
 			}
 		}
-		if got := strings.Join(told, "; "); got != tt.want {
+		if got := strings.Join(reported, "; "); got != tt.want {
 			t.Errorf("%s:\n got %s\nwant %s", tt.name, got, tt.want)
 		}
 	}
 }
 
-func tellNext(l *leaderLog, now time.Time, at time.Duration, leads []lead) (told []string) {
+func describeNext(l *leaderTracker, now time.Time, at time.Duration, leads []groupLeader) (reported []string) {
 	before := l.lost
 	takeovers, back := l.next(now, leads)
 	if back > 0 {
-		told = append(told, fmt.Sprintf("%v: back", at))
+		reported = append(reported, fmt.Sprintf("%v: back", at))
 	} else if before.IsZero() && !l.lost.IsZero() {
-		told = append(told, fmt.Sprintf("%v: lost", at))
+		reported = append(reported, fmt.Sprintf("%v: lost", at))
 	}
 	for _, leader := range slices.Sorted(maps.Keys(takeovers)) {
 		o := takeovers[leader]
@@ -68,31 +65,7 @@ func tellNext(l *leaderLog, now time.Time, at time.Duration, leads []lead) (told
 		for _, b := range o.before {
 			text += fmt.Sprintf(" after %d", b)
 		}
-		told = append(told, text)
+		reported = append(reported, text)
 	}
-	return told
-}
-
-func TestSlowDisk(t *testing.T) {
-	var log bytes.Buffer
-	s := slowDisk{log: zerolog.New(&log)}
-	now := time.Unix(1000, 0)
-	for _, w := range []struct {
-		after, took time.Duration
-		want        string // a part of the line, "" for none
-	}{
-		{0, 20 * time.Millisecond, ""},
-		{time.Second, 2 * time.Second, `"writes":1,"longest":"2s"`},
-		{time.Second, 3 * time.Second, ""},
-		{time.Second, 4 * time.Second, ""},
-		{time.Minute, time.Second, `"writes":3,"longest":"4s"`},
-		{time.Hour, time.Millisecond, ""},
-	} {
-		log.Reset()
-		now = now.Add(w.after)
-		s.wrote(now, w.took)
-		if got := log.String(); (w.want == "") != (got == "") || !strings.Contains(got, w.want) {
-			t.Errorf("a write of %v: %q, want %q", w.took, got, w.want)
-		}
-	}
+	return reported
 }

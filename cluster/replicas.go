@@ -23,7 +23,7 @@ func (n *Node) openLog() (timing, error) {
 	listener := replica.LeaderListener(n.raftGroups())
 	t := newTiming(&n.cfg)
 	var err error
-	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log, latency: n.latency.fsync}}
+	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log, latency: n.latency.Fsync}}
 	useRaftFiles()
 	raftRooms.Store(raftRoomOf(n.cfg.DataDir), n.space.makeRoom)
 	witnessed := &witnessedLogFactory{LogDBFactory: log, dir: filepath.Join(n.cfg.DataDir, raftDir)}
@@ -39,13 +39,13 @@ func (n *Node) openLog() (timing, error) {
 
 // startRaft starts a replica of every group.
 func (n *Node) startRaft() error {
-	n.waits("it reads its raft log")
+	n.cfg.reportWaiting("it reads its raft log")
 	t, err := n.openLog()
 	if err != nil {
 		return err
 	}
 	n.life.Enter(lifecycle.StartingReplicas)
-	if err := n.startMeta(t); err != nil {
+	if err := n.startMeta(t, n.meta.newStateMachine); err != nil {
 		return err
 	}
 	for _, g := range n.keys.Groups {
@@ -60,11 +60,7 @@ func (n *Node) startRaft() error {
 	return nil
 }
 
-func (n *Node) startMeta(t timing) error {
-	return n.startMetaWith(t, func(uint64, uint64) sm.IStateMachine { return n.meta })
-}
-
-func (n *Node) startMetaWith(t timing, machine sm.CreateStateMachineFunc) error {
+func (n *Node) startMeta(t timing, machine sm.CreateStateMachineFunc) error {
 	members, join, err := n.initialMembers(raftlog.MetaShard)
 	if err != nil {
 		return err
@@ -90,8 +86,8 @@ func (n *Node) startGroup(g *keyspace.Group, t timing) error {
 	if err := n.nh.StartOnDiskReplica(members, join, g.NewStateMachine, shardConfig(&n.cfg, n.id, t, g.Shard)); err != nil {
 		return fmt.Errorf("cluster: start group %d: %w", g.ID, err)
 	}
-	// Dragonboat says nothing when the log ends before the store does, and
-	// then swallows new entries up to there (engine §0.4).
+	// Dragonboat reports no error if the log ends before the index that the store has applied. It
+	// would silently skip new entries up to that index (engine §0.4).
 	logReader, err := n.nh.GetLogReader(g.Shard)
 	if err != nil {
 		return fmt.Errorf("cluster: group %d: %w", g.ID, err)
@@ -104,8 +100,8 @@ func (n *Node) startGroup(g *keyspace.Group, t timing) error {
 	return nil
 }
 
-// initialMembers returns how a replica is started: with the founders, by
-// joining, or neither if it was started before.
+// initialMembers returns the arguments that start a replica: the founders for a new cluster, join
+// for a new member, and neither for a restart.
 func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Target, join bool, err error) {
 	switch {
 	case n.nh.HasNodeInfo(shard, n.id.MemberID):
@@ -122,7 +118,7 @@ func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Targe
 	return members, false, nil
 }
 
-// appliedOnDisk returns up to which log entry the state of a shard's replica is on the disk.
+// appliedOnDisk returns the raft index up to which the store of a shard is durable.
 func (n *Node) appliedOnDisk(shard uint64) uint64 {
 	for _, g := range n.keys.Groups {
 		if g.Shard == shard {

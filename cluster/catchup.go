@@ -10,46 +10,47 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
-// catchUpPause is between two attempts, most of which have taken long already.
+// catchUpPause is the pause between two attempts. It is short because most attempts fail by a
+// timeout.
 const catchUpPause = 50 * time.Millisecond
 
-// catchUp waits until this member has everything that was committed when it
-// started, so that nobody reads what was current before it stopped, and tells
-// the others its name and where its clients find it.
+// catchUp waits until this member has applied all entries that were committed before it started, so
+// that no client reads the state from before the restart. It then publishes the member's name and
+// client URLs.
 func (n *Node) catchUp(ctx context.Context) error {
-	n.waits("it catches up with its cluster")
-	wanted, stop := n.whileWanted(ctx)
+	n.cfg.reportWaiting("it catches up with its cluster")
+	ctx, stop := n.untilRefused(ctx)
 	defer stop()
 	for {
-		err := n.catchUpOnce(wanted)
+		err := n.catchUpOnce(ctx)
 		switch {
 		case err == nil:
 			return nil
-		case wanted.Err() != nil:
-			return context.Cause(wanted)
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
 		case errors.Is(err, ErrStopped):
-			return n.awaitExpulsion(wanted)
+			return n.awaitRemoval(ctx)
 		case isAny(err, ErrExpelled, errOtherInstance, errRolledBack):
 			return err
 		}
-		// runLeaderLog says who is missing.
+		// Package healthlog reports the missing members.
 		n.log.Debug().Err(err).Msg("not caught up yet")
 		select {
 		case <-time.After(catchUpPause):
-		case <-wanted.Done():
+		case <-ctx.Done():
 		}
 	}
 }
 
-// awaitExpulsion is for a member one of whose replicas has stopped while it was
-// catching up: its group has let go of it. It asks until somebody says that
-// all have, which may be after the next leader of some group is elected.
-func (n *Node) awaitExpulsion(wanted context.Context) error {
-	for !n.probe(wanted) {
+// awaitRemoval handles a replica that stops during catchUp, which means that its group has removed
+// this member. It asks the other members until one confirms that the removal is complete. That may
+// take an election.
+func (n *Node) awaitRemoval(ctx context.Context) error {
+	for !n.probe(ctx) {
 		select {
 		case <-time.After(reconcileRetry):
-		case <-wanted.Done():
-			return context.Cause(wanted)
+		case <-ctx.Done():
+			return context.Cause(ctx)
 		case <-n.life.Stopped():
 			return ErrStopped
 		}
@@ -71,7 +72,7 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	}
 	_, err := n.proposeMeta(ctx, &metaCommand{
 		Op: opPublish, ID: n.id.MemberID, Name: n.cfg.Name, ClientURLs: slices.Sorted(slices.Values(n.cfg.AdvertiseClientURLs)),
-		Instance: n.id.Instance, Boots: n.id.Boots, Nonce: n.boot,
+		Instance: n.id.Instance, Boots: n.id.Boots, Nonce: n.processNonce,
 	})
 	switch {
 	case isAny(err, ErrMemberRemoved, ErrNoMember):
@@ -86,9 +87,9 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	return n.id.save(n.cfg.DataDir)
 }
 
-// whileWanted returns a context that also ends when the others refuse this
-// member, with the reason as its cause.
-func (n *Node) whileWanted(ctx context.Context) (context.Context, context.CancelFunc) {
+// untilRefused returns a context that also ends when this member fails or is removed, with the
+// reason as its cause.
+func (n *Node) untilRefused(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watching := make(chan struct{})
 	go func() {

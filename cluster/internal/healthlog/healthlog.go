@@ -1,0 +1,53 @@
+// Package healthlog tells operators, in the log, when leaders change, when the quorum is lost and
+// when other members are unreachable.
+//
+// It reports states that last, not single attempts, so that a restart or a crash makes one or two
+// lines, however many groups there are.
+package healthlog
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// A state is reported when it has lasted for the grace period. That is several election timeouts,
+// because an election may fail once.
+const (
+	graceElections = 3
+	minGrace       = time.Second
+)
+
+// Monitor observes the cluster from one member. All fields are required.
+type Monitor struct {
+	Replicas        []*replica.Replica // of all groups, the meta group first
+	Transport       *peer.Transport
+	FailedDials     FailedDials
+	Life            *lifecycle.State
+	Started         time.Time // when the member began to start
+	ElectionTimeout time.Duration
+	Waiting         func(what string) // receives the reason why a starting member has no leader
+	Log             zerolog.Logger
+
+	PeerURLs func(member uint64) (urls []string, known bool) // from the table of members
+	Others   func() []peer.Member                            // all members but this one, with names
+	NameOf   func(member uint64) string
+}
+
+// Run logs until ctx ends.
+func (m *Monitor) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { m.watchLeaders(ctx) })
+	wg.Go(func() { m.watchPeers(ctx) })
+	wg.Wait()
+}
+
+func (m *Monitor) grace() time.Duration { return max(minGrace, graceElections*m.ElectionTimeout) }
+
+func (m *Monitor) starting() bool { return !m.Life.Reached(lifecycle.Serving) }

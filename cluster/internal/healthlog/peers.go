@@ -1,0 +1,113 @@
+package healthlog
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// peerProbeInterval is how often an unreachable member is probed. Raft would not notice its
+// return, because it connects only when it has something to send.
+const peerProbeInterval = time.Second
+
+// FailedDials carries the ids of unreachable members from the transport to the Monitor. A follower
+// learns only of the members that it sends to; a leader sends to all.
+type FailedDials chan uint64
+
+// NewFailedDials returns an empty FailedDials.
+func NewFailedDials() FailedDials { return make(FailedDials, 16) }
+
+// Record takes the result of a connection attempt, as peer.Config.Dialed. It never blocks.
+func (f FailedDials) Record(member uint64, err error) {
+	if err == nil {
+		return
+	}
+	select {
+	case f <- member:
+	default: // the next attempt will be recorded
+	}
+}
+
+// outage is a period in which one member is unreachable.
+type outage struct {
+	since    time.Time
+	reported outageKind
+}
+
+type outageKind int
+
+const (
+	notReported outageKind = iota
+	otherCluster
+	refused
+	unreachable
+)
+
+func kindOf(err error) outageKind {
+	switch {
+	case errors.Is(err, peer.ErrOtherCluster):
+		return otherCluster
+	case errors.Is(err, peer.ErrExpelled), errors.Is(err, peer.ErrForeignData):
+		return refused
+	}
+	return unreachable
+}
+
+// watchPeers logs the start and the end of each outage, until ctx ends.
+func (m *Monitor) watchPeers(ctx context.Context) {
+	outages := map[uint64]*outage{}
+	ticker := time.NewTicker(peerProbeInterval)
+	defer ticker.Stop()
+	for {
+		var tick <-chan time.Time
+		if len(outages) > 0 {
+			tick = ticker.C
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case id := <-m.FailedDials:
+			if outages[id] == nil {
+				outages[id] = &outage{since: time.Now()}
+			}
+		case <-tick:
+			for id, o := range outages {
+				if time.Since(o.since) >= m.grace() && !m.checkOutage(ctx, id, o) {
+					delete(outages, id)
+				}
+			}
+		}
+	}
+}
+
+// checkOutage probes a member and logs any change. It reports whether the outage continues.
+func (m *Monitor) checkOutage(ctx context.Context, id uint64, o *outage) bool {
+	urls, known := m.PeerURLs(id)
+	if !known {
+		return false // it was removed
+	}
+	err := m.Transport.Probe(ctx, id)
+	log := m.Log.With().Str("member", peer.Target(id)).Str("name", m.NameOf(id)).Strs("peers", urls).Logger()
+	if err == nil {
+		if o.reported != notReported {
+			log.Info().Stringer("after", time.Since(o.since).Round(time.Second)).Msg("a member can be reached again")
+		}
+		return false
+	}
+	kind := kindOf(err)
+	// During the start, checkQuorum names the missing members.
+	if kind == o.reported || ctx.Err() != nil || m.starting() {
+		return true
+	}
+	o.reported = kind
+	switch kind {
+	case otherCluster: // logged with more detail where the refusal is handled
+	case refused:
+		log.Warn().Err(err).Msg("a member refuses to talk to this one")
+	default:
+		log.Warn().Err(err).Msg("a member cannot be reached")
+	}
+	return true
+}

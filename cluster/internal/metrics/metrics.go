@@ -1,0 +1,178 @@
+// Package metrics exports the state of a member to Prometheus. docs/monitoring.md lists the metrics.
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/watch"
+)
+
+// Latencies are the histograms of a member, shared by its groups. They are updated at most once per
+// log entry, not per command. All other metrics are read from the state of the member at a scrape.
+type Latencies struct {
+	Proposal, Apply, Fsync, Snapshot prometheus.Histogram
+}
+
+// NewLatencies returns empty histograms.
+func NewLatencies() Latencies {
+	histogram := func(name, help string) prometheus.Histogram {
+		return prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: name, Help: help, Buckets: prometheus.ExponentialBuckets(0.000125, 2, 17), // up to 8 s
+		})
+	}
+	return Latencies{
+		Proposal: histogram("witan_proposal_duration_seconds", "Time until a batch of proposals is applied on this member, or fails."),
+		Apply:    histogram("witan_apply_duration_seconds", "Time to apply a batch of committed entries and pass their events to watchers."),
+		Fsync:    histogram("witan_raft_log_fsync_duration_seconds", "Time of a write to the raft log, with its fsync."),
+		Snapshot: histogram("witan_snapshot_duration_seconds", "Time to flush a store for a raft snapshot."),
+	}
+}
+
+// Source is the member whose metrics are collected. All fields are required, and the functions must
+// be safe for concurrent use.
+type Source struct {
+	ClusterID uint64
+	Name      string
+	Meta      *replica.Replica
+	Keys      *keyspace.Keyspace
+	Transport *peer.Transport
+	Latencies Latencies
+
+	Members  func() []peer.Member
+	Position func(shard uint64) (peer.Position, bool) // in the raft log
+	Disk     func() Disk
+}
+
+// Disk describes the data directory. Sizes are in bytes.
+type Disk struct {
+	RaftLog  int64
+	Stores   []int64 // by group
+	ReadOnly bool
+
+	Free, Size, Required uint64
+	Err                  error // if not nil, Free, Size and Required are unknown
+}
+
+// Collect sends all metrics, as a prometheus.CollectorFunc. It reads only local state.
+func (m *Source) Collect(out chan<- prometheus.Metric) {
+	s, disk := samples{out: out}, m.Disk()
+	m.collectMembers(s)
+	m.collectLeaders(s)
+	m.collectWatchers(s)
+	collectDisk(s, disk)
+	for _, g := range m.Keys.Groups {
+		s := s.with("group", g.Name())
+		m.collectLog(s, g)
+		collectStore(s, g, disk.Stores[g.ID])
+		collectProposals(s, g)
+	}
+	out <- m.Latencies.Proposal
+	out <- m.Latencies.Apply
+	out <- m.Latencies.Fsync
+	out <- m.Latencies.Snapshot
+}
+
+func collectDisk(s samples, d Disk) {
+	s.gauge("witan_raft_log_size_bytes", "Disk space of the raft log of all groups.", float64(d.RaftLog))
+	s.flag("witan_read_only", "Whether writes are refused because the disk is nearly full.", d.ReadOnly)
+	if d.Err != nil {
+		return // the member is about to halt for the same error
+	}
+	s.gauge("witan_disk_free_bytes", "Free space on the disk of the data directory.", float64(d.Free))
+	s.gauge("witan_disk_size_bytes", "Size of the disk of the data directory.", float64(d.Size))
+	s.gauge("witan_disk_required_bytes", "Free space below which writes are refused.", float64(d.Required))
+}
+
+func (m *Source) collectMembers(s samples) {
+	s.with("name", m.Name).with("member_id", peer.Target(m.Meta.Self)).with("cluster_id", peer.Target(m.ClusterID)).
+		flag("witan_member_info", "Always 1 once the member has started. The labels name it.", true)
+	members := m.Members()
+	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
+	for _, other := range members {
+		if other.ID == m.Meta.Self {
+			continue
+		}
+		s := s.with("peer", other.Name).with("peer_id", peer.Target(other.ID))
+		_, alive := m.Transport.Alive(other.ID)
+		appends := m.Transport.AppendsTo(other.ID)
+		s.flag("witan_peer_up", "Whether this member hears from the peer.", alive)
+		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)
+		s.counter("witan_peer_appends_failed_total", "Messages with log entries that could not be sent to the peer.", appends.Failed)
+	}
+}
+
+func (m *Source) collectLeaders(s samples) {
+	all := true
+	for _, g := range append(m.Keys.Replicas(), m.Meta) {
+		s := s.with("group", g.Name())
+		leader, term, _ := g.Leader()
+		all = all && leader != 0
+		s.flag("witan_group_has_leader", "Whether this member knows a leader of the group.", leader != 0)
+		s.flag("witan_group_is_leader", "Whether this member leads the group.", leader == m.Meta.Self)
+		s.gauge("witan_group_term", "The raft term of the group.", float64(term))
+		s.counter("witan_group_leader_changes_total", "New leaders that this member has seen.", g.LeaderInfo().Changes)
+	}
+	s.flag("witan_has_leader", "Whether this member knows a leader of every group.", all)
+}
+
+func (m *Source) collectWatchers(s samples) {
+	var total watch.Stats
+	for _, h := range m.Keys.Hubs() {
+		stats := h.Stats()
+		total.Polls += stats.Polls
+		total.Streams += stats.Streams
+		total.Notified += stats.Notified
+		total.Dropped += stats.Dropped
+	}
+	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams} {
+		s.with("kind", kind).gauge("witan_watchers", "Open watches.", float64(count))
+	}
+	s.counter("witan_watch_notifications_total", "Events queued for waiting watchers, once for each watcher.", total.Notified)
+	s.counter("witan_watchers_dropped_total", "Watches ended because the history could not supply their next event.", total.Dropped)
+}
+
+func (m *Source) collectLog(s samples, g *keyspace.Group) {
+	at, _ := m.Position(g.Shard)
+	index, applied := g.Store.Position()
+	commit := max(at.Commit, applied) // the two are read at different moments
+	s.gauge("witan_group_last_index", "The last position in the raft log.", float64(at.Last))
+	s.gauge("witan_group_commit_index", "The last position in the raft log known to be committed.", float64(commit))
+	s.gauge("witan_group_applied_index", "The position in the raft log of the last command applied.", float64(applied))
+	s.gauge("witan_group_apply_lag_entries", "Committed entries after the last command applied.", float64(commit-applied))
+	s.gauge("witan_group_index", "The index of the group, as in X-Etcd-Index.", float64(index))
+}
+
+func collectStore(s samples, g *keyspace.Group, diskBytes int64) {
+	stats := g.Store.Stats()
+	for action, counts := range map[string][2]uint64{
+		"get":              {stats.GetsSuccess, stats.GetsFail},
+		"set":              {stats.SetsSuccess, stats.SetsFail},
+		"create":           {stats.CreateSuccess, stats.CreateFail},
+		"update":           {stats.UpdateSuccess, stats.UpdateFail},
+		"delete":           {stats.DeleteSuccess, stats.DeleteFail},
+		"compareAndSwap":   {stats.CompareAndSwapSuccess, stats.CompareAndSwapFail},
+		"compareAndDelete": {stats.CompareAndDeleteSuccess, stats.CompareAndDeleteFail},
+	} {
+		for i, result := range []string{"success", "failure"} {
+			s.with("action", action).with("result", result).counter("witan_store_operations_total", "Operations on this replica.", counts[i])
+		}
+	}
+	_, timed := g.Store.Clock()
+	events, oldest := g.Store.HistorySize()
+	s.gauge("witan_store_size_bytes", "Disk space of the group's Badger database.", float64(diskBytes))
+	s.gauge("witan_ttl_keys", "Keys and directories with a TTL.", float64(timed))
+	s.counter("witan_ttl_expired_total", "Keys and directories that have expired.", stats.ExpireCount)
+	s.counter("witan_events_total", "Events applied on this replica.", g.Hub.Stats().Published)
+	s.gauge("witan_history_events", "Events kept for watches.", float64(events))
+	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
+}
+
+func collectProposals(s samples, g *keyspace.Group) {
+	stats := g.Proposer.Stats()
+	s.counter("witan_proposals_total", "Commands proposed by this member.", stats.Proposed)
+	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", stats.Failed)
+	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(stats.Pending))
+}

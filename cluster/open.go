@@ -1,0 +1,209 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/leadership"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+// Open starts a member. With an empty data directory it founds or joins a cluster, as cfg.Join
+// says. Otherwise it restarts from the directory, and ignores Join and InitialCluster.
+//
+// Open returns when the member has caught up with a quorum and has published its name and client
+// URLs. Only ctx limits that wait; it has no effect afterwards. The caller must close the Node.
+func Open(ctx context.Context, cfg Config) (*Node, error) {
+	for {
+		n, err := open(ctx, cfg)
+		again, discardErr := mistakenFounder(&cfg, err)
+		if !again || discardErr != nil {
+			return n, errors.Join(err, discardErr)
+		}
+		cfg.mistaken = true
+	}
+}
+
+// open makes one attempt to take a member through the phases of its start.
+func open(ctx context.Context, cfg Config) (_ *Node, err error) {
+	if err := cfg.validate(); err != nil {
+		return nil, err
+	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	n := newNode(cfg)
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, n.Close())
+		}
+	}()
+	if err := n.claimDataDir(ctx); err != nil {
+		return nil, err
+	}
+	if err := n.openPeerPort(); err != nil {
+		return nil, err
+	}
+	if err := n.openStores(ctx); err != nil {
+		return nil, err
+	}
+	n.life.Enter(lifecycle.OpeningLog)
+	if err := n.unlessHalted(n.startRaft); err != nil {
+		return nil, err
+	}
+	n.life.Enter(lifecycle.CatchingUp)
+	n.startBackground()
+	if err := n.unlessHalted(func() error { return n.catchUp(ctx) }); err != nil {
+		return nil, err
+	}
+	n.life.Enter(lifecycle.Serving)
+	return n, nil
+}
+
+// claimDataDir locks the data directory, loads or creates the member's identity, and counts this
+// start.
+func (n *Node) claimDataDir(ctx context.Context) error {
+	n.cfg.reportWaiting("it opens its data directory")
+	dir := n.cfg.DataDir
+	err := makeDataDir(dir)
+	if err != nil {
+		return err
+	}
+	if n.lock, err = lockDataDir(dir); err != nil {
+		return err
+	}
+	warnOfAccess(dir, n.log)
+	if err := refuseUnfinished(dir); err != nil {
+		return err
+	}
+	if err := n.completeAlone(); err != nil {
+		return err
+	}
+	if n.id, err = loadIdentity(dir); err != nil {
+		return err
+	}
+	if n.id != nil || n.cfg.ForceNewCluster {
+		if err := n.goOnAlone(ctx); err != nil {
+			return err
+		}
+	}
+	if err := n.refuseCopy(ctx); err != nil {
+		return err
+	}
+	if n.id == nil {
+		if err := refuseNameless(dir); err != nil {
+			return err
+		}
+		if err := n.enter(ctx); err != nil {
+			return err
+		}
+	}
+	n.id.Boots++
+	n.id.PeerURLs = n.cfg.AdvertisePeerURLs
+	if err := n.id.save(dir); err != nil {
+		return err
+	}
+	if n.cfg.Groups != n.id.Groups {
+		n.log.Warn().Int("asked", n.cfg.Groups).Int("groups", n.id.Groups).Msg("the number of groups is fixed when a cluster is made")
+	}
+	n.published.Store(n.id.Published)
+	n.meta = newMeta(n.id)
+	n.meta.unread.Log = n.log
+	n.log.Info().Str("cluster", peer.Target(n.id.ClusterID)).Str("member", peer.Target(n.id.MemberID)).
+		Str("name", n.cfg.Name).Int("groups", n.id.Groups).Bool("restart", n.id.Started).Msg("starting member")
+	return nil
+}
+
+// openStores opens the store of every key group and sets up n.keys.
+func (n *Node) openStores(ctx context.Context) error {
+	n.cfg.reportWaiting("it opens its stores")
+	n.space = newSpace(n.cfg.DataDir, n.id.Groups, n.log, n.readOnly.Store)
+	n.space.lock, n.space.halt = n.lock, n.halt
+	if err := n.space.check(); err != nil {
+		return err
+	}
+	shared := replica.Config{Self: n.id.MemberID, Timeout: n.cfg.requestTimeout(), Tick: newTiming(&n.cfg).tick, Stopped: n.life.Stopped()}
+	n.metaGroup = replica.New(raftlog.MetaShard, shared)
+	_, size, err := freeSpace(n.cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	n.storeUsage = make([]diskUsage, n.id.Groups)
+	for i := range n.id.Groups {
+		o := storeOptions(&n.cfg, n.id, i)
+		o.Room = n.space.makeRoom
+		st, err := n.openStore(ctx, i, o)
+		if err != nil {
+			return fmt.Errorf("cluster: group %d: %w", i, err)
+		}
+		n.keys.AddGroup(keyspace.GroupConfig{
+			Replica:   replica.New(raftlog.KeyShard(i), shared),
+			Store:     st,
+			BootCount: n.id.Boots,
+			Lineage:   n.id.Seed,
+			TailBytes: n.cfg.tailBytes(n.id.Groups),
+			LogBytes:  keyspace.LogBytes(n.id.Groups, size),
+			Halt:      func(err error) error { return n.haltGroup(i, err) },
+			Latency:   keyspace.Latency{Proposal: n.latency.Proposal, Apply: n.latency.Apply, Snapshot: n.latency.Snapshot},
+			Log:       n.log,
+		})
+	}
+	n.keys.MergeGroups(n.cfg.tailBytes(1))
+	return nil
+}
+
+// startBackground starts the goroutines that run until Close.
+func (n *Node) startBackground() {
+	ctx, stop := context.WithCancel(context.Background())
+	n.stop = stop
+	n.wg.Go(func() { n.keys.Run(ctx, n.cfg.Now) })
+	for _, g := range n.raftGroups() {
+		n.wg.Go(func() { n.runReconcile(ctx, g) })
+		n.wg.Go(func() { leadership.CampaignIfAlone(ctx, g, n.transport) })
+	}
+	n.wg.Go(func() { n.runPeers(ctx) })
+	n.wg.Go(func() { n.runStrangers(ctx) })
+	monitor := healthlog.Monitor{
+		Replicas: n.raftGroups(), Transport: n.transport, FailedDials: n.failedDials,
+		Life: n.life, Started: n.started, ElectionTimeout: n.cfg.ElectionTimeout,
+		Waiting: n.cfg.reportWaiting, Log: n.log, Others: n.otherMembers, NameOf: n.nameOf,
+		PeerURLs: func(id uint64) ([]string, bool) {
+			m, known := n.meta.member(id)
+			return m.PeerURLs, known
+		},
+	}
+	n.wg.Go(func() { monitor.Run(ctx) })
+	n.wg.Go(func() { n.runMemberLog(ctx) })
+	balancer := leadership.Balancer{
+		Groups: n.keys.Replicas(), Placement: n.meta.replicas, NameOf: n.nameOf,
+		Transport: n.transport, ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
+	}
+	n.wg.Go(func() { balancer.Run(ctx) })
+	n.wg.Go(func() { n.runAuth(ctx) })
+	n.wg.Go(func() {
+		if err := n.space.run(ctx); err != nil {
+			n.halt(err)
+		}
+	})
+}
+
+// storeOptions returns how the store of a key group is opened.
+func storeOptions(c *Config, id *identity, group int) store.Options {
+	return store.Options{
+		Dir:         groupDir(c.DataDir, group),
+		Group:       group,
+		Groups:      id.Groups,
+		FirstIndex:  id.FirstIndex,
+		History:     c.EventHistory,
+		MemoryBytes: c.storeBytes(id.Groups),
+		Logger:      c.Logger.With().Str("component", "store").Int("group", group).Logger(),
+	}
+}
