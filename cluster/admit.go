@@ -7,24 +7,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
 )
-
-// rejoinAdvice is what to do with a member that must not take part as it is.
-const rejoinAdvice = "remove the member from the cluster (etcdctl member remove ID), empty its data directory, " +
-	"add it again (etcdctl member add NAME URL) and start it with --initial-cluster-state=existing"
-
-// lossAdvice is what to do where data is missing or damaged and no other
-// member has said anything: there may be none.
-const lossAdvice = rejoinAdvice + "; if it was the only member, restore a backup (witan restore)"
 
 // What a member that must not take part as it is hears. Compare with errors.Is.
 var (
 	// ErrExpelled says that the member was removed from the cluster, for good.
 	ErrExpelled = errors.New("cluster: the member has been permanently removed from the cluster")
 
-	errOtherInstance = errors.New("cluster: the member has started before from another data directory, which was wiped or replaced since; " + rejoinAdvice)
-	errRolledBack    = errors.New("cluster: the data directory is an older copy of the member's: it has started since from a newer one; " + rejoinAdvice)
+	errOtherInstance = errors.New("cluster: the member has started before from another data directory, which was wiped or replaced since; " + datadir.RejoinAdvice)
+	errRolledBack    = errors.New("cluster: the data directory is an older copy of the member's: it has started since from a newer one; " + datadir.RejoinAdvice)
 )
 
 // admit tells whether raft messages may be exchanged with a member that claims c.
@@ -51,7 +44,7 @@ func (n *Node) admit(member uint64, c *peer.Claim) error {
 
 // toldOf reports whether this member was told of another one when it joined.
 func (n *Node) toldOf(member uint64) bool {
-	return slices.ContainsFunc(n.id.Contacts, func(c identityMember) bool { return c.ID == member })
+	return slices.ContainsFunc(n.id.Contacts, func(c datadir.Member) bool { return c.ID == member })
 }
 
 // instance returns the instance number that the cluster knows a member by, 0 if it knows none.
@@ -84,7 +77,7 @@ func (n *Node) Removed() <-chan struct{} { return n.life.Removed() }
 // of the log than there is.
 func (n *Node) behind(shard, last, expected uint64) {
 	n.life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
-		groupNames([]uint64{shard})[0], last, expected, rejoinAdvice))
+		groupNames([]uint64{shard})[0], last, expected, datadir.RejoinAdvice))
 }
 
 // runPeers keeps the connections to other members to those the table knows,

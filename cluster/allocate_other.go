@@ -2,11 +2,6 @@
 
 package cluster
 
-import (
-	"errors"
-	"os"
-)
-
-func allocate(*os.File, uint64) error { return errors.ErrUnsupported }
+import "errors"
 
 func allocateLength(uintptr, int64) error { return errors.ErrUnsupported }

@@ -12,6 +12,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -25,13 +26,14 @@ type aside struct {
 }
 
 // openAside opens the stores of a member. Its data directory is locked.
-func openAside(c *Config, id *identity) (*aside, error) {
+func openAside(c *Config, id *datadir.Identity) (*aside, error) {
 	copied := *id // Started is not to be changed by this
 	a := &aside{Node: newNode(*c)}
 	a.id, a.meta = &copied, newMeta(&copied)
 	a.transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Addresses: func(uint64) []string { return nil }, Logger: a.log,
 	})
+	a.lock, _ = datadir.LockDir(datadir.RaftDir(c.DataDir))
 	if err := a.openStores(context.Background()); err != nil {
 		return nil, errors.Join(err, a.close())
 	}

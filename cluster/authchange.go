@@ -90,5 +90,5 @@ func (n *Node) seedAuth(ctx context.Context) error {
 		return fmt.Errorf("cluster: restore users and roles: %w", err)
 	}
 	n.id.Auth = nil
-	return n.id.save(n.cfg.DataDir)
+	return n.id.Save(n.cfg.DataDir)
 }

@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -47,12 +46,11 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 // left for a backup to be written there. On the disk of the data directory
 // that is well before the member itself would refuse writes.
 func (n *Node) CheckSpace(dir string) error {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
-		return fmt.Errorf("cluster: free space of %s: %w", dir, err)
+	free, size, err := datadir.FreeSpace(dir)
+	if err != nil {
+		return err
 	}
-	free, size := st.Bavail*uint64(st.Bsize), st.Blocks*uint64(st.Bsize)
-	if need := 2 * lowSpace(len(n.keys.Groups), size); free < need {
+	if need := 2 * datadir.LowWater(len(n.keys.Groups), size); free < need {
 		return fmt.Errorf("cluster: %d bytes are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", free, dir, need)
 	}
 	return nil

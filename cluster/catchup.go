@@ -84,7 +84,7 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 		return nil
 	}
 	n.id.Published = true
-	return n.id.save(n.cfg.DataDir)
+	return n.id.Save(n.cfg.DataDir)
 }
 
 // untilRefused returns a context that also ends when this member fails or is removed, with the

@@ -23,7 +23,7 @@ func (n *Node) close() error {
 		return n.abandon()
 	}
 	if n.lock != nil {
-		if err := checkLocked(n.cfg.DataDir, n.lock); err != nil {
+		if err := n.lock.Check(); err != nil {
 			n.life.Halt(err)
 			return errors.Join(err, n.abandon())
 		}

@@ -10,6 +10,8 @@ import (
 	"github.com/lni/dragonboat/v4/config"
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
 // durableLogFactory makes Dragonboat's own log store, which it keeps for itself,
@@ -89,7 +91,7 @@ type durableLog struct {
 const deferMost = 250 * time.Millisecond
 
 // logWorker is the number of Dragonboat's one goroutine that writes to the log.
-const logWorker = execShards
+const logWorker = datadir.ExecShards
 
 // SaveRaftState implements raftio.ILogDB.
 func (l *durableLog) SaveRaftState(updates []raftpb.Update, worker uint64) error {
@@ -191,7 +193,7 @@ func (l *durableLog) do(write func() error) (err error) {
 			err = panicked(p)
 		}
 		if err != nil {
-			l.halt(diskError("write the raft log", err))
+			l.halt(datadir.DiskError("write the raft log", err))
 		}
 	}()
 	l.room()

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -16,7 +17,7 @@ import (
 // enter decides who a process without data is: one of the founders of a new
 // cluster or a member of a running one (contract §5.3).
 func (n *Node) enter(ctx context.Context) error {
-	var id *identity
+	var id *datadir.Identity
 	var err error
 	switch n.cfg.Join {
 	case JoinExisting:
@@ -29,17 +30,17 @@ func (n *Node) enter(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := id.save(n.cfg.DataDir); err != nil {
+	if err := id.Save(n.cfg.DataDir); err != nil {
 		return err
 	}
 	n.id = id
-	return forgetInstance(n.cfg.DataDir)
+	return datadir.ForgetInstance(n.cfg.DataDir)
 }
 
 // found makes this process one of a new cluster's members, unless the others
 // say that it already was: a member that lost its data must not vote again
 // under its old id (engine §0.5).
-func (n *Node) found(ctx context.Context) (*identity, error) {
+func (n *Node) found(ctx context.Context) (*datadir.Identity, error) {
 	id, err := newIdentity(&n.cfg)
 	if err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ func (n *Node) found(ctx context.Context) (*identity, error) {
 
 // checkOwnURLs compares what the initial cluster says about this member with
 // the peer URLs that it advertises.
-func (c *Config) checkOwnURLs(id *identity) error {
+func (c *Config) checkOwnURLs(id *datadir.Identity) error {
 	for _, m := range id.Members {
 		if m.ID == id.MemberID && !SameURLs(m.PeerURLs, c.AdvertisePeerURLs) {
 			own := strings.Join(c.AdvertisePeerURLs, ",")
@@ -76,11 +77,11 @@ func (c *Config) checkOwnURLs(id *identity) error {
 // refuseToFound says why the cluster must not be founded when a running member
 // gave an answer: it is founded, with this process as a member that has lost
 // its data since.
-func (n *Node) refuseToFound(id *identity, a answer) error {
+func (n *Node) refuseToFound(id *datadir.Identity, a answer) error {
 	for _, m := range a.Members {
 		if m.Name != "" && (m.ID == id.MemberID || SameURLs(m.PeerURLs, n.cfg.AdvertisePeerURLs)) {
 			return fmt.Errorf("cluster: member %x has already been bootstrapped, says %s, but its data directory is empty; %s",
-				m.ID, a.url, rejoinAdvice)
+				m.ID, a.url, datadir.RejoinAdvice)
 		}
 	}
 	return nil
@@ -88,7 +89,7 @@ func (n *Node) refuseToFound(id *identity, a answer) error {
 
 // enterExisting makes this process the member of a running cluster that was
 // added for it. The initial cluster must be the cluster's, with it in.
-func (n *Node) enterExisting(ctx context.Context) (*identity, error) {
+func (n *Node) enterExisting(ctx context.Context) (*datadir.Identity, error) {
 	answers := n.askOthers(ctx, existingAskTimeout)
 	if len(answers) == 0 {
 		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
@@ -130,7 +131,7 @@ func describeMembers(members []peer.Member) string {
 
 // enterEither joins the cluster the others know, and founds one with them if
 // they know none.
-func (n *Node) enterEither(ctx context.Context) (*identity, error) {
+func (n *Node) enterEither(ctx context.Context) (*datadir.Identity, error) {
 	id, err := newIdentity(&n.cfg)
 	if err != nil {
 		return nil, err
@@ -184,7 +185,7 @@ func (n *Node) sayNotTakenIn(answers []answer, err error, told string) string {
 }
 
 // awaited says whether others have begun and wait for this process, and none knows it to have started.
-func awaited(answers []answer, id *identity) bool {
+func awaited(answers []answer, id *datadir.Identity) bool {
 	waits := false
 	for _, a := range answers {
 		for _, m := range a.Members {
@@ -198,8 +199,8 @@ func awaited(answers []answer, id *identity) bool {
 }
 
 // enterBy asks those that answered, one after the other, to take this process in.
-func (n *Node) enterBy(ctx context.Context, answers []answer, j peer.JoinRequest) (*identity, error) {
-	instance, err := loadInstance(n.cfg.DataDir)
+func (n *Node) enterBy(ctx context.Context, answers []answer, j peer.JoinRequest) (*datadir.Identity, error) {
+	instance, err := datadir.LoadInstance(n.cfg.DataDir)
 	if err != nil {
 		return nil, err
 	}
@@ -223,21 +224,19 @@ func (n *Node) enterBy(ctx context.Context, answers []answer, j peer.JoinRequest
 
 // joinedIdentity makes the identity of a process that was taken in. One of the
 // founders that had never started is one still: its replicas are voters.
-func joinedIdentity(a *peer.JoinAnswer, instance uint64) *identity {
+func joinedIdentity(a *peer.JoinAnswer, instance uint64) *datadir.Identity {
 	c := &a.Cluster
-	id := &identity{
-		Format: identityFormat, ClusterID: c.ID, MemberID: a.Member, Groups: c.Groups, FirstIndex: c.FirstIndex,
-		Seed: c.Seed, Removed: c.Removed, Instance: instance, Joined: true,
-		LogStore: logStore, LogShards: logShards, ExecShards: execShards,
-	}
+	id := datadir.NewIdentity(instance)
+	id.ClusterID, id.MemberID, id.Groups, id.FirstIndex = c.ID, a.Member, c.Groups, c.FirstIndex
+	id.Seed, id.Removed, id.Joined = c.Seed, c.Removed, true
 	for _, f := range c.Founders {
-		id.Members = append(id.Members, identityMember{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
+		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
 		if f.ID == a.Member {
 			id.Joined = false
 		}
 	}
 	for _, m := range a.Members {
-		id.Contacts = append(id.Contacts, identityMember{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
+		id.Contacts = append(id.Contacts, datadir.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
 	}
 	return id
 }

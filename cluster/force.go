@@ -12,21 +12,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
 )
-
-// Going on alone (contract §5.7). A member whose cluster has lost its quorum
-// for good keeps its id, the cluster's id, all keys, indexes and the history,
-// and is the only member from then on. What it has of the log is applied as
-// far as it knows it to be committed; then the stores become the beginning of
-// new, empty logs, as those of a restored cluster.
-//
-// nextFile is the step from which on there is no way back: the identity to
-// come. Whoever starts from the directory afterwards completes what it says,
-// whatever the flags are, and each step of that may be done twice.
-const nextFile = "identity.next.json"
 
 // goOnAlone does what --force-new-cluster asks for, once: a flag that stays in
 // a unit file must not throw members out that were added since.
@@ -44,7 +34,7 @@ func (n *Node) goOnAlone(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
-	if err := next.saveAs(n.cfg.DataDir, nextFile); err != nil {
+	if err := next.SaveNext(n.cfg.DataDir); err != nil {
 		return err
 	}
 	n.log.Warn().Strs("removed", targets(next.Removed)).Msg("--force-new-cluster: these members never come back")
@@ -55,7 +45,7 @@ func (n *Node) goOnAlone(ctx context.Context) error {
 // start that was cut short.
 func (n *Node) completeAlone() error {
 	dir := n.cfg.DataDir
-	next, err := loadIdentityFrom(dir, nextFile)
+	next, err := datadir.LoadNextIdentity(dir)
 	if err != nil || next == nil {
 		return err
 	}
@@ -64,13 +54,13 @@ func (n *Node) completeAlone() error {
 			return fmt.Errorf("cluster: --force-new-cluster: group %d: %w", g, err)
 		}
 	}
-	if err := os.RemoveAll(filepath.Join(dir, raftDir)); err != nil {
+	if err := os.RemoveAll(datadir.RaftDir(dir)); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	if err := durable.Sync(dir); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
-	if err := os.Rename(filepath.Join(dir, nextFile), filepath.Join(dir, identityFile)); err != nil {
+	if err := os.Rename(filepath.Join(dir, datadir.NextIdentityFile), filepath.Join(dir, datadir.IdentityFile)); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
 	}
 	n.id = next
@@ -87,11 +77,11 @@ func reseed(o store.Options, seed string) error {
 
 // replay applies what is committed and not yet in the stores, out of reach of
 // all other members, and returns the identity of this member alone.
-func (n *Node) replay(ctx context.Context) (next *identity, err error) {
+func (n *Node) replay(ctx context.Context) (next *datadir.Identity, err error) {
 	if n.id == nil || !n.id.Started {
 		return nil, fmt.Errorf("%s holds no member that has been in a cluster; there is nothing to go on with", n.cfg.DataDir)
 	}
-	if _, err := os.Stat(filepath.Join(n.cfg.DataDir, raftDir)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(datadir.RaftDir(n.cfg.DataDir)); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("the raft log in %s is gone, and nobody knows what of the data was agreed on; go on with another member's directory, or restore a backup", n.cfg.DataDir)
 	}
 	a, err := openAside(&n.cfg, n.id)
@@ -105,11 +95,11 @@ func (n *Node) replay(ctx context.Context) (next *identity, err error) {
 	if err := a.applyCommitted(ctx); err != nil {
 		return nil, err
 	}
-	return n.id.alone(&a.meta.table)
+	return alone(n.id, &a.meta.table)
 }
 
 // alone returns the identity of a member that is its cluster's only one.
-func (id *identity) alone(t *table) (*identity, error) {
+func alone(id *datadir.Identity, t *table) (*datadir.Identity, error) {
 	self, known := t.Members[id.MemberID]
 	if !known || !self.started() {
 		return nil, errors.New("this member had not caught up with its cluster and does not have its data; choose another survivor")
@@ -128,7 +118,7 @@ func (id *identity) alone(t *table) (*identity, error) {
 		}
 	}
 	next := *id
-	next.Members = []identityMember{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
+	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
 	next.Removed, next.Seed = removed, hex.EncodeToString(random)
 	next.Auth = t.Auth
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true

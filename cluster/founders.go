@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -27,7 +28,7 @@ const (
 )
 
 // strangersAmong returns which of the members that answered are of another cluster than this identity.
-func strangersAmong(id *identity, members []peer.Member, answers []answer) []stranger {
+func strangersAmong(id *datadir.Identity, members []peer.Member, answers []answer) []stranger {
 	var out []stranger
 	for _, m := range members {
 		i := slices.IndexFunc(answers, func(a answer) bool { return slices.Contains(m.PeerURLs, a.url) })
@@ -40,11 +41,11 @@ func strangersAmong(id *identity, members []peer.Member, answers []answer) []str
 
 // checkStrangers returns an error if this member has to be changed, because others of all the
 // members run in another cluster.
-func (n *Node) checkStrangers(id *identity, all int, strangers []stranger) error {
+func (n *Node) checkStrangers(id *datadir.Identity, all int, strangers []stranger) error {
 	running := slices.DeleteFunc(slices.Clone(strangers), func(s stranger) bool { return !s.exists() })
 	refuse := func(s *stranger, advice string) error {
 		return fmt.Errorf("cluster: %s is a member of a running cluster (%s), %w than that of --initial-cluster here (%s); %s",
-			s.url, describeMembers(s.Members), peer.ErrOtherCluster, id.describe(), advice)
+			s.url, describeMembers(s.Members), peer.ErrOtherCluster, describe(id), advice)
 	}
 	for i := range running {
 		expected := func(m peer.Member) bool { return SameURLs(m.PeerURLs, n.cfg.AdvertisePeerURLs) }
@@ -59,7 +60,7 @@ func (n *Node) checkStrangers(id *identity, all int, strangers []stranger) error
 }
 
 // describe lists the members that the cluster of this identity began with.
-func (id *identity) describe() string {
+func describe(id *datadir.Identity) string {
 	members := make([]peer.Member, len(id.Members))
 	for i, m := range id.Members {
 		members[i] = peer.Member{Name: m.Name, PeerURLs: m.PeerURLs}
@@ -113,7 +114,7 @@ func (n *Node) meetStrangers(ctx context.Context, r refusal, told map[uint64]str
 		urls = append(urls, m.PeerURLs...)
 	}
 	strangers := strangersAmong(n.id, members, n.ask(ctx, urls, askTimeout))
-	here := peer.Target(n.id.ClusterID) + ": " + n.id.describe()
+	here := peer.Target(n.id.ClusterID) + ": " + describe(n.id)
 	for _, s := range strangers {
 		if told[s.member.ID] == s.Cluster { // an id stands for a list
 			continue

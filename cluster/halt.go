@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 )
@@ -24,7 +25,7 @@ func (n *Node) halt(err error) {
 	if !n.life.Reached(lifecycle.OpeningLog) {
 		return
 	}
-	if lost := checkLocked(n.cfg.DataDir, n.lock); lost != nil {
+	if lost := n.lock.Check(); lost != nil {
 		err = lost // the lost directory is the real cause
 	}
 	n.life.Halt(err)
@@ -35,9 +36,9 @@ func (n *Node) halt(err error) {
 // error with advice for the operator.
 func (n *Node) haltGroup(group int, err error) error {
 	if errors.Is(err, keyspace.ErrOtherLineage) {
-		err = fmt.Errorf("%w; %s", err, lossAdvice)
+		err = fmt.Errorf("%w; %s", err, datadir.LossAdvice)
 	}
-	err = diskError(fmt.Sprintf("group %d", group), err)
+	err = datadir.DiskError(fmt.Sprintf("group %d", group), err)
 	n.halt(err)
 	return err
 }
@@ -55,19 +56,6 @@ func (n *Node) unlessHalted(part func() error) error {
 	case <-n.life.Stopped():
 	}
 	return n.life.HaltErr()
-}
-
-// diskError adds advice for the operator to the error of a failed disk, a full disk or too many
-// open files.
-func diskError(what string, err error) error {
-	advice := "nothing is written any more, since what has been lost is not known; look after the disk, then start the member again"
-	switch {
-	case errors.Is(err, unix.ENOSPC):
-		advice = "nothing is written any more; free some space, then start the member again"
-	case strings.Contains(err.Error(), unix.EMFILE.Error()): // Dragonboat's panics carry only text
-		advice = "raise the limit of open files (ulimit -n), then start the member again"
-	}
-	return fmt.Errorf("cluster: %s: %w: %s", what, err, advice)
 }
 
 // panicked converts a recovered value into an error. A runtime error is a bug and not a disk error,
@@ -103,7 +91,7 @@ func (n *Node) raftPanicked(text string) error {
 	if !n.life.Reached(lifecycle.Serving) && !mentionsDiskError(text) {
 		return n.logDamaged("the raft log", err)
 	}
-	return diskError("raft", err)
+	return datadir.DiskError("raft", err)
 }
 
 // mentionsDiskError reports whether a text contains the message of EIO or ENOSPC. Some errors reach

@@ -16,6 +16,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	"golang.org/x/sys/unix"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
@@ -250,7 +251,7 @@ func (n *Node) checkLogs(log *witnessedLog) error {
 // logDamaged says what is to be done about a raft log that cannot be relied upon.
 func (n *Node) logDamaged(what string, err error) error {
 	return fmt.Errorf("cluster: %s in %s is damaged: %w; the member must not take part without what it has promised: %s",
-		what, filepath.Join(n.cfg.DataDir, raftDir), err, lossAdvice)
+		what, datadir.RaftDir(n.cfg.DataDir), err, datadir.LossAdvice)
 }
 
 // firstLine leaves the stack trace out of what somebody panics with.

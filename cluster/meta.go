@@ -12,6 +12,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
@@ -31,7 +32,7 @@ var _ sm.IStateMachine = (*meta)(nil)
 
 // newMeta returns the table every member of a fresh cluster starts from, which
 // is a function of its identity, so that all members start from the same.
-func newMeta(id *identity) *meta {
+func newMeta(id *datadir.Identity) *meta {
 	t := table{Members: make(map[uint64]record), Removed: slices.Clone(id.Removed)}
 	var ids []uint64
 	for _, im := range id.Members {

@@ -3,13 +3,13 @@ package cluster
 import (
 	"context"
 	"math/rand/v2"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -28,12 +28,11 @@ type Node struct {
 	processNonce uint64 // random; tells this process from others with the same boot count
 
 	// The data directory.
-	id         *identity
-	lock       *os.File
-	space      *space
-	readOnly   atomic.Bool // the disk is nearly full
-	raftUsage  diskUsage
-	storeUsage []diskUsage // by group
+	id         *datadir.Identity
+	lock       *datadir.Lock
+	space      *datadir.Space
+	raftUsage  datadir.Usage
+	storeUsage []datadir.Usage // by group
 
 	// Raft. Handlers of the peer port may use these from lifecycle.StartingReplicas on.
 	nh        *raftlog.Host

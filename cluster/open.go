@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
@@ -73,21 +74,21 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 func (n *Node) claimDataDir(ctx context.Context) error {
 	n.cfg.reportWaiting("it opens its data directory")
 	dir := n.cfg.DataDir
-	err := makeDataDir(dir)
+	err := datadir.Create(dir)
 	if err != nil {
 		return err
 	}
-	if n.lock, err = lockDataDir(dir); err != nil {
+	if n.lock, err = datadir.LockDir(dir); err != nil {
 		return err
 	}
-	warnOfAccess(dir, n.log)
-	if err := refuseUnfinished(dir); err != nil {
+	datadir.WarnIfReadable(dir, n.log)
+	if err := datadir.CheckNotRestoring(dir); err != nil {
 		return err
 	}
 	if err := n.completeAlone(); err != nil {
 		return err
 	}
-	if n.id, err = loadIdentity(dir); err != nil {
+	if n.id, err = datadir.LoadIdentity(dir); err != nil {
 		return err
 	}
 	if n.id != nil || n.cfg.ForceNewCluster {
@@ -99,7 +100,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 		return err
 	}
 	if n.id == nil {
-		if err := refuseNameless(dir); err != nil {
+		if err := datadir.CheckNoData(dir); err != nil {
 			return err
 		}
 		if err := n.enter(ctx); err != nil {
@@ -108,7 +109,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	}
 	n.id.Boots++
 	n.id.PeerURLs = n.cfg.AdvertisePeerURLs
-	if err := n.id.save(dir); err != nil {
+	if err := n.id.Save(dir); err != nil {
 		return err
 	}
 	if n.cfg.Groups != n.id.Groups {
@@ -125,21 +126,20 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 // openStores opens the store of every key group and sets up n.keys.
 func (n *Node) openStores(ctx context.Context) error {
 	n.cfg.reportWaiting("it opens its stores")
-	n.space = newSpace(n.cfg.DataDir, n.id.Groups, n.log, n.readOnly.Store)
-	n.space.lock, n.space.halt = n.lock, n.halt
-	if err := n.space.check(); err != nil {
+	n.space = datadir.NewSpace(n.lock, n.id.Groups, n.halt, n.log)
+	if err := n.space.Check(); err != nil {
 		return err
 	}
 	shared := replica.Config{Self: n.id.MemberID, Timeout: n.cfg.requestTimeout(), Tick: newTiming(&n.cfg).tick, Stopped: n.life.Stopped()}
 	n.metaGroup = replica.New(raftlog.MetaShard, shared)
-	_, size, err := freeSpace(n.cfg.DataDir)
+	_, size, err := datadir.FreeSpace(n.cfg.DataDir)
 	if err != nil {
 		return err
 	}
-	n.storeUsage = make([]diskUsage, n.id.Groups)
+	n.storeUsage = make([]datadir.Usage, n.id.Groups)
 	for i := range n.id.Groups {
 		o := storeOptions(&n.cfg, n.id, i)
-		o.Room = n.space.makeRoom
+		o.Room = n.space.BeforeWrite
 		st, err := n.openStore(ctx, i, o)
 		if err != nil {
 			return fmt.Errorf("cluster: group %d: %w", i, err)
@@ -189,16 +189,16 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { balancer.Run(ctx) })
 	n.wg.Go(func() { n.runAuth(ctx) })
 	n.wg.Go(func() {
-		if err := n.space.run(ctx); err != nil {
+		if err := n.space.Run(ctx); err != nil {
 			n.halt(err)
 		}
 	})
 }
 
 // storeOptions returns how the store of a key group is opened.
-func storeOptions(c *Config, id *identity, group int) store.Options {
+func storeOptions(c *Config, id *datadir.Identity, group int) store.Options {
 	return store.Options{
-		Dir:         groupDir(c.DataDir, group),
+		Dir:         datadir.GroupDir(c.DataDir, group),
 		Group:       group,
 		Groups:      id.Groups,
 		FirstIndex:  id.FirstIndex,

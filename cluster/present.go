@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -32,7 +33,7 @@ func (n *Node) nameOf(member uint64) string {
 	if m, ok := n.meta.member(member); ok && m.Name != "" {
 		return m.Name
 	}
-	for _, known := range [][]identityMember{n.id.Contacts, n.id.Members} {
+	for _, known := range [][]datadir.Member{n.id.Contacts, n.id.Members} {
 		for _, m := range known {
 			if m.ID == member && m.Name != "" {
 				return m.Name

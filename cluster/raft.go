@@ -11,6 +11,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/config"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -47,13 +48,13 @@ func newTiming(c *Config) timing {
 }
 
 // nodeHostConfig is the configuration that was measured (engine §5).
-func nodeHostConfig(c *Config, id *identity, t timing, transport *peer.Transport, log config.LogDBFactory, l replica.LeaderListener) config.NodeHostConfig {
+func nodeHostConfig(c *Config, id *datadir.Identity, t timing, transport *peer.Transport, log config.LogDBFactory, l replica.LeaderListener) config.NodeHostConfig {
 	logDB := config.GetTinyMemLogDBConfig()
-	logDB.Shards = logShards
+	logDB.Shards = datadir.LogShards
 	logDB.KVWriteBufferSize = c.logBufferBytes()
 	logDB.KVMaxBytesForLevelBase = 64 << 20
 	return config.NodeHostConfig{
-		NodeHostDir:         filepath.Join(c.DataDir, raftDir),
+		NodeHostDir:         datadir.RaftDir(c.DataDir),
 		RaftAddress:         peer.Target(id.MemberID),
 		DeploymentID:        id.ClusterID,
 		RTTMillisecond:      uint64(t.tick / time.Millisecond),
@@ -63,7 +64,7 @@ func nodeHostConfig(c *Config, id *identity, t timing, transport *peer.Transport
 		Expert: config.ExpertConfig{
 			TransportFactory: transport,
 			Engine: config.EngineConfig{
-				ExecShards: execShards, CommitShards: 1, ApplyShards: 4, SnapshotShards: 4, CloseShards: 16,
+				ExecShards: datadir.ExecShards, CommitShards: 1, ApplyShards: 4, SnapshotShards: 4, CloseShards: 16,
 			},
 			LogDB:        logDB,
 			LogDBFactory: log,
@@ -72,7 +73,7 @@ func nodeHostConfig(c *Config, id *identity, t timing, transport *peer.Transport
 }
 
 // shardConfig configures one replica.
-func shardConfig(c *Config, id *identity, t timing, shard uint64) config.Config {
+func shardConfig(c *Config, id *datadir.Identity, t timing, shard uint64) config.Config {
 	return config.Config{
 		ShardID:             shard,
 		ReplicaID:           id.MemberID,

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/vfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
 // raftFiles is the file system that Pebble keeps raft logs in. Pebble gives a log its blocks beforehand but not its length, so that
@@ -31,7 +33,7 @@ var raftRooms sync.Map
 
 // raftRoomOf returns under which name a data directory is in raftRooms. Dragonboat names its files from the root on.
 func raftRoomOf(dataDir string) string {
-	dir := filepath.Join(dataDir, raftDir)
+	dir := datadir.RaftDir(dataDir)
 	if abs, err := filepath.Abs(dir); err == nil { // else Dragonboat does not start
 		return abs
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
@@ -37,7 +38,7 @@ const (
 // openStore opens the store of a key group, a new one in place of a damaged one if there is somewhere to rebuild it from.
 func (n *Node) openStore(ctx context.Context, group int, o store.Options) (*store.Store, error) {
 	o.Must = n.id.Started
-	o.Room = n.space.makeRoom
+	o.Room = n.space.BeforeWrite
 	st, err := store.Open(o)
 	if err == nil || !errors.Is(err, store.ErrDamaged) || !n.id.Started || n.server == nil {
 		return st, err
@@ -63,7 +64,7 @@ func (n *Node) openStore(ctx context.Context, group int, o store.Options) (*stor
 		n.id.Rebuilt = map[int]uint64{}
 	}
 	n.id.Rebuilt[group] = st.Applied()
-	if err := n.id.save(n.cfg.DataDir); err != nil {
+	if err := n.id.Save(n.cfg.DataDir); err != nil {
 		return nil, errors.Join(err, st.Close())
 	}
 	n.log.Info().Int("group", group).Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
@@ -177,9 +178,9 @@ func (n *Node) checkStore(g *keyspace.Group, log raftio.ILogDB) error {
 	}
 	snapshot, err := log.GetSnapshot(g.Shard, n.id.MemberID)
 	if err != nil {
-		return fmt.Errorf("cluster: group %d: read the raft log: %w; %s", g.ID, err, lossAdvice)
+		return fmt.Errorf("cluster: group %d: read the raft log: %w; %s", g.ID, err, datadir.LossAdvice)
 	}
-	dir := groupDir(n.cfg.DataDir, g.ID)
+	dir := datadir.GroupDir(n.cfg.DataDir, g.ID)
 	applied := g.Store.Applied()
 	behind := applied < snapshot.OnDiskIndex && !hasImage(&snapshot)
 	if behind || applied == 0 && snapshot.OnDiskIndex == 0 && g.Store.Seed() != n.id.Seed {
@@ -188,7 +189,7 @@ func (n *Node) checkStore(g *keyspace.Group, log raftio.ILogDB) error {
 			return err
 		}
 		return fmt.Errorf("cluster: group %d: %s: what is in between only other members have; start this member when another one runs, which gives it its store, or %s",
-			g.ID, reason, lossAdvice)
+			g.ID, reason, datadir.LossAdvice)
 	}
 	return g.Store.ClearCorrupt()
 }

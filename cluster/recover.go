@@ -10,6 +10,7 @@ import (
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
@@ -39,7 +40,7 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 	if err := errors.Join(err, a.close()); err != nil {
 		return nil, fmt.Errorf("cluster: recover: %w", err)
 	}
-	if err := next.saveAs(c.DataDir, nextFile); err != nil {
+	if err := next.SaveNext(c.DataDir); err != nil {
 		return nil, err
 	}
 	// Not earlier: a store with uncommitted entries must never meet the old members.
@@ -53,12 +54,12 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 
 // openForRecovery checks a locked data directory, applies what is committed, and
 // returns the open member with the identity that it would have alone.
-func openForRecovery(ctx context.Context, c Config, id *identity) (a *aside, next *identity, err error) {
+func openForRecovery(ctx context.Context, c Config, id *datadir.Identity) (a *aside, next *datadir.Identity, err error) {
 	c.EventHistory = math.MaxInt32 // the member's own setting is not known; drop none of the history
 	if !id.Started {
 		return nil, nil, errors.New("the member has not run since this directory was made, restored or recovered; start it")
 	}
-	if _, err := os.Stat(filepath.Join(c.DataDir, raftDir)); err != nil {
+	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
 		return nil, nil, errors.New("the raft log is gone; use another member's directory, or restore a backup")
 	}
 	if err := new(DirReport).verifyStores(&c, id); err != nil {
@@ -71,7 +72,7 @@ func openForRecovery(ctx context.Context, c Config, id *identity) (a *aside, nex
 		err = a.applyCommitted(ctx)
 	}
 	if err == nil {
-		next, err = id.alone(&a.meta.table)
+		next, err = alone(id, &a.meta.table)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, a.close())
@@ -124,13 +125,13 @@ func applyEntries(o store.Options, entries []loggedEntry) error {
 
 // copyStopped copies the data of a stopped member, without what else may be
 // in its directory, and returns the member's identity.
-func copyStopped(from, to string) (_ *identity, err error) {
+func copyStopped(from, to string) (_ *datadir.Identity, err error) {
 	id, lock, err := lockStopped(from)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := makeDataDir(to); err != nil {
+	if err := datadir.Create(to); err != nil {
 		return nil, err
 	}
 	names := []string{raftDir}
@@ -145,7 +146,7 @@ func copyStopped(from, to string) (_ *identity, err error) {
 			return nil, fmt.Errorf("%w: %w", errNoCopy, err)
 		}
 	}
-	return id, id.save(to)
+	return id, id.Save(to)
 }
 
 // errNoCopy says that a directory could not be looked at, which is no fault of its data.

@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"fmt"
-	"path/filepath"
 
 	"github.com/lni/dragonboat/v4"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
@@ -17,16 +17,16 @@ import (
 // openLog opens the raft log.
 func (n *Node) openLog() (timing, error) {
 	useRaftLogger(n.cfg.Logger)
-	if err := adoptHostName(filepath.Join(n.cfg.DataDir, raftDir)); err != nil {
+	if err := adoptHostName(datadir.RaftDir(n.cfg.DataDir)); err != nil {
 		return timing{}, err
 	}
 	listener := replica.LeaderListener(n.raftGroups())
 	t := newTiming(&n.cfg)
 	var err error
-	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.makeRoom, slow: &slowDisk{log: n.log, latency: n.latency.Fsync}}
+	log := durableLogFactory{applied: n.appliedOnDisk, halt: n.halt, room: n.space.BeforeWrite, slow: &slowDisk{log: n.log, latency: n.latency.Fsync}}
 	useRaftFiles()
-	raftRooms.Store(raftRoomOf(n.cfg.DataDir), n.space.makeRoom)
-	witnessed := &witnessedLogFactory{LogDBFactory: log, dir: filepath.Join(n.cfg.DataDir, raftDir)}
+	raftRooms.Store(raftRoomOf(n.cfg.DataDir), n.space.BeforeWrite)
+	witnessed := &witnessedLogFactory{LogDBFactory: log, dir: datadir.RaftDir(n.cfg.DataDir)}
 	if n.nh, err = newNodeHost(nodeHostConfig(&n.cfg, n.id, t, n.transport, witnessed, listener)); err != nil {
 		return timing{}, n.logNotOpened(err)
 	}
@@ -55,7 +55,7 @@ func (n *Node) startRaft() error {
 	}
 	if !n.id.Started {
 		n.id.Started = true
-		return n.id.save(n.cfg.DataDir)
+		return n.id.Save(n.cfg.DataDir)
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func (n *Node) startGroup(g *keyspace.Group, t timing) error {
 		return err
 	}
 	if (members != nil || join) && g.Store.Applied() > 0 {
-		return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", g.ID, n.cfg.DataDir, lossAdvice)
+		return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", g.ID, n.cfg.DataDir, datadir.LossAdvice)
 	}
 	if err := n.checkStore(g, n.raftLog); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (n *Node) startGroup(g *keyspace.Group, t timing) error {
 	}
 	if _, last := logReader.GetRange(); last < g.Store.Applied() && !n.rebuiltAt(g) {
 		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
-			g.ID, n.cfg.DataDir, last, g.Store.Applied(), lossAdvice)
+			g.ID, n.cfg.DataDir, last, g.Store.Applied(), datadir.LossAdvice)
 	}
 	g.Attach(n.nh)
 	return nil
@@ -107,7 +107,7 @@ func (n *Node) initialMembers(shard uint64) (members map[uint64]dragonboat.Targe
 	case n.nh.HasNodeInfo(shard, n.id.MemberID):
 		return nil, false, nil
 	case n.id.Started:
-		return nil, false, fmt.Errorf("cluster: the raft log in %s is gone; %s", n.cfg.DataDir, lossAdvice)
+		return nil, false, fmt.Errorf("cluster: the raft log in %s is gone; %s", n.cfg.DataDir, datadir.LossAdvice)
 	case n.id.Joined:
 		return nil, true, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
@@ -27,9 +28,6 @@ const DefaultIndexBump = 1_000_000_000
 
 // maxFirstIndex leaves room for all indexes to come in every arithmetic.
 const maxFirstIndex = 1 << 62
-
-// restoringFile stands in a data directory that a restore has not finished.
-const restoringFile = "restore-unfinished"
 
 // Restored says what Restore has made.
 type Restored struct {
@@ -86,10 +84,10 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}
-	if err := id.save(c.DataDir); err != nil {
+	if err := id.Save(c.DataDir); err != nil {
 		return Restored{}, err
 	}
-	if err := removeSync(c.DataDir, restoringFile); err != nil {
+	if err := removeSync(c.DataDir, datadir.RestoringFile); err != nil {
 		return Restored{}, fmt.Errorf("cluster: restore: %w", err)
 	}
 	return Restored{
@@ -114,7 +112,7 @@ func (c *Config) validateRestore() error {
 
 // claimEmpty makes and locks a data directory that holds nothing, and marks it
 // as unfinished, so that it cannot be taken for a member's before it is one.
-func claimEmpty(dir string) (_ *os.File, err error) {
+func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
@@ -127,7 +125,7 @@ func claimEmpty(dir string) (_ *os.File, err error) {
 			return nil, fmt.Errorf("cluster: restore: the data directory %s is not empty (%s is there); name another one, or remove what is in it", dir, e.Name())
 		}
 	}
-	lock, err := lockDataDir(dir)
+	lock, err := datadir.LockDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -136,18 +134,10 @@ func claimEmpty(dir string) (_ *os.File, err error) {
 			lock.Close()
 		}
 	}()
-	if err := durable.WriteFile(filepath.Join(dir, restoringFile), []byte("witan restore has not finished here\n")); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, datadir.RestoringFile), []byte("witan restore has not finished here\n")); err != nil {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
 	return lock, durable.Sync(filepath.Dir(dir))
-}
-
-// refuseUnfinished refuses what a restore that was cut short has left.
-func refuseUnfinished(dir string) error {
-	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
-		return fmt.Errorf("cluster: witan restore has not finished in %s; remove the directory and restore again", dir)
-	}
-	return nil
 }
 
 // emptyDir removes what a failed restore has left, the mark last.
@@ -156,12 +146,12 @@ func emptyDir(dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, path := range append(groups, filepath.Join(dir, identityFile), filepath.Join(dir, "lock")) {
+	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, "lock")) {
 		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("cluster: restore: %w", err)
 		}
 	}
-	return removeSync(dir, restoringFile)
+	return removeSync(dir, datadir.RestoringFile)
 }
 
 func removeSync(dir, name string) error {
@@ -187,7 +177,7 @@ func (f *filler) fill(ctx context.Context, c *Config, in *store.BackupReader, fi
 			err = errors.Join(err, s.Abort())
 		}
 	}()
-	id := identity{Groups: f.groups, FirstIndex: first}
+	id := datadir.Identity{Groups: f.groups, FirstIndex: first}
 	for g := range f.groups {
 		s, err := store.NewBulkLoader(storeOptions(c, &id, g))
 		if err != nil {

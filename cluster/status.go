@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"context"
-	"path/filepath"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
@@ -106,7 +106,7 @@ func (n *Node) Healthy(ctx context.Context) error {
 func (n *Node) CaughtUp() bool { return n.life.Reached(lifecycle.Serving) }
 
 func (n *Node) storeBytes(g *keyspace.Group) int64 {
-	return n.storeUsage[g.ID].of(groupDir(n.cfg.DataDir, g.ID))
+	return n.storeUsage[g.ID].Bytes(datadir.GroupDir(n.cfg.DataDir, g.ID))
 }
 
 // Metrics returns the collector of this member's metrics, which docs/monitoring.md lists. A scrape
@@ -121,11 +121,11 @@ func (n *Node) Metrics() prometheus.Collector {
 }
 
 func (n *Node) diskMetrics() metrics.Disk {
-	d := metrics.Disk{RaftLog: n.raftUsage.of(filepath.Join(n.cfg.DataDir, raftDir)), ReadOnly: n.ReadOnly()}
+	d := metrics.Disk{RaftLog: n.raftUsage.Bytes(datadir.RaftDir(n.cfg.DataDir)), ReadOnly: n.ReadOnly()}
 	for _, g := range n.keys.Groups {
 		d.Stores = append(d.Stores, n.storeBytes(g))
 	}
-	d.Free, d.Size, d.Err = freeSpace(n.cfg.DataDir)
-	d.Required = lowSpace(len(n.keys.Groups), d.Size)
+	d.Free, d.Size, d.Err = datadir.FreeSpace(n.cfg.DataDir)
+	d.Required = datadir.LowWater(len(n.keys.Groups), d.Size)
 	return d
 }

@@ -12,15 +12,16 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/lni/dragonboat/v4"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
 // founded returns the table of a cluster of founders 1…n that have all started.
 func founded(t *testing.T, members, groups int) *meta {
 	t.Helper()
-	id := &identity{Groups: groups, Removed: []uint64{99}}
+	id := &datadir.Identity{Groups: groups, Removed: []uint64{99}}
 	for i := range uint64(members) {
-		id.Members = append(id.Members, identityMember{ID: i + 1, PeerURLs: []string{fmt.Sprintf("http://m%d:2380", i+1)}})
+		id.Members = append(id.Members, datadir.Member{ID: i + 1, PeerURLs: []string{fmt.Sprintf("http://m%d:2380", i+1)}})
 	}
 	m := newMeta(id)
 	for i := range uint64(members) {
@@ -152,7 +153,7 @@ func TestTableSnapshot(t *testing.T) {
 	if err := m.SaveSnapshot(&saved, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	restored := newMeta(&identity{Groups: 2})
+	restored := newMeta(&datadir.Identity{Groups: 2})
 	if err := restored.RecoverFromSnapshot(strings.NewReader(saved.String()), nil, nil); err != nil {
 		t.Fatal(err)
 	}

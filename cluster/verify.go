@@ -11,6 +11,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/store"
 )
@@ -50,11 +51,11 @@ func VerifyDir(c Config) (r DirReport, err error) {
 }
 
 // lockStopped locks the data directory of a member that does not run, and says whose it is.
-func lockStopped(dir string) (id *identity, _ *os.File, err error) {
+func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
 	if ok, err := HasData(dir); err != nil || !ok {
-		return nil, nil, errors.Join(err, refuseUnfinished(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
+		return nil, nil, errors.Join(err, datadir.CheckNotRestoring(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
 	}
-	lock, err := lockDataDir(dir)
+	lock, err := datadir.LockDir(dir)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w; stop the member first", err)
 	}
@@ -63,17 +64,17 @@ func lockStopped(dir string) (id *identity, _ *os.File, err error) {
 			err = errors.Join(err, lock.Close())
 		}
 	}()
-	if err := refuseUnfinished(dir); err != nil {
+	if err := datadir.CheckNotRestoring(dir); err != nil {
 		return nil, nil, err
 	}
-	if _, err := os.Stat(filepath.Join(dir, nextFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, datadir.NextIdentityFile)); err == nil {
 		return nil, nil, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", dir)
 	}
-	id, err = loadIdentity(dir)
+	id, err = datadir.LoadIdentity(dir)
 	return id, lock, err
 }
 
-func (r *DirReport) verifyStores(c *Config, id *identity) error {
+func (r *DirReport) verifyStores(c *Config, id *datadir.Identity) error {
 	var faults []error
 	for g := range id.Groups {
 		found, err := store.Verify(storeOptions(c, id, g))
@@ -89,9 +90,9 @@ func (r *DirReport) verifyStores(c *Config, id *identity) error {
 }
 
 // verifyLog looks whether every group has the log that its store goes on with.
-func (r *DirReport) verifyLog(c *Config, id *identity) (err error) {
-	if _, err := os.Stat(filepath.Join(c.DataDir, raftDir)); err != nil {
-		return fmt.Errorf("cluster: the raft log in %s is gone; %s", c.DataDir, lossAdvice)
+func (r *DirReport) verifyLog(c *Config, id *datadir.Identity) (err error) {
+	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
+		return fmt.Errorf("cluster: the raft log in %s is gone; %s", c.DataDir, datadir.LossAdvice)
 	}
 	a, err := openAside(c, id)
 	if err != nil {
@@ -137,9 +138,9 @@ func (a *aside) lookAtLog(t timing, g *keyspace.Group, r *GroupReport) error {
 	r.Committed = state.Commit
 	switch {
 	case r.LogLast < r.RaftIndex:
-		return fmt.Errorf("the raft log ends at %d, behind the store at %d: the directory was rolled back or damaged; %s", r.LogLast, r.RaftIndex, lossAdvice)
+		return fmt.Errorf("the raft log ends at %d, behind the store at %d: the directory was rolled back or damaged; %s", r.LogLast, r.RaftIndex, datadir.LossAdvice)
 	case r.LogFirst > r.RaftIndex+1:
-		return fmt.Errorf("the raft log begins at %d, after the store ends at %d: entries are missing; %s", r.LogFirst, r.RaftIndex, lossAdvice)
+		return fmt.Errorf("the raft log begins at %d, after the store ends at %d: entries are missing; %s", r.LogFirst, r.RaftIndex, datadir.LossAdvice)
 	}
 	return readLog(log, r.LogFirst, r.LogLast)
 }

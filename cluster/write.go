@@ -18,7 +18,7 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if err := n.keys.WaitSeen(ctx, seen); err != nil {
 		return Answer{}, err
 	}
-	if n.readOnly.Load() {
+	if n.space.Low() {
 		return Answer{}, ErrReadOnly
 	}
 	g, refused := n.keys.RouteCommand(&cmd)
@@ -43,4 +43,4 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 }
 
 // ReadOnly reports whether writes are refused with ErrReadOnly.
-func (n *Node) ReadOnly() bool { return n.readOnly.Load() }
+func (n *Node) ReadOnly() bool { return n.space.Low() }

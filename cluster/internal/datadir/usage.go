@@ -1,4 +1,4 @@
-package cluster
+package datadir
 
 import (
 	"io/fs"
@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// diskUsage measures a directory, at most once a second however often it is asked.
-type diskUsage struct {
+// Usage measures the size of a directory, and caches it for a second. The zero value is ready, and
+// safe for concurrent use.
+type Usage struct {
 	mu       sync.Mutex
 	measured time.Time
 	bytes    int64
 }
 
-// of returns the bytes allocated to the files below dir, as du counts them.
+// Bytes returns the bytes allocated to the files below dir, as du counts them.
 // dir must be the same in every call.
-func (u *diskUsage) of(dir string) int64 {
+func (u *Usage) Bytes(dir string) int64 {
 	const blockBytes = 512 // the unit of Stat_t.Blocks
 	u.mu.Lock()
 	defer u.mu.Unlock()

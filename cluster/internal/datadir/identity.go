@@ -1,0 +1,191 @@
+package datadir
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+// Identity says whose data a data directory holds. It is synced before the first replica starts,
+// and checked before anything is opened (design §7). Without that check, Dragonboat panics or
+// silently loses writes when a replica restarts with other settings or another member's data.
+//
+// An Identity has no lock of its own.
+type Identity struct {
+	Format    int    `json:"format"`
+	ClusterID uint64 `json:"clusterID,string"`
+	MemberID  uint64 `json:"memberID,string"`
+	Groups    int    `json:"groups"`
+	// FirstIndex is the index a fresh key store starts from: etcd spends 2M+1
+	// indexes on bootstrapping M members (contract §1.13).
+	FirstIndex uint64 `json:"firstIndex"`
+	// Members are the founders: the initial voters of every group.
+	Members []Member `json:"members"`
+	// The layout of the raft log, which Dragonboat fixes at the first start.
+	LogStore   string `json:"logStore"`
+	LogShards  uint64 `json:"logShards"`
+	ExecShards uint64 `json:"execShards"`
+	// Started says that every replica was started once: from then on a missing
+	// raft log is a loss, not a first start.
+	Started bool `json:"started"`
+	// Published says that the cluster has accepted the member with this directory.
+	Published bool `json:"published,omitempty"`
+
+	// Joined says that the member was added to a running cluster. Its replicas
+	// began as learners, and Dragonboat has to be told so at every start, long
+	// after they have become voters (engine §0.9).
+	Joined bool `json:"joined,omitempty"`
+	// Contacts are the members that this one learned of when it joined. They are used until it has
+	// caught up with the member table.
+	Contacts []Member `json:"contacts,omitempty"`
+
+	// Instance is a random number created with the directory, and Boots counts the starts from it.
+	// The cluster records both. It recognises a wiped directory by a new instance, and a
+	// rolled-back one by a count that was used before.
+	Instance uint64 `json:"instance,string"`
+	Boots    uint64 `json:"boots"`
+	// PeerURLs are those of the last start. They help to detect a copy of a running member.
+	PeerURLs []string `json:"peerURLs,omitempty"`
+
+	// Seed names the backup or the survivor that the cluster's initial state came from. It is empty
+	// if the cluster began empty. A key group's log is only valid on top of that state.
+	Seed string `json:"seed,omitempty"`
+	// Auth holds the users and roles of that initial state, until they are in the log.
+	Auth *auth.Table `json:"auth,omitempty"`
+	// Removed are the ids that were already banned when the cluster began.
+	Removed []uint64 `json:"removed,omitempty"`
+	// Rebuilt maps each group whose store was fetched from another member to the raft index of that
+	// store. The index may be beyond the end of this member's log.
+	Rebuilt map[int]uint64 `json:"rebuilt,omitempty"`
+	// Forced says that the member was made the only one of its cluster, and has not been started
+	// without --force-new-cluster since.
+	Forced bool `json:"forced,omitempty"`
+
+	// Checksum is the CRC-32C of the file with noChecksum in its place, in hex.
+	Checksum string `json:"checksum,omitempty"`
+}
+
+const noChecksum = "00000000"
+
+// checksumField returns the checksum as it appears in the file.
+func checksumField(sum string) []byte { return []byte(`"checksum": "` + sum + `"`) }
+
+func identityChecksum(b []byte) string {
+	return fmt.Sprintf("%08x", crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// encode returns the content of the file.
+func (id *Identity) encode() ([]byte, error) {
+	blank := *id
+	blank.Checksum = noChecksum
+	b, err := json.MarshalIndent(&blank, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	return bytes.Replace(b, checksumField(noChecksum), checksumField(identityChecksum(b)), 1), nil
+}
+
+// checksumMatches verifies the file content b. Files of older versions have no checksum, and pass.
+func (id *Identity) checksumMatches(b []byte) bool {
+	b = bytes.TrimSuffix(b, []byte{'\n'})
+	return id.Checksum == "" || identityChecksum(bytes.Replace(b, checksumField(id.Checksum), checksumField(noChecksum), 1)) == id.Checksum
+}
+
+// Member is a member as an Identity records it.
+type Member struct {
+	ID       uint64   `json:"id,string"`
+	Name     string   `json:"name"`
+	PeerURLs []string `json:"peerURLs"`
+}
+
+// The layout of the raft log. A directory with another layout is refused.
+const (
+	logStore   = "pebble"
+	LogShards  = 1 // Pebble databases
+	ExecShards = 1 // goroutines that step replicas and write the log
+)
+
+// identityFormat is the version of the data directory's format.
+const identityFormat = 1
+
+// NewIdentity returns an identity of the current format for a new data directory. The caller fills
+// in the cluster and the member.
+func NewIdentity(instance uint64) *Identity {
+	return &Identity{
+		Format: identityFormat, Instance: instance,
+		LogStore: logStore, LogShards: LogShards, ExecShards: ExecShards,
+	}
+}
+
+// LoadIdentity reads the identity of a data directory. It returns nil if there is none, and an
+// error if the file is damaged or has an unknown format.
+func LoadIdentity(dir string) (*Identity, error) { return loadIdentityFrom(dir, IdentityFile) }
+
+// LoadNextIdentity reads the identity that SaveNext wrote. It returns nil if there is none.
+func LoadNextIdentity(dir string) (*Identity, error) { return loadIdentityFrom(dir, NextIdentityFile) }
+
+func loadIdentityFrom(dir, name string) (*Identity, error) {
+	b, err := os.ReadFile(filepath.Join(dir, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cluster: %w", err)
+	}
+	id := new(Identity)
+	err = json.Unmarshal(b, id)
+	switch {
+	case err != nil:
+	case id.Format == 0:
+		err = errors.New("it does not say whose data this is")
+	case !id.checksumMatches(b):
+		err = errors.New("its checksum is wrong")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cluster: %s in %s cannot be read (%w); %s", name, dir, err, LossAdvice)
+	}
+	if id.Format != identityFormat {
+		return nil, fmt.Errorf("cluster: the data in %s has format %d, this program knows %d: start the version that wrote it", dir, id.Format, identityFormat)
+	}
+	if id.LogStore != logStore || id.LogShards != LogShards || id.ExecShards != ExecShards {
+		return nil, fmt.Errorf("cluster: the data in %s was written with another raft log layout (%s, %d, %d)", dir, id.LogStore, id.LogShards, id.ExecShards)
+	}
+	return id, nil
+}
+
+// HasIdentity reports whether a data directory belongs to a member.
+func HasIdentity(dir string) (bool, error) {
+	_, err := os.Stat(filepath.Join(dir, IdentityFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("cluster: %w", err)
+	}
+	return true, nil
+}
+
+// Save replaces the identity of a data directory, atomically and durably.
+func (id *Identity) Save(dir string) error { return id.saveAs(dir, IdentityFile) }
+
+// SaveNext writes id beside the current identity, which it replaces at the end of a recovery.
+func (id *Identity) SaveNext(dir string) error { return id.saveAs(dir, NextIdentityFile) }
+
+func (id *Identity) saveAs(dir, name string) error {
+	b, err := id.encode()
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	if err := durable.WriteFile(filepath.Join(dir, name), append(b, '\n')); err != nil {
+		return fmt.Errorf("cluster: write the identity: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+// Lock is the exclusive lock of a data directory. It is safe for concurrent use.
+type Lock struct {
+	dir  string
+	file *os.File
+}
+
+// LockDir locks a data directory. It fails at once if the directory is locked already.
+func LockDir(dir string) (*Lock, error) {
+	file, err := durable.Lock(filepath.Join(dir, LockFile))
+	if errors.Is(err, durable.ErrLocked) {
+		return nil, fmt.Errorf("cluster: the data directory %s is %w", dir, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cluster: open the data directory: %w", err)
+	}
+	return &Lock{dir: dir, file: file}, nil
+}
+
+// errLost means that the path of the data directory no longer leads to this member's files.
+var errLost = errors.New("the data directory is lost")
+
+// Check returns an error if the locked directory is no longer at its path, because it was removed,
+// unmounted or replaced. After that, no file may be created, renamed or removed there.
+func (l *Lock) Check() error {
+	held, err := l.file.Stat()
+	if err != nil {
+		return fmt.Errorf("cluster: %w: the lock of %s: %w", errLost, l.dir, err)
+	}
+	now, err := os.Stat(filepath.Join(l.dir, LockFile))
+	if err == nil && os.SameFile(held, now) {
+		return nil
+	}
+	what := "there is another one in its place"
+	if err != nil {
+		what = err.Error()
+	}
+	return fmt.Errorf("cluster: %w: %s was removed, or its disk was taken away (%s); nothing is written any more: "+
+		"bring it back and start the member again, or replace the member", errLost, l.dir, what)
+}
+
+// Close releases the lock.
+func (l *Lock) Close() error { return l.file.Close() }

@@ -1,0 +1,151 @@
+package datadir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	checkInterval = 100 * time.Millisecond
+
+	lowWaterBase     = 128 << 20 // bytes for the raft log and snapshots in progress
+	lowWaterPerGroup = 32 << 20  // bytes for a store's memtables and their tables
+
+	reserveDivisor  = 2 // the reserve is the low-water mark divided by this
+	criticalDivisor = 4 // and so is the free space below which the member stops
+)
+
+// LowWater returns the free bytes below which writes are refused, on a disk of size bytes. On a
+// small disk that is a whole quarter, because compactions do not shrink with the disk.
+func LowWater(groups int, size uint64) uint64 {
+	return min(uint64(lowWaterBase+groups*lowWaterPerGroup), size/4)
+}
+
+// Space monitors the free space of a data directory. It is safe for concurrent use.
+//
+// A store or a raft log that runs out of space crashes the process (engine §0.3). Space prevents
+// that in three stages. Below the low-water mark the member refuses writes. Below a quarter of the
+// mark it deletes a reserve file. If that is not enough, it stops.
+//
+// The check runs periodically and before every write to the log or a store, where it costs 2 µs of
+// 300. Caching its result for only 2 ms let a member crash on a disk that was filled suddenly.
+type Space struct {
+	lock   *Lock
+	groups int
+	halt   func(error)
+	log    zerolog.Logger
+	low    atomic.Bool
+
+	mu       sync.Mutex // taken under locks of the raft log and the stores; takes no other lock
+	reserved bool       // the reserve file exists, or the file system cannot allocate it
+}
+
+// NewSpace returns a monitor for a locked directory with the given number of key groups.
+// BeforeWrite calls halt if the directory is lost.
+func NewSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *Space {
+	var st unix.Stat_t
+	err := unix.Stat(filepath.Join(lock.dir, reserveFile), &st)
+	reserved := err == nil && st.Blocks > 0 // a copy of the file has no blocks
+	return &Space{lock: lock, groups: groups, halt: halt, log: log, reserved: reserved}
+}
+
+// Low reports whether the last check found the free space below the low-water mark.
+func (s *Space) Low() bool { return s.low.Load() }
+
+// Run calls Check periodically. It returns the first error, or nil when ctx ends.
+func (s *Space) Run(ctx context.Context) error {
+	ticker := time.NewTicker(checkInterval)
+	defer ticker.Stop()
+	for {
+		if err := s.Check(); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+// BeforeWrite runs Check, and calls halt if the directory is lost. It ignores a lack of space,
+// which the write itself will report.
+func (s *Space) BeforeWrite() {
+	if err := s.Check(); errors.Is(err, errLost) {
+		s.halt(err)
+	}
+}
+
+// Check releases or renews the reserve, and updates Low. An error means that the member must stop.
+func (s *Space) Check() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.lock.Check(); err != nil {
+		return err
+	}
+	free, size, err := FreeSpace(s.lock.dir)
+	if err != nil {
+		return err
+	}
+	low := LowWater(s.groups, size)
+	if free < low/criticalDivisor && s.reserved {
+		if free, err = s.releaseLocked(free); err != nil {
+			return err
+		}
+	}
+	if free < low/criticalDivisor {
+		return fmt.Errorf("cluster: %d bytes are free on the disk of %s: stopping before it is full; free at least %d and start again", free, s.lock.dir, low)
+	}
+	if !s.reserved && free >= low+low/reserveDivisor {
+		s.reserveLocked(low / reserveDivisor)
+	}
+	if full := free < low; s.low.Swap(full) != full {
+		s.log.Warn().Bool("readOnly", full).Uint64("free", free).Uint64("needed", low).Msg("free disk space crossed the mark below which writes are refused")
+	}
+	return nil
+}
+
+// FreeSpace returns the available and the total bytes of the file system that holds dir.
+func FreeSpace(dir string) (free, size uint64, err error) {
+	var st unix.Statfs_t
+	if err := unix.Statfs(dir, &st); err != nil {
+		return 0, 0, fmt.Errorf("cluster: free space of %s: %w", dir, err)
+	}
+	return st.Bavail * uint64(st.Bsize), st.Blocks * uint64(st.Bsize), nil
+}
+
+// releaseLocked removes the reserve file and returns the free bytes afterwards.
+func (s *Space) releaseLocked(before uint64) (free uint64, err error) {
+	if err := os.Remove(filepath.Join(s.lock.dir, reserveFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, fmt.Errorf("cluster: give back the reserve of space: %w", err)
+	}
+	s.reserved = false
+	free, _, err = FreeSpace(s.lock.dir)
+	s.log.Warn().Uint64("before", before).Uint64("free", free).Msg("the disk is full: the reserve of space was given back")
+	return free, err
+}
+
+// reserveLocked creates the reserve file. If that fails, the member runs without a reserve.
+func (s *Space) reserveLocked(size uint64) {
+	path := filepath.Join(s.lock.dir, reserveFile)
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		s.log.Debug().Err(err).Msg("no reserve of space")
+		return
+	}
+	if err := errors.Join(allocate(f, size), f.Close()); err != nil {
+		_ = os.Remove(path)
+		s.log.Debug().Err(err).Msg("no reserve of space")
+	}
+	s.reserved = true // also after a failure, so that it is not repeated
+}

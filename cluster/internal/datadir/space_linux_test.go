@@ -1,0 +1,96 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
+)
+
+// smallDisk mounts a tmpfs and returns its path.
+func smallDisk(t *testing.T, options string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, options); err != nil {
+		if errors.Is(err, unix.EPERM) || errors.Is(err, unix.EACCES) {
+			t.Skip("mounting is not allowed here")
+		}
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}
+
+// fillDisk resizes a file in dir so that free bytes remain.
+func fillDisk(t *testing.T, dir string, free uint64) {
+	t.Helper()
+	path := filepath.Join(dir, "others")
+	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
+	now, _, err := FreeSpace(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if err := allocate(f, now-free); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestSpace(t *testing.T) {
+	const size = 16 << 20 // so the mark is at 4 MiB, the reserve has 2, and 1 is critical
+	dir := smallDisk(t, "size=16m")
+	lock, err := LockDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	s := NewSpace(lock, 1, nil, zerolog.Nop())
+	check := func(what string, wantFull, wantHeld bool) {
+		t.Helper()
+		if err := s.Check(); err != nil {
+			t.Errorf("%s: %v", what, err)
+		}
+		if s.Low() != wantFull || s.reserved != wantHeld {
+			t.Errorf("%s: full %v, reserve held %v; want %v, %v", what, s.Low(), s.reserved, wantFull, wantHeld)
+		}
+	}
+	check("empty", false, true)
+	if free, _, _ := FreeSpace(dir); free > size-2<<20 {
+		t.Errorf("%d bytes are free beside the reserve", free)
+	}
+	fillDisk(t, dir, 3<<20)
+	check("nearly full", true, true)
+	fillDisk(t, dir, 0)
+	check("full", true, false)
+	if free, _, _ := FreeSpace(dir); free != 2<<20 {
+		t.Errorf("%d bytes are free after the reserve was given back", free)
+	}
+	s = NewSpace(lock, 1, nil, zerolog.Nop())
+	check("full after a restart", true, false)
+	fillDisk(t, dir, 5<<20)
+	check("enough, but not for a reserve", false, false)
+	fillDisk(t, dir, 10<<20)
+	check("enough", false, true)
+	s = NewSpace(lock, 1, nil, zerolog.Nop())
+	check("enough after a restart", false, true)
+	fillDisk(t, dir, 0)
+	check("full again", true, false)
+	fillDisk(t, dir, 0)
+	if err := s.Check(); err == nil || !strings.Contains(err.Error(), "stopping before it is full") {
+		t.Errorf("without space and reserve: %v", err)
+	}
+}
