@@ -66,7 +66,7 @@ func accessOf(r *http.Request) access {
 	if !ok {
 		pattern := route.Routes.Find(chi.NewRouteContext(), route.RouteMethod, route.RoutePath)
 		if pattern == "" {
-			return public // the answer is 404
+			return public // the response is 404
 		}
 		found = rules[pattern]
 	}

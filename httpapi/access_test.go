@@ -193,7 +193,7 @@ func checkAccess(t *testing.T, row accessRow, method string, send func(headers .
 		if !served {
 			ok = slices.Contains([]int{http.StatusUnauthorized, http.StatusMethodNotAllowed}, status)
 		}
-		if !ok && (status != http.StatusNotImplemented || need != rankAnybody) { // the answer to v3 clients
+		if !ok && (status != http.StatusNotImplemented || need != rankAnybody) { // the response to v3 clients
 			t.Errorf("%s %s as %s: %d", method, row.target, name, status)
 		}
 	}

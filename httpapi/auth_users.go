@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 )
 
-// userJSON is a user as GET shows it. No answer has the password's hash.
+// userJSON is a user as GET shows it. No response has the password's hash.
 type userJSON struct {
 	User  string     `json:"user"`
 	Roles []roleJSON `json:"roles,omitempty"`

@@ -19,7 +19,7 @@ import (
 )
 
 // grantCases are lines of "user status method target [body]"; "-" is a guest.
-// No answer may show the word SECRET, which is in all that the user may not read.
+// No response may show the word SECRET, which is in all that the user may not read.
 const grantCases = `
 app 200 GET /v2/keys/app/a
 app 200 GET /v2/keys/app/?recursive=true&hidden=true

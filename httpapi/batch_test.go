@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// TestBatchOnGroups covers what scripts cannot: several groups, and long bodies and answers.
+// TestBatchOnGroups covers what scripts cannot: several groups, and long bodies and responses.
 func TestBatchOnGroups(t *testing.T) {
 	t.Parallel()
 	const groups = 4

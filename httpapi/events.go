@@ -18,7 +18,7 @@ import (
 // applied to become visible to watchers of the root (design §3).
 const eventsIndexWait = 500 * time.Millisecond
 
-// handleEvents answers with one page of the changes below a prefix.
+// handleEvents responds with one page of the changes below a prefix.
 func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	if longpoll.IsTrial(w) {
 		return

@@ -29,7 +29,7 @@ func MarshalEvent(t interface{ Fatalf(string, ...any) }, e *store.Event) string 
 	return marshal(t, jsonEvent{e.Action.String(), asJSON(e.Node, e.Action.Removes()), asJSON(e.Prev, false)}) + "\n"
 }
 
-// SetWriteTimeout changes how long a client may take for a chunk of a long answer. It is
+// SetWriteTimeout changes how long a client may take for a chunk of a long response. It is
 // called before Serve.
 func (s *Server) SetWriteTimeout(d time.Duration) { s.writeTimeout = d }
 

@@ -316,7 +316,7 @@ func (m *member) change(id uint64, do func(i int)) error {
 	return nil
 }
 
-// request sends one request and returns its answer with the body read.
+// request sends one request and returns its response with the body read.
 func request(t *testing.T, address, method, target, body string, headers ...string) (*http.Response, string) {
 	t.Helper()
 	c, err := dial(address)

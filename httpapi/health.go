@@ -54,7 +54,7 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	)
 }
 
-// encodeVersions returns the answer to /version.
+// encodeVersions returns the response to /version.
 func encodeVersions(server string) []byte {
 	b, err := json.Marshal(cluster.VersionsOf(server))
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 
 const historyPrefix = "/v2/history"
 
-// handleHistory answers with one page of the changes of a key, newest first.
+// handleHistory responds with one page of the changes of a key, newest first.
 func (s *Server) handleHistory(w http.ResponseWriter, r *http.Request) {
 	w.Header()[headerClusterID] = s.clusterID
 	if err := s.serveHistory(w, r); err != nil {

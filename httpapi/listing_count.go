@@ -12,7 +12,7 @@ const countTimeout = 30 * time.Second
 
 var errCountTimeout = errors.New("there are too many nodes to count in one request; list them in pages with keysOnly=true and limit")
 
-// writeCount answers with the number of nodes that a listing would show.
+// writeCount responds with the number of nodes that a listing would show.
 func (l *listing) writeCount() error {
 	if err := l.selectDirectory(); err != nil {
 		return err

@@ -39,7 +39,7 @@ func flatten(nodes []pageNode) (lines []string) {
 	return lines
 }
 
-// getPage returns an answer, and the target of the next page or "".
+// getPage returns a response, and the target of the next page or "".
 func getPage(t *testing.T, address, target string) (body pageBody, next string) {
 	t.Helper()
 	resp, text := request(t, address, "GET", target, "")

@@ -198,7 +198,7 @@ func TestStalledReader(t *testing.T) {
 	}
 }
 
-// An error in the middle of an answer does not look like its end.
+// An error in the middle of a response does not look like its end.
 func TestBrokenListing(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)

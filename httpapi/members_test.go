@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// sendJSON sends a request with a JSON body and returns the status and the body of its answer.
+// sendJSON sends a request with a JSON body and returns the status and the body of its response.
 func sendJSON(t *testing.T, method, url, body string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))

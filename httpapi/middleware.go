@@ -44,7 +44,7 @@ func answerOptions(next http.Handler) http.Handler {
 	})
 }
 
-// allowOrigins puts the CORS headers on every answer, refusals included.
+// allowOrigins puts the CORS headers on every response, refusals included.
 func (s *Server) allowOrigins(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)

@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
-// checkDocumented compares a request and its answer with the OpenAPI document.
+// checkDocumented compares a request and its response with the OpenAPI document.
 func checkDocumented(req openapitest.Request, resp *http.Response, body []byte) error {
 	return openapitest.Check(req, openapitest.Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// params are the validated parameters of a request to /v2/keys. All are validated for every method,
+// params are the validated parameters of a request to /v2/keys. All are validated forevery method,
 // although each method uses only some (contract §1.4).
 type params struct {
 	prevIndex        uint64 // 0 = no condition
@@ -26,7 +26,7 @@ type params struct {
 	prevExist        bool // if hasPrevExist
 	hasPrevExist     bool
 	seen             uint64 // the request's X-Etcd-Index (design §3)
-	base64           bool   // of a write: its answer shows values in base64
+	base64           bool   // of a write: its response shows values in base64
 	read             readOptions
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// readRaw answers with the value of a key and nothing else.
+// readRaw responds with the value of a key and nothing else.
 func (s *Server) readRaw(w http.ResponseWriter, r *http.Request, a cluster.Answer) {
 	node := a.Event.Node
 	if node.Dir {

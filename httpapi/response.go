@@ -96,7 +96,7 @@ func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields 
 	writeBody(w, buf.b)
 }
 
-// writeEmpty sends the headers of an answer with a status that has no body.
+// writeEmpty sends the headers of a response with a status that has no body.
 func writeEmpty(w http.ResponseWriter, status int, a cluster.Answer) {
 	startAnswer(w.Header(), a, -1)
 	delete(w.Header(), headerContentType)

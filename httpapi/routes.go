@@ -20,37 +20,30 @@ func (s *Server) routes() http.Handler {
 	r.Use(s.auditRequests, s.authorize, s.limitRate) // a route is for root only unless access.go has a rule for it
 	r.NotFound(http.NotFound)
 
-	// The key space: /v2/keys and everything below, see routePath.
+	get := r.With(httpserver.Allow("GET"))
+
+	// etcd's v2 API. routePath maps every key to keysPrefix.
 	r.With(httpserver.Allow("HEAD", "GET", "PUT", "POST", "DELETE")).HandleFunc(keysPrefix, s.handleKeys)
-
-	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)         // not in etcd
-	r.With(httpserver.Allow("GET")).HandleFunc(historyPrefix+"/*", s.handleHistory) // not in etcd
-
 	members := r.With(httpserver.Allow("GET", "POST", "DELETE", "PUT"))
 	members.HandleFunc(membersPrefix, s.handleMembers)
 	members.HandleFunc(membersPrefix+"/*", s.handleMembers)
 	r.With(httpserver.Allow("GET", "HEAD")).HandleFunc("/v2/machines", s.handleMachines)
-
-	get := r.With(httpserver.Allow("GET"))
 	get.HandleFunc("/v2/stats/store", s.handleStoreStats)
 	get.HandleFunc("/v2/stats/self", s.handleSelfStats)
 	get.HandleFunc("/v2/stats/leader", s.handleLeaderStats)
-	get.HandleFunc("/v2/stats/groups", s.handleGroupStats) // not in etcd
-
-	get.HandleFunc("/v2/events", s.handleEvents) // not in etcd
-	get.HandleFunc(searchPath, s.handleSearch)   // not in etcd
-
-	get.HandleFunc("/v2/backup", s.handleBackup) // not in etcd
-
 	s.routeAuth(r)
-	if s.config.Pprof {
-		get.HandleFunc("/debug/pprof/*", handleProfile)
-	}
 
-	get.HandleFunc("/openapi.yaml", s.handleDocument)     // not in etcd
-	get.HandleFunc("/openapi.json", s.handleDocumentJSON) // not in etcd
+	// Additions to v2.
+	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)
+	get.HandleFunc(historyPrefix+"/*", s.handleHistory)
+	get.HandleFunc("/v2/events", s.handleEvents)
+	get.HandleFunc(searchPath, s.handleSearch)
+	get.HandleFunc("/v2/backup", s.handleBackup)
+	get.HandleFunc("/v2/stats/groups", s.handleGroupStats)
 
-	// Help for new users and for clients of etcd's v3 API. Not in etcd.
+	// Documentation, and a hint for clients of etcd's v3 API. Not in etcd.
+	get.HandleFunc("/openapi.yaml", s.handleDocument)
+	get.HandleFunc("/openapi.json", s.handleDocumentJSON)
 	get.HandleFunc("/", handleIndex)
 	get.HandleFunc("/docs", redirectToDocs)
 	get.HandleFunc("/docs/", apidocs.Serve)
@@ -59,13 +52,16 @@ func (s *Server) routes() http.Handler {
 		r.With(httpserver.Allow("GET", "POST")).HandleFunc(v3, v3compat.ServeJSONHint)
 	}
 
+	// Monitoring and debugging.
 	get.HandleFunc("/version", s.handleVersion)
 	get.HandleFunc("/health", s.handleHealth)
 	get.HandleFunc("/livez", httpserver.Live) // not in etcd
 	get.HandleFunc("/readyz", s.handleReady)  // not in etcd
-
 	get.HandleFunc("/metrics", s.config.Observer.ServeMetrics)
 	r.With(httpserver.Allow("PUT")).HandleFunc("/config/local/log", s.config.Observer.ServeLogLevel)
+	if s.config.Pprof {
+		get.HandleFunc("/debug/pprof/*", handleProfile)
+	}
 	return r
 }
 

@@ -26,7 +26,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the server answers into testdata")
 
-// testTimeout bounds every wait for an answer.
+// testTimeout bounds every wait for a response.
 const testTimeout = time.Minute
 
 // TestScripts sends the requests in testdata/*.txt and compares the answers to
@@ -294,7 +294,7 @@ func (c *conn) close() {
 	}
 }
 
-// do sends a request and returns the head of its answer.
+// do sends a request and returns the header of its response.
 func (c *conn) do(method, target, body string, headers []string) (*http.Response, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: witan\r\n", method, target)

@@ -27,7 +27,7 @@ type searchQuery struct {
 	ignoreCase   bool
 }
 
-// handleSearch answers with one page of the nodes below a prefix that match.
+// handleSearch responds with one page of the nodes below a prefix that match.
 func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
 	if longpoll.IsTrial(w) {
 		return
@@ -125,7 +125,7 @@ func (q *searchQuery) matches(tree *store.Tree, e *store.Entry) (bool, error) {
 	return q.contains(value), err
 }
 
-// writeMatches answers with a flat list of the nodes that match.
+// writeMatches responds with a flat list of the nodes that match.
 func (l *listing) writeMatches(q *searchQuery) error {
 	if err := l.selectDirectory(); err != nil {
 		return err

@@ -60,7 +60,7 @@ type Config struct {
 	// Empty means 2.3.8.
 	Version string
 
-	// CORS lists the origins whose browsers may read answers; "*" means all. Empty, the
+	// CORS lists the origins whose browsers may read responses; "*" means all. Empty, the
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
 	CORS []string
 
@@ -123,12 +123,12 @@ type Server struct {
 	encodeSlots chan struct{}  // semaphore: listings that are being encoded
 	backups     chan struct{}  // semaphore: backups that are being served
 
-	// clusterID is the value of X-Etcd-Cluster-Id, shared by all answers.
+	// clusterID is the value of X-Etcd-Cluster-Id, shared by all responses.
 	clusterID []string
 
 	drainer httpserver.Drainer
 
-	// closing is canceled when Close begins. It ends only watches and waits for an index; other
+	// closing is canceled when Close begins. It ends only watches and minIndex waits; other
 	// requests may run until Close gives up.
 	closing    context.Context
 	beginClose context.CancelFunc
@@ -175,8 +175,8 @@ func newServer(c Config) *Server {
 		passwords:    password.NewChecker(c.BcryptCost),
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
-	base, cut := context.WithCancel(context.Background())
-	s.cancelRequests = cut
+	base, cancel := context.WithCancel(context.Background())
+	s.cancelRequests = cancel
 	s.failures = s.log.Sample(&zerolog.BurstSampler{Burst: maxFailures, Period: failuresPeriod})
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	s.longPolls = longpoll.New(longpoll.Config{

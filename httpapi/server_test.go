@@ -37,7 +37,7 @@ func (g *blockingMember) Do(ctx context.Context, c store.Command, seen uint64) (
 	}
 }
 
-// startBlockedWrite starts a server with one write in progress, whose answer will
+// startBlockedWrite starts a server with one write in progress, whose response will
 // come on the channel.
 func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.Server, address string, answer chan string) {
 	t.Helper()

@@ -133,7 +133,7 @@ func newRequest(t *testing.T, method, target, body string) *http.Request {
 	return req
 }
 
-// send returns the status and the body of an answer.
+// send returns the status and the body of a response.
 func send(t *testing.T, req *http.Request) (int, string) {
 	t.Helper()
 	resp, err := testClient.Do(req)

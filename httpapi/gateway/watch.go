@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// isOpenWatch reports whether resp is the answer to a watch whose events are still
+// isOpenWatch reports whether resp is the response to a watch whose events are still
 // to come. One that has a length, such as a page of /v2/events, is complete.
 func isOpenWatch(req *http.Request, resp *http.Response) bool {
 	return resp.StatusCode == http.StatusOK && resp.ContentLength < 0 && httpserver.IsWatch(req)

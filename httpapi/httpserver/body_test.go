@@ -24,7 +24,7 @@ func (c *deadlineRecorder) SetReadDeadline(t time.Time) error {
 	return nil
 }
 
-// receive returns what a handler behind a Receiver read, and the answer.
+// receive returns what a handler behind a Receiver read, and the response.
 func receive(method string, length int64, body io.Reader, headers ...string) (got string, called bool, c *deadlineRecorder) {
 	r := httptest.NewRequest(method, "/v2/keys/a", body)
 	r.ContentLength = length

@@ -22,7 +22,7 @@ type Drainer struct {
 // Drain returns when the server may be closed. It has two phases:
 //
 //  1. For delay, readiness is false, so that load balancers choose other
-//     servers. Requests are served, and each answer ends its connection.
+//     servers. Requests are served, and each response ends its connection.
 //  2. For half a second, requests get 503 with Retry-After, which tells clients
 //     that do not look at readiness to send them to another server.
 func (d *Drainer) Drain(delay time.Duration) {

@@ -10,7 +10,7 @@ import (
 // The defaults of Limits. How many connections there are is bounded by the listener.
 const (
 	// HeaderTimeout is how long a new connection may stay without a request,
-	// and how long the head of a request may take from its first byte.
+	// and how long the header of a request may take from its first byte.
 	HeaderTimeout = 30 * time.Second
 
 	// IdleTimeout is how long a connection may wait for its next request. It exceeds the 90 s of
@@ -33,7 +33,7 @@ type Limits struct {
 	HeaderTimeout, IdleTimeout, WriteTimeout time.Duration
 	MaxHeaderBytes, MaxBodyBytes             int
 
-	// MaxBufferBytes is the memory for large bodies and answers together. Its
+	// MaxBufferBytes is the memory for large bodies and responses together. Its
 	// default is that of budget.ForProcess.
 	MaxBufferBytes int64
 }

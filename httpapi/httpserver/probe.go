@@ -34,8 +34,8 @@ type checkResult struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// WriteProbe answers with 200 if all checks have passed, and otherwise with 503
-// and the reasons. With ?verbose the answer lists every check.
+// WriteProbe responds with 200 if all checks have passed, and otherwise with 503
+// and the reasons. With ?verbose the response lists every check.
 func WriteProbe(w http.ResponseWriter, r *http.Request, checks ...Check) {
 	query := r.URL.Query()
 	verbose := query.Has("verbose") && query.Get("verbose") != "false"

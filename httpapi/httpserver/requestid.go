@@ -13,7 +13,7 @@ const maxRequestID = 128
 
 // RequestID returns the id of a request: the client's X-Request-Id if that is
 // 1 to 128 visible ASCII characters, and otherwise a new random one. The id is
-// stored in the headers of the request and of the answer, so later calls return
+// stored in the headers of the request and of the response, so later calls return
 // the same id, and a gateway passes it on. Only the request's handler may call it.
 func RequestID(w http.ResponseWriter, r *http.Request) string {
 	id := r.Header[HeaderRequestID]

@@ -12,6 +12,7 @@ import "bytes"
 //
 // There must be exactly one Host, a name or an address with an optional port, and Connection may
 // only be keep-alive. FuzzPlainWatch checks that net/http's server parses these requests alike.
+
 var (
 	get     = []byte("GET /")
 	wait    = []byte("wait=true")

@@ -41,7 +41,7 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 	})
 }
 
-// tentative is a ResponseWriter whose answer may be thrown away. The request is
+// tentative is a ResponseWriter whose response may be thrown away. The request is
 // then served again, and is recorded that second time. See package longpoll.
 type tentative interface{ Discarded() bool }
 
@@ -89,7 +89,7 @@ type recorder struct {
 	http.ResponseWriter
 	route  int
 	method Method
-	status int // 0 until the answer begins
+	status int // 0 until the response begins
 	bytes  int
 	id     string
 	logged bool

@@ -85,7 +85,7 @@ func (o *Observer) Gauge(name, help string, value func() float64) {
 
 // ServeMetrics answers /metrics.
 func (o *Observer) ServeMetrics(w http.ResponseWriter, r *http.Request) {
-	// A client that does not read must not hold one of maxScrapes for ever.
+	// A client that does not read must not hold one of maxScrapes forever.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpserver.WriteTimeout))
 	o.metrics.ServeHTTP(w, r)
 }

@@ -65,7 +65,7 @@ func (c *Credentials) track(conn *Conn) error {
 func (c *Credentials) untrack(conn *Conn) { c.open.Delete(conn) }
 
 // closeRevoked ends the connections whose certificates are revoked now. Those of
-// watches and of raft would otherwise stay for ever.
+// watches and of raft would otherwise stay forever.
 func (c *Credentials) closeRevoked(revoked revocations) {
 	for key := range c.open.Range {
 		conn := key.(*Conn)

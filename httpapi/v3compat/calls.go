@@ -30,7 +30,7 @@ func (c call) answer() (message, *status) {
 	return nil, unimplemented()
 }
 
-// healthIf answers with an empty result if the request is exactly want and the
+// healthIf responds with an empty result if the request is exactly want and the
 // member is healthy. Any other request gets the hint: an empty result would
 // look like lost data.
 func (c call) healthIf(want message) (message, *status) {
@@ -61,7 +61,7 @@ func (c call) memberList() (message, *status) {
 // endpointStatus reports the raft position of the first key group, whose
 // leader is the one that v2 shows.
 func (c call) endpointStatus() (message, *status) {
-	var s struct { // the fields that we need of four answers
+	var s struct { // the fields that we need of four responses
 		ID, EtcdServer string
 		ClosedIndex    uint64
 		Groups         []struct {
@@ -89,8 +89,8 @@ func (c call) endpointStatus() (message, *status) {
 		uint(5, g.RaftIndex).uint(6, g.Term).uint(7, g.RaftIndex).uint(9, size), nil
 }
 
-// get asks the v2 handler for path, as the same client, and decodes the answer
-// into v. clusterID is 0 if the answer does not have it.
+// get asks the v2 handler for path, as the same client, and decodes the response
+// into v. clusterID is 0 if the response does not have it.
 func (c call) get(path string, v any) (clusterID uint64, failure *status) {
 	r := &http.Request{
 		Method: http.MethodGet, URL: &url.URL{Path: path}, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
@@ -114,7 +114,7 @@ func parseID(hex string) uint64 {
 	return id
 }
 
-// recorder is an http.ResponseWriter that keeps the answer in memory.
+// recorder is an http.ResponseWriter that keeps the response in memory.
 type recorder struct {
 	bytes.Buffer
 	header http.Header

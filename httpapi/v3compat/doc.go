@@ -1,6 +1,6 @@
 // Package v3compat tells clients of etcd's v3 API that this server speaks v2.
 //
-// etcdctl uses v3 (gRPC) by default since 3.4. Without an answer it waits five
+// etcdctl uses v3 (gRPC) by default since 3.4. Without a response it waits five
 // seconds and reports a time-out. Here every call fails at once with a hint,
 // except the few that operations guides use to check a new cluster: "member
 // list", "endpoint status" and "endpoint health".
