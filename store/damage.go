@@ -9,8 +9,13 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
+
+// ErrDamaged means that a store exists but cannot be opened or read. The caller should quarantine
+// it and rebuild the replica from its log, a snapshot or its peers. It must not start empty.
+var ErrDamaged = badgerguard.ErrDamaged
 
 // damagedFile stands in the directory of a store that must not be used again,
 // and says why.
@@ -69,88 +74,6 @@ func (s *Store) markCorrupt(reason error) {
 	}
 }
 
-const (
-	// glanceEvery is how often new tables are looked for, and patrolEvery how often the database is looked after.
-	glanceEvery = 100 * time.Millisecond
-	patrolEvery = time.Second
-	// scrubEvery is after how many rounds of those a table is read and verified again.
-	scrubEvery = 20
-)
-
-// runMonitor looks after the database, and hears at once of what Badger fails in.
-func (s *Store) runMonitor() {
-	ticker := time.NewTicker(glanceEvery)
-	defer ticker.Stop()
-	last, round, glances := uint64(0), 0, 0
-	for {
-		select {
-		case <-s.kv.failed():
-		case <-ticker.C:
-			if glances++; time.Duration(glances)*glanceEvery < patrolEvery {
-				s.glance()
-				continue
-			}
-			glances, round = 0, round+1
-		case <-s.closing:
-			return
-		}
-		var failed bool
-		if last, failed = s.lookAfter(round, last); failed {
-			return
-		}
-	}
-}
-
-// glance tells the witness of new tables.
-func (s *Store) glance() {
-	v, err := s.kv.latest()
-	if err != nil {
-		return
-	}
-	defer v.release()
-	v.db.testifyTables()
-}
-
-// lookAfter tells the witness of new tables and reads all of them again, one
-// in so many rounds. It returns which was verified last, and whether the database has failed.
-func (s *Store) lookAfter(round int, last uint64) (verified uint64, failed bool) {
-	v, err := s.kv.latest()
-	if err != nil {
-		return last, false
-	}
-	defer v.release()
-	if err := v.db.failure(); err != nil {
-		if errors.Is(err, ErrDamaged) {
-			_ = s.failIfDamaged(err) // it is told by Failed
-		} else if s.commit.fail(err) {
-			s.opt.Logger.Error().Err(err).Msg("the database has failed; the store takes no more changes")
-		}
-		return last, true
-	}
-	v.db.testify(witness{table: v.db.newestTable()})
-	if round%scrubEvery == 0 {
-		last = s.scrub(v.db, last)
-	}
-	return last, false
-}
-
-// scrub verifies the table after the one with a number, and returns its number.
-func (s *Store) scrub(db *database, after uint64) uint64 {
-	var next uint64
-	for _, t := range db.badger.Tables() {
-		if t.ID > after && (next == 0 || t.ID < next) {
-			next = t.ID
-		}
-	}
-	if next == 0 {
-		return 0
-	}
-	if err := checkTable(tablePath(db.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) { // compacted meanwhile
-		_ = s.failIfDamaged(err) // it is told by Failed
-	}
-	return next
-}
-
 // Quarantine moves a damaged store out of the way, to dir.damaged, and leaves
 // one in its place that can only be opened with Options.Rebuild. What an
 // earlier rebuild has left unfinished goes; what was damaged last is kept.
@@ -174,3 +97,33 @@ func Quarantine(dir string) error {
 }
 
 const unfinished = "it is being rebuilt, which has not been finished"
+
+// runMonitor polls the database until it fails or the store is closed.
+func (s *Store) runMonitor() {
+	ticker := time.NewTicker(badgerguard.PollInterval)
+	defer ticker.Stop()
+	for s.pollDatabase() {
+		select {
+		case <-ticker.C:
+		case <-s.kv.failed():
+		case <-s.closing:
+			return
+		}
+	}
+}
+
+// pollDatabase runs the periodic checks of the database. If they fail, it stops the store.
+func (s *Store) pollDatabase() (ok bool) {
+	v, err := s.kv.latest()
+	if err != nil {
+		return false // the store is closed
+	}
+	defer v.release()
+	err = v.db.guard.Poll()
+	if errors.Is(err, ErrDamaged) {
+		_ = s.failIfDamaged(err) // reported through Failed
+	} else if err != nil && s.commit.fail(err) {
+		s.opt.Logger.Error().Err(err).Msg("the database has failed; the store takes no more changes")
+	}
+	return err == nil
+}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // bitRot is what happens to a file on a disk while nobody looks.
@@ -107,15 +108,15 @@ func aged(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
 	_, _, hash = s.Digest()
 	dump = dumpOf(t, s)
 	if killed {
-		waitFor(t, func() bool { // for Badger, which would remove what is being copied, and for the witness
-			logs, err := filepath.Glob(filepath.Join(s.kv.db.dir, "*.mem"))
-			if err != nil || len(slices.DeleteFunc(logs, func(path string) bool { return !inUse(path) })) != 1 {
-				return false
-			}
-			s.kv.db.testifying.Lock()
-			defer s.kv.db.testifying.Unlock()
-			return s.kv.db.said.table == s.kv.db.newestTable()
+		// Badger would remove the log of a full memtable while it is being copied.
+		waitFor(t, func() bool {
+			logs, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.mem"))
+			return err == nil && len(slices.DeleteFunc(logs, func(path string) bool {
+				info, err := os.Stat(path)
+				return err == nil && info.Size() == 0 // a spare log
+			})) == 1
 		})
+		pollFor(s, time.Second) // records the newest table
 		o.Dir = copied(t, o.Dir)
 	}
 	if err := s.Close(); err != nil {
@@ -148,7 +149,7 @@ func aged(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
 // on with what its log has (storm 3×4, seed 9552).
 func TestManifestGoneAfterPowerCut(t *testing.T) {
 	o, _, _ := aged(t, true)
-	for _, name := range []string{witnessFile, "MANIFEST"} {
+	for _, name := range []string{"WITNESS", "MANIFEST"} {
 		if err := os.Remove(filepath.Join(o.Dir, "db-1", name)); err != nil {
 			t.Fatal(err)
 		}
@@ -159,28 +160,6 @@ func TestManifestGoneAfterPowerCut(t *testing.T) {
 	}
 	if !errors.Is(err, ErrDamaged) {
 		t.Errorf("opened with %v", err)
-	}
-}
-
-// The witness of a closed database knows of the tables that closing has made.
-func TestWitnessOfClosed(t *testing.T) {
-	o := Options{Dir: t.TempDir(), Groups: 1}
-	s := openFor(t, o)
-	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/k"), Value: "v"})
-	dir := s.kv.db.dir
-	mustClose(t, s)
-	m, err := readManifest(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, highest := m.live()
-	f, said, err := openWitness(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	if said.table != highest || highest == 0 {
-		t.Errorf("it knows of table %d, the manifest of %d", said.table, highest)
 	}
 }
 
@@ -255,12 +234,8 @@ func TestRotUnderway(t *testing.T) {
 		}
 		f.Close()
 	}
-	s.scrub(s.kv.db, 0)
-	select {
-	case <-s.Failed():
-	default:
-		t.Fatal("nothing was noticed")
-	}
+	pollFor(s, time.Minute)
+	waitFor(t, func() bool { return s.Err() != nil })
 	if err := s.Close(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("close: %v", err)
 	}
@@ -315,14 +290,60 @@ func TestStrayTable(t *testing.T) {
 	}
 }
 
-// TestDiskTroubleIsNoDamage: a store that may be sound is not to be set aside.
-func TestDiskTroubleIsNoDamage(t *testing.T) {
-	for _, err := range []error{syscall.EIO, fmt.Errorf("while sync file: x, error: %v", syscall.EIO), &fs.PathError{Op: "write", Err: syscall.ENOSPC}} { //nolint:errorlint // as Badger does
-		if errors.Is(openFailed("db-1", err), ErrDamaged) {
-			t.Errorf("%v is taken for damage", err)
+// pollFor runs at once the checks that the monitor would run in the time d.
+func pollFor(s *Store, d time.Duration) {
+	for range d / badgerguard.PollInterval {
+		s.pollDatabase()
+	}
+}
+
+// TestFailureKeptByBadger: the store stops when Badger fails in something it does not report, within
+// a patrol, and before the ledger vouches for anything.
+func TestFailureKeptByBadger(t *testing.T) {
+	s, err := Open(Options{Dir: t.TempDir(), Groups: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	l := s.kv.db.badger.Opts().Logger
+	l.Warningf("a table might be too small: %v", syscall.EIO)
+	if err := s.kv.db.guard.Err(); err != nil {
+		t.Errorf("a remark was taken for a failure: %v", err)
+	}
+	l.Errorf("Error while curlf sync: %v\n", error(syscall.EIO))
+	if err := s.write(newMemtable(), nil); !errors.Is(err, syscall.EIO) {
+		t.Errorf("the ledger was written: %v", err)
+	}
+	select {
+	case <-s.Failed():
+	case <-time.After(time.Minute):
+		t.Fatal("the store goes on")
+	}
+	if !errors.Is(s.Err(), syscall.EIO) {
+		t.Errorf("it stopped for %v", s.Err())
+	}
+}
+
+// A store that has lost a table for good stops, answers no reads, and cannot be opened again.
+func TestLostTableStopsTheStore(t *testing.T) {
+	o := filled(t)
+	o.CacheBytes = 1
+	s := openFor(t, o)
+	db := s.kv.db.badger
+	defer db.Close() // the store leaves it open
+	// A compaction builds a table that never appears in the manifest.
+	db.Opts().Logger.Debugf("[%d] LOG Compact. Added %d keys.", 9, uint64(1))
+	db.Opts().Logger.Debugf("[Compactor: %d] Compaction for level: %d DONE", 9, 0)
+	waitFor(t, func() bool { return s.Err() != nil })
+	for _, key := range []string{"/a/b", "/"} {
+		if _, _, err := s.Get(ParseKey(key), false); err == nil {
+			t.Errorf("%s can still be read", key)
 		}
 	}
-	if !errors.Is(openFailed("db-1", errors.New("manifest has checksum mismatch")), ErrDamaged) {
-		t.Error("damage is not taken for it")
+	if err := s.Close(); !errors.Is(err, ErrDamaged) {
+		t.Error("closed with", err)
+	}
+	if _, err := Open(o); !errors.Is(err, ErrDamaged) {
+		t.Error("opened with", err)
 	}
 }

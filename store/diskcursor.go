@@ -56,7 +56,7 @@ const manyVersions = 8
 func (c *diskCursor) next() bool {
 	found := c.walk()
 	if c.err == nil {
-		c.err = c.db.heard.compactions.complete()
+		c.err = c.db.guard.ReadErr()
 	}
 	return found && c.err == nil
 }

@@ -3,6 +3,8 @@ package store
 import (
 	"errors"
 	"fmt"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // Spread is how far apart the deadlines of keys may be that were written at one
@@ -29,13 +31,13 @@ func (s *Store) Tear(keep func() bool) error {
 	g := s.kv.rotate()
 	s.applyMu.Unlock()
 	db := s.kv.db
-	batch := db.badger.NewManagedWriteBatch()
+	batch := db.guard.NewWriter()
 	defer batch.Cancel()
-	err := db.entries(g, s.trimmable(), func(e entry) error {
+	err := db.entries(g, s.trimmable(), func(e badgerguard.Entry) error {
 		if !keep() {
 			return nil
 		}
-		return e.addTo(batch)
+		return batch.Add(e)
 	})
 	s.commit.fail(errors.New("power cut"))
 	return errors.Join(err, batch.Flush())

@@ -192,7 +192,7 @@ func (s *Store) writeGeneration(g *memtable, d flushed) {
 	}
 	s.kv.drop(d.head.newest)
 	if s.opt.scarce() {
-		s.kv.db.freeBuffers()
+		s.kv.db.guard.FreeBuffers()
 	}
 	c.reached(d, g.bytes)
 	s.discard()
@@ -211,7 +211,7 @@ func (s *Store) write(g *memtable, record []byte) error {
 		s.commit.trimmed = trim[len(trim)-1] + 1
 	}
 	// Before the ledger vouches for it.
-	if err := s.kv.db.failure(); err != nil {
+	if err := s.kv.db.guard.Err(); err != nil {
 		return err
 	}
 	return s.kv.db.writeLedger(record)

@@ -236,7 +236,7 @@ func (v *view) getStored(place []byte, at uint64) (value string, index uint64, f
 	}
 	value, index, found, err = v.db.get(bytes.Clone(place), at, v.end(at, now.flushed)) // a clone, so that callers can look up from their stack
 	if err == nil {
-		err = v.db.heard.compactions.complete()
+		err = v.db.guard.ReadErr()
 	}
 	if found && err == nil && place[0] == spaceNode && now.frontier == at {
 		v.kv.fillCache(place, version{index: index, value: value}, v.db, now.drops)
@@ -308,7 +308,7 @@ func (s *kv) fillCache(place []byte, v version, db *database, drops uint64) {
 func (s *kv) failed() <-chan struct{} {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.db.heard.failed.news
+	return s.db.guard.Failed()
 }
 
 // close makes every later view fail.

@@ -13,7 +13,7 @@ import (
 //	'n' length of parent (4 bytes) parent name → a node
 //	't' deadline (8 bytes) path                → a node that expires then
 //	'h' index (8 bytes)                        → the events of the history up to this one
-//	'k' number (1 byte)                        → the mark of a memtable
+//	'k' number (1 byte)                        → reserved by badgerguard
 //	'm'                                        → the ledger
 //
 // Numbers are big-endian, so that keys sort as the numbers do. The length in
@@ -24,7 +24,6 @@ const (
 	spaceNode    = 'n'
 	spaceQueue   = 't'
 	spaceHistory = 'h'
-	spaceMark    = 'k'
 	ledgerKey    = "m"
 )
 

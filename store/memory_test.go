@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/dgraph-io/ristretto/v2/z"
 )
 
 // A process that was killed leaves memtables as large as it liked them; the
@@ -66,23 +64,5 @@ func TestLongestKeyWithLittleMemory(t *testing.T) {
 		if e, _, err := s.Get(key(i), false); err != nil || len(e.Node.Value) != size {
 			t.Errorf("a value of %d bytes: %v", size, err)
 		}
-	}
-}
-
-// What Badger keeps for its next tables is found, and given back.
-func TestBuffersAreGivenBack(t *testing.T) {
-	t.Parallel()
-	s := openFor(t, Options{Dir: t.TempDir()})
-	defer s.Close()
-	pool := buffers(s.kv.db.badger)
-	if pool == nil {
-		t.Fatal("Badger has no pool of buffers any more, or another one")
-	}
-	for range 3 {
-		pool.Return(z.NewAllocator(1<<20, "test"))
-	}
-	s.kv.db.freeBuffers()
-	if b := pool.Get(512, "test"); b.Allocated() != 512 {
-		t.Errorf("a buffer of %d bytes was kept", b.Allocated())
 	}
 }

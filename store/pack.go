@@ -11,6 +11,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -37,7 +38,7 @@ import (
 
 // pack calls each for the entries that hold the versions of a place. ends is
 // where the windows of their commit end.
-func pack(place string, versions []version, ends []uint64, each func(entry) error) error {
+func pack(place string, versions []version, ends []uint64, each func(badgerguard.Entry) error) error {
 	for len(versions) > 0 {
 		n := 1
 		if len(versions) > 1 {
@@ -73,14 +74,14 @@ func (v *version) endsPack() bool {
 const packOverhead = 4
 
 // packFirst is pack for the versions of one pack.
-func packFirst(place string, versions []version, each func(entry) error) error {
+func packFirst(place string, versions []version, each func(badgerguard.Entry) error) error {
 	n := len(versions)
 	for n > 1 && versions[n-1].gone {
 		n--
 	}
 	e := versionEntry(place, versions[n-1])
 	if n > 1 {
-		e.value, e.meta = encodePack(versions[:n]), metaPack
+		e.Value, e.Meta = encodePack(versions[:n]), metaPack
 	}
 	if err := each(e); err != nil {
 		return err

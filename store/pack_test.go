@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // TestPack checks which entries the versions of one place make, and that each
@@ -30,14 +32,14 @@ func TestPack(t *testing.T) {
 		{[]version{live(31), live(32)}, "32(32 31)"}, // of no event
 	} {
 		var got []string
-		err := pack("n", c.versions, []uint64{10, 20, 30}, func(e entry) error {
-			s := fmt.Sprint(e.version - firstVersion)
-			if e.gone {
+		err := pack("n", c.versions, []uint64{10, 20, 30}, func(e badgerguard.Entry) error {
+			s := fmt.Sprint(e.Version - firstVersion)
+			if e.Delete {
 				s = "-" + s
 			}
-			if e.meta == metaPack {
+			if e.Meta == metaPack {
 				var in []string
-				err := decodePack(string(e.value), e.version-firstVersion, func(v version) bool {
+				err := decodePack(string(e.Value), e.Version-firstVersion, func(v version) bool {
 					if v.gone {
 						in = append(in, fmt.Sprint("-", v.index))
 						return true

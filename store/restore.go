@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -108,8 +109,8 @@ func (s *Store) fill(dir string, r io.Reader, interrupted func() error) (err err
 // copyVersions writes all versions of a snapshot to the database, and verifies
 // the snapshot by the way.
 func copyVersions(db *database, in *snapshotReader, h *head, interrupted func() error) error {
-	w := db.requests()
-	defer w.cancel()
+	w := db.guard.NewWriter()
+	defer w.Cancel()
 	var events []past // of a stretch
 	for n := 0; ; n++ {
 		if n%checkEvery == 0 {
@@ -119,13 +120,13 @@ func copyVersions(db *database, in *snapshotReader, h *head, interrupted func() 
 		}
 		m, err := in.next(h)
 		if errors.Is(err, io.EOF) {
-			return errors.Join(db.restoreStretch(w, events), w.flush())
+			return errors.Join(db.restoreStretch(w, events), w.Flush())
 		}
 		if err != nil {
 			return err
 		}
 		if m.place[0] != spaceHistory {
-			if err := w.add(versionEntry(m.place, m.version)); err != nil {
+			if err := w.Add(versionEntry(m.place, m.version)); err != nil {
 				return err
 			}
 			continue
@@ -141,11 +142,11 @@ func copyVersions(db *database, in *snapshotReader, h *head, interrupted func() 
 	}
 }
 
-func (d *database) restoreStretch(w *requestWriter, events []past) error {
+func (d *database) restoreStretch(w *badgerguard.Writer, events []past) error {
 	if len(events) == 0 {
 		return nil
 	}
-	return w.add(d.stretchEntry(events, metaUnpacked))
+	return w.Add(d.stretchEntry(events, metaUnpacked))
 }
 
 // snapshotReader reads what Snapshot.WriteTo has written, and checks it.

@@ -138,16 +138,16 @@ func (s *BulkLoader) complete() error {
 	if err := s.stream.Flush(); err != nil {
 		return fmt.Errorf("store: seed: %w", err)
 	}
-	w := s.db.requests()
-	defer w.cancel()
+	w := s.db.guard.NewWriter()
+	defer w.Cancel()
 	for i := range s.notes {
 		m := &s.notes[i]
 		s.ledger.head.hash = s.digest.version(s.ledger.head.hash, m)
-		if err := w.add(versionEntry(m.place, m.version)); err != nil {
+		if err := w.Add(versionEntry(m.place, m.version)); err != nil {
 			return fmt.Errorf("store: seed: %w", err)
 		}
 	}
-	if err := w.flush(); err != nil {
+	if err := w.Flush(); err != nil {
 		return fmt.Errorf("store: seed: %w", err)
 	}
 	s.ledger.head.hash = s.digest.position(&s.ledger.head)

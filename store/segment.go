@@ -8,6 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -113,9 +114,9 @@ func decodeStretch(s string, end uint64, each func(index uint64, trace string) b
 }
 
 // stretchEntry returns what a stretch is in a commit that the next ledger vouches for.
-func (d *database) stretchEntry(stretch []past, meta byte) entry {
+func (d *database) stretchEntry(stretch []past, meta byte) badgerguard.Entry {
 	place := historyKey(stretch[len(stretch)-1].index)
-	return entry{place: place, version: d.ledger + 1, value: encodeStretch(stretch), meta: meta}
+	return badgerguard.Entry{Key: place, Version: d.ledger + 1, Value: encodeStretch(stretch), Meta: meta}
 }
 
 // history calls each for the events of [from, to], in order, until it returns false.
@@ -169,14 +170,14 @@ func (d *database) dropUnvouched(frontier uint64) error {
 		return nil
 	}
 	d.ledger = newest + 1
-	w := d.requests()
-	defer w.cancel()
+	w := d.guard.NewWriter()
+	defer w.Cancel()
 	for _, place := range left {
-		if err := w.add(entry{place: string(place), version: d.ledger, gone: true}); err != nil {
+		if err := w.Add(badgerguard.Entry{Key: string(place), Version: d.ledger, Delete: true}); err != nil {
 			return fmt.Errorf("store: drop what a crash has left: %w", err)
 		}
 	}
-	if err := w.flush(); err != nil {
+	if err := w.Flush(); err != nil {
 		return fmt.Errorf("store: drop what a crash has left: %w", err)
 	}
 	return nil

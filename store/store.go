@@ -209,7 +209,7 @@ func (s *Store) openCurrent() error {
 func (s *Store) openLedger(dir string) (*database, ledger, error) {
 	o := s.opt.badgerOptions(dir).WithSyncWrites(true)
 	db, l, err := s.openLedgerWith(o)
-	if err != nil || !db.roomy {
+	if err != nil || !db.guard.Oversized() {
 		return db, l, err
 	}
 	// Closed, it has no memtables any more.
@@ -242,7 +242,7 @@ func (s *Store) openLedgerWith(o badger.Options) (_ *database, _ ledger, err err
 	if err != nil {
 		return nil, ledger{}, fmt.Errorf("store: %s: ledger: %w: %w", dir, err, ErrDamaged)
 	}
-	if err := errors.Join(db.contradicted(db.manifest), db.readMarks()); err != nil {
+	if err := db.guard.VerifyComplete(db.ledger); err != nil {
 		return nil, ledger{}, fmt.Errorf("store: %s: %w", dir, err)
 	}
 	l, err := decodeLedger(record)

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // TestCutStretches checks that however late a generation begins, what an earlier
@@ -137,9 +139,9 @@ func TestOtherLayout(t *testing.T) {
 	o := filled(t)
 	s := openFor(t, o)
 	old := append([]byte{1}, s.commit.last().ledger[1:]...) // begins with its own format, as it did before there were layouts
-	batch := s.kv.db.badger.NewManagedWriteBatch()
-	e := entry{place: ledgerKey, version: s.kv.db.ledger + 1, value: old}
-	if err := errors.Join(e.addTo(batch), batch.Flush(), s.Close()); err != nil {
+	batch := s.kv.db.guard.NewWriter()
+	e := badgerguard.Entry{Key: ledgerKey, Version: s.kv.db.ledger + 1, Value: old}
+	if err := errors.Join(batch.Add(e), batch.Flush(), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	_, err := Open(o)
@@ -182,9 +184,9 @@ func TestOlderLayoutIsUpgraded(t *testing.T) {
 	o := filled(t)
 	s := openFor(t, o)
 	_, _, hash := s.Digest()
-	batch := s.kv.db.badger.NewManagedWriteBatch()
-	e := entry{place: ledgerKey, version: s.kv.db.ledger + 1, value: append([]byte{layout - 1}, s.commit.last().ledger...)}
-	if err := errors.Join(e.addTo(batch), batch.Flush(), s.Close()); err != nil {
+	batch := s.kv.db.guard.NewWriter()
+	e := badgerguard.Entry{Key: ledgerKey, Version: s.kv.db.ledger + 1, Value: append([]byte{layout - 1}, s.commit.last().ledger...)}
+	if err := errors.Join(batch.Add(e), batch.Flush(), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	for _, outdated := range []bool{true, false} {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // Report is what Verify found in a store.
@@ -36,7 +38,7 @@ func Verify(o Options) (_ Report, err error) {
 		return Report{}, err
 	}
 	// Nothing is compacted while it is being looked at.
-	options := badgerOptions(databaseDir(o.Dir, seq)).WithNumCompactors(0).WithVerifyValueChecksum(true)
+	options := badgerguard.BadgerOptions(databaseDir(o.Dir, seq)).WithNumCompactors(0).WithVerifyValueChecksum(true)
 	db, l, err := s.openLedgerWith(options)
 	if err != nil {
 		return Report{}, err
@@ -46,7 +48,7 @@ func Verify(o Options) (_ Report, err error) {
 		<-db.closed
 		err = errors.Join(err, db.err)
 	}()
-	if err := db.verifyChecksums(); err != nil {
+	if err := db.guard.VerifyChecksums(); err != nil {
 		return Report{}, err
 	}
 	s.adopt(db, l)
@@ -66,20 +68,6 @@ func (s *Store) currentDatabase() (uint64, error) {
 		return 0, fmt.Errorf("store: %s holds no store: %w", s.opt.Dir, ErrDamaged)
 	}
 	return seq, err
-}
-
-// verifyChecksums reads every block of every table. Badger takes a block with
-// a wrong checksum for one without keys when it is asked for one of them.
-func (d *database) verifyChecksums() (err error) {
-	defer func() {
-		if p := recover(); p != nil { // on some damage
-			err = fmt.Errorf("store: %s: %v: %w", d.dir, p, ErrDamaged)
-		}
-	}()
-	if err := d.badger.VerifyChecksum(); err != nil {
-		return fmt.Errorf("store: %s: %w: %w", d.dir, err, ErrDamaged)
-	}
-	return nil
 }
 
 // checker collects what is wrong with the content of a store.

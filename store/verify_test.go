@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
 // filled makes a store with a bit of everything, closed.
@@ -70,11 +72,11 @@ func TestVerifyFinds(t *testing.T) {
 			return nil
 		}, "the ledger says 4 from 4 to 7"},
 		"a stretch of the history is gone": {func(s *Store, _ *head) []mutation {
-			writeEntry(t, s, entry{place: historyKey(7), version: s.kv.db.ledger + 1, gone: true})
+			writeEntry(t, s, badgerguard.Entry{Key: historyKey(7), Version: s.kv.db.ledger + 1, Delete: true})
 			return nil
 		}, "has 0 events"},
 		"a stretch of the history is none": {func(s *Store, _ *head) []mutation {
-			writeEntry(t, s, entry{place: historyKey(7), version: s.kv.db.ledger + 1, value: []byte("\x07\xff")})
+			writeEntry(t, s, badgerguard.Entry{Key: historyKey(7), Version: s.kv.db.ledger + 1, Value: []byte("\x07\xff")})
 			return nil
 		}, "read history: malformed"},
 		"a node is of the future": {func(*Store, *head) []mutation {
@@ -116,10 +118,10 @@ func eventsOnDisk(t testing.TB, s *Store) (events []past) {
 	return events
 }
 
-func writeEntry(t testing.TB, s *Store, e entry) {
+func writeEntry(t testing.TB, s *Store, e badgerguard.Entry) {
 	t.Helper()
-	batch := s.kv.db.badger.NewManagedWriteBatch()
-	if err := errors.Join(e.addTo(batch), batch.Flush()); err != nil {
+	batch := s.kv.db.guard.NewWriter()
+	if err := errors.Join(batch.Add(e), batch.Flush()); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"errors"
@@ -14,15 +14,15 @@ import (
 	"github.com/dgraph-io/badger/v4/pb"
 )
 
-// takeBack takes back the last compactions of a database that is not open, if
+// rollBackCompactions takes back the last compactions of a database that is not open, if
 // one of them may have lost a table: its old tables are there. They are kept until the new ones were found complete (see
 // compactions); what they hold is all that was to be compacted.
 // Where nothing was lost, taking a compaction back costs its work and nothing
 // else: tables with newer versions of the keys stay above the old ones.
 //
 // It reports how many tables have come back.
-func takeBack(dir string) (restored int, err error) {
-	back, err := planTakeBack(dir)
+func rollBackCompactions(dir string) (restored int, err error) {
+	back, err := planRollback(dir)
 	if err != nil || back == nil {
 		return 0, err
 	}
@@ -30,7 +30,7 @@ func takeBack(dir string) (restored int, err error) {
 		if change.Op != pb.ManifestChange_CREATE {
 			continue
 		}
-		if err := checkTable(tablePath(dir, change.Id)); err != nil {
+		if err := verifyTable(tablePath(dir, change.Id)); err != nil {
 			return 0, err
 		}
 		restored++
@@ -41,17 +41,17 @@ func takeBack(dir string) (restored int, err error) {
 	return restored, nil
 }
 
-// retraction is what is to be added to a manifest, and where, to take changes back.
-type retraction struct {
+// rollback is what is to be added to a manifest, and where, to take changes back.
+type rollback struct {
 	set *pb.ManifestChangeSet
 	end int64
 }
 
-// planTakeBack returns what takes back the last compactions, nil if none need be
+// planRollback returns what takes back the last compactions, nil if none need be
 // or their old tables are gone.
-func planTakeBack(dir string) (*retraction, error) { //nolint:nilnil // see above
+func planRollback(dir string) (*rollback, error) { //nolint:nilnil // see above
 	m, err := readManifest(dir)
-	if err != nil || m.bad {
+	if err != nil || m.corrupt {
 		return nil, err
 	}
 	files, err := listTables(dir)
@@ -61,10 +61,10 @@ func planTakeBack(dir string) (*retraction, error) { //nolint:nilnil // see abov
 	live, _ := m.live()
 	best := live
 	for i := len(m.sets) - 1; i >= 0; i-- {
-		if !compacts(m.sets[i]) {
+		if !isCompaction(m.sets[i]) {
 			continue
 		}
-		if !files.haveRemoved(m.sets[i]) {
+		if !files.haveInputs(m.sets[i]) {
 			break
 		}
 		best = m.without(i)
@@ -73,26 +73,26 @@ func planTakeBack(dir string) (*retraction, error) { //nolint:nilnil // see abov
 	if len(set.Changes) == 0 {
 		return nil, nil
 	}
-	return &retraction{set: set, end: m.end}, nil
+	return &rollback{set: set, end: m.end}, nil
 }
 
 // without returns the tables that there would be without the compactions from set i on.
 func (m *manifest) without(i int) tables {
 	t := tables{}
 	for at, set := range m.sets {
-		if at < i || !compacts(set) {
+		if at < i || !isCompaction(set) {
 			t.apply(set)
 		}
 	}
 	return t
 }
 
-// compacts reports whether a set of changes is a compaction's: a flush removes nothing.
-func compacts(set *pb.ManifestChangeSet) bool {
-	return slices.ContainsFunc(set.Changes, removes)
+// isCompaction reports whether a set of changes is a compaction's: a flush removes nothing.
+func isCompaction(set *pb.ManifestChangeSet) bool {
+	return slices.ContainsFunc(set.Changes, isDelete)
 }
 
-func removes(change *pb.ManifestChange) bool { return change.Op == pb.ManifestChange_DELETE }
+func isDelete(change *pb.ManifestChange) bool { return change.Op == pb.ManifestChange_DELETE }
 
 // difference returns the changes that lead from one set of tables to another.
 func difference(from, to tables) *pb.ManifestChangeSet {
@@ -142,9 +142,9 @@ func tableNumber(path string) (number uint64, ok bool) {
 	return number, err == nil
 }
 
-// haveRemoved reports whether all tables that a set of changes removes are there.
-func (f tableFiles) haveRemoved(set *pb.ManifestChangeSet) bool {
+// haveInputs reports whether all tables that a set of changes removes are there.
+func (f tableFiles) haveInputs(set *pb.ManifestChangeSet) bool {
 	return !slices.ContainsFunc(set.Changes, func(change *pb.ManifestChange) bool {
-		return removes(change) && !f[change.Id]
+		return isDelete(change) && !f[change.Id]
 	})
 }

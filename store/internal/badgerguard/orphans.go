@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"bufio"
@@ -10,9 +10,9 @@ import (
 	"slices"
 )
 
-// tidy does away with log files that a power cut has left without content and
+// cleanOrphans does away with log files that a power cut has left without content and
 // that Badger does not know how to take.
-func tidy(dir string) error {
+func cleanOrphans(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -43,17 +43,17 @@ func tidy(dir string) error {
 	// Badger cuts the newest one itself.
 	slices.Sort(valueLogs)
 	for _, path := range valueLogs[:max(len(valueLogs), 1)-1] {
-		if err := cutEmpty(path); err != nil {
+		if err := truncateEmptyValueLog(path); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// cutEmpty cuts a value log without values to its header. Badger does so when
+// truncateEmptyValueLog cuts a value log without values to its header. Badger does so when
 // it opens the newest one, and removes it the next time. But it does not sync that:
 // after a power cut the file has its first size again, which is that of a full one, and is kept for ever.
-func cutEmpty(path string) (err error) {
+func truncateEmptyValueLog(path string) (err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err

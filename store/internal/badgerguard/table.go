@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"bufio"
@@ -21,7 +21,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// checkTables reads the tables of a database and verifies all that is in them,
+// verifyTables reads the tables of a database and verifies all that is in them,
 // before Badger does. Badger panics on a table that is cut off or has a damaged
 // index, in a goroutine of its own, which nobody can recover from. And a block
 // with a wrong checksum it takes for the end of the table, without a word: a
@@ -30,14 +30,14 @@ import (
 // removes the damaged one.
 //
 // 1 GB in the page cache takes 0.7 to 1.2 s on two cores that others use, too.
-func checkTables(dir string, all tables) error {
+func verifyTables(dir string, all tables) error {
 	next := make(chan string)
 	errs := make([]error, min(runtime.GOMAXPROCS(0), len(all)))
 	var wg sync.WaitGroup
 	for i := range errs {
 		wg.Go(func() {
 			for path := range next {
-				if err := checkTable(path); err != nil {
+				if err := verifyTable(path); err != nil {
 					errs[i] = errors.Join(errs[i], err)
 				}
 			}
@@ -55,9 +55,9 @@ func tablePath(dir string, number uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%06d.sst", number))
 }
 
-// checkTable verifies a table. It begins with blocks, one after the other, and ends with the index that tells where
+// verifyTable verifies a table. It begins with blocks, one after the other, and ends with the index that tells where
 // they are, its length, its checksum and the length of that, lengths in 4 bytes big-endian.
-func checkTable(path string) (err error) {
+func verifyTable(path string) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("store: %s: %w", path, err)
@@ -84,11 +84,11 @@ func checkTable(path string) (err error) {
 	if len(index) == 0 || y.CalculateChecksum(index, sum.Algo) != sum.Sum {
 		return fmt.Errorf("the checksum of its index is wrong: %w", ErrDamaged)
 	}
-	return checkBlocks(io.NewSectionReader(f, 0, tail.end), fb.GetRootAsTableIndex(index, 0))
+	return verifyBlocks(io.NewSectionReader(f, 0, tail.end), fb.GetRootAsTableIndex(index, 0))
 }
 
-// checkBlocks verifies the blocks of a table, which fill what is in front of the index.
-func checkBlocks(r *io.SectionReader, index *fb.TableIndex) error {
+// verifyBlocks verifies the blocks of a table, which fill what is in front of the index.
+func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 	in := bufio.NewReaderSize(r, 1<<18)
 	var at uint64
 	var raw, plain []byte
@@ -102,7 +102,7 @@ func checkBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 			return err
 		}
 		var err error
-		if plain, err = snappy.Decode(plain[:cap(plain)], raw); err != nil || !soundBlock(plain) {
+		if plain, err = snappy.Decode(plain[:cap(plain)], raw); err != nil || !validBlock(plain) {
 			return fmt.Errorf("the checksum of the block at byte %d is wrong: %w", at, ErrDamaged)
 		}
 		at += uint64(o.Len())
@@ -113,9 +113,9 @@ func checkBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 	return nil
 }
 
-// soundBlock reports whether a block is what was written: it ends with its
+// validBlock reports whether a block is what was written: it ends with its
 // checksum and the length of that.
-func soundBlock(b []byte) bool {
+func validBlock(b []byte) bool {
 	if len(b) < 4 {
 		return false
 	}

@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"bufio"
@@ -13,19 +13,19 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// checkMemtables verifies the logs of memtables, in which Badger takes
+// verifyMemtables verifies the logs of memtables, in which Badger takes
 // everything from the first wrong checksum on for a write that a crash cut
 // short. That it may be in the newest log only: before there was another one,
 // all that is in a log was on the disk. Whether something is missing at the
 // end of the newest the witness tells.
-func checkMemtables(dir string) error {
+func verifyMemtables(dir string) error {
 	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
 	slices.Sort(logs)
 	for _, path := range logs[:max(len(logs), 1)-1] {
-		if err := checkMemtable(path); err != nil {
+		if err := verifyMemtable(path); err != nil {
 			return fmt.Errorf("store: %s: %w", path, err)
 		}
 	}
@@ -36,8 +36,8 @@ func checkMemtables(dir string) error {
 // random bytes for that.
 const logHeader = 20
 
-// checkMemtable verifies a log: entries and then zeros.
-func checkMemtable(path string) (err error) {
+// verifyMemtable verifies a log: entries and then zeros.
+func verifyMemtable(path string) (err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return err

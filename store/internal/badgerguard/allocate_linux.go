@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"errors"
@@ -28,14 +28,14 @@ var mapper *struct {
 	munmap func(addr, length uintptr) error
 }
 
-// allocateMapped makes every file of a database that is mapped from now on have its blocks.
+// installMmapHook makes every file of a database that is mapped from now on have its blocks.
 //
 //nolint:gochecknoglobals // as mapper is
-var allocateMapped = sync.OnceFunc(func() {
+var installMmapHook = sync.OnceFunc(func() {
 	mmap := mapper.mmap
 	mapper.mmap = func(addr, length uintptr, prot, flags, fd int, offset int64) (uintptr, error) {
 		if prot&unix.PROT_WRITE != 0 && flags&unix.MAP_SHARED != 0 {
-			if err := allocateBefore(fd, int64(length)); err != nil {
+			if err := allocateForMmap(fd, int64(length)); err != nil {
 				return 0, err
 			}
 		}
@@ -43,20 +43,20 @@ var allocateMapped = sync.OnceFunc(func() {
 	}
 })
 
-// places has the databases that are open, by their directories.
+// openDirs has the databases that are open, by their directories.
 //
 //nolint:gochecknoglobals // as mapper is
-var places sync.Map
+var openDirs sync.Map
 
-// place is where a database is.
-type place struct {
+// openDir is where a database is.
+type openDir struct {
 	dir  os.FileInfo
 	room func() // Options.Room
 }
 
-// allocateFiles makes every file that is mapped in the directory of a database have its blocks, until it is told to forget it.
-func allocateFiles(dir string, room func()) (forget func(), err error) {
-	allocateMapped()
+// registerDir makes every file that is mapped in the directory of a database have its blocks, until it is told to forget it.
+func registerDir(dir string, room func()) (forget func(), err error) {
+	installMmapHook()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
@@ -71,22 +71,22 @@ func allocateFiles(dir string, room func()) (forget func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	places.Store(resolved, place{info, room})
-	return func() { places.Delete(resolved) }, nil
+	openDirs.Store(resolved, openDir{info, room})
+	return func() { openDirs.Delete(resolved) }, nil
 }
 
-// allocateBefore gives a file of a database that is about to be mapped the blocks that will be written.
-func allocateBefore(fd int, length int64) error {
+// allocateForMmap gives a file of a database that is about to be mapped the blocks that will be written.
+func allocateForMmap(fd int, length int64) error {
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
 	if err != nil {
 		return nil // without /proc it is as it was
 	}
-	found, ok := places.Load(filepath.Dir(path))
+	found, ok := openDirs.Load(filepath.Dir(path))
 	if !ok {
 		return nil
 	}
-	p := found.(place)
-	if err := p.lost(path); err != nil {
+	p := found.(openDir)
+	if err := p.checkMoved(path); err != nil {
 		return err
 	}
 	switch filepath.Ext(path) {
@@ -98,8 +98,8 @@ func allocateBefore(fd int, length int64) error {
 	return allocate(fd, length, p.room)
 }
 
-// lost returns an error if a file that Badger has just opened by its name is in somebody else's directory.
-func (p place) lost(path string) error {
+// checkMoved returns an error if a file that Badger has just opened by its name is in somebody else's directory.
+func (p openDir) checkMoved(path string) error {
 	now, err := os.Stat(filepath.Dir(path))
 	if err == nil && os.SameFile(now, p.dir) {
 		return nil
@@ -150,11 +150,11 @@ func allocate(fd int, length int64, room func()) error {
 	}
 }
 
-// prepare makes sure that there are blocks for a request of a size, which is no less than what it takes in a memtable. Badger may begin
+// allocateMemtable makes sure that there are blocks for a request of a size, which is no less than what it takes in a memtable. Badger may begin
 // another memtable for it, and does not survive that there is no room for its log then. So an empty log is laid ready for that.
-func (d *database) prepare(size int) error {
+func (d *DB) allocateMemtable(size int) error {
 	d.followMemtables()
-	m := &d.marks
+	m := &d.active
 	m.written += int64(size)
 	if want := min(m.written+memtableStep, memtableBlocks); want > m.allocated {
 		want = min(want+memtableStep, memtableBlocks)
@@ -174,7 +174,7 @@ func (d *database) prepare(size int) error {
 	return nil
 }
 
-func (d *database) allocateFile(path string, flag int, length int64) error {
+func (d *DB) allocateFile(path string, flag int, length int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR|flag, 0o600)
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (d *database) allocateFile(path string, flag int, length int64) error {
 }
 
 // allocateValueLog gives the value log that is in use room for a value.
-func (d *database) allocateValueLog(size int) error {
+func (d *DB) allocateValueLog(size int) error {
 	logs, err := filepath.Glob(filepath.Join(d.dir, "*.vlog"))
 	if err != nil || len(logs) == 0 {
 		return err

@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// memtableMarks are records that number the memtables of a database, each in the
+// activeMemtable are records that number the memtables of a database, each in the
 // memtable it is of. Badger takes a log that is missing for one that has become a table. Marks tell the difference:
 // whatever memtable is lost, its mark is lost with it, and those of later ones are there. (Of the newest one the witness tells.)
 //
@@ -21,28 +21,31 @@ import (
 //
 // Memtables become tables in their order, and no more than four have not. So the last few marks are enough, and are kept
 // at as many places in turn. Their versions are their numbers.
-type memtableMarks struct {
-	file   int    // number of the log of the newest memtable
-	marked bool   // that one has a mark
-	last   uint64 // mark
+type activeMemtable struct {
+	file     int    // number of the log of the newest memtable
+	marked   bool   // that one has a mark
+	lastMark uint64 // mark
 
 	written   int64 // into the newest memtable, counted too high
 	allocated int64 // blocks of its log
 	spare     bool  // the log of the next one is there
 }
 
-// marksKept is how many marks there are, those of the last memtables.
-const marksKept = 8
+const (
+	marksKept  = 8   // number of keys that the marks use in rotation
+	markPrefix = 'k' // first byte of those keys; the owner of the DB must not use it
+	markValue  = 7   // never read: only the version of a mark matters
+)
 
-func markKey(number uint64) []byte { return []byte{spaceMark, byte(number % marksKept)} }
+func markKey(number uint64) []byte { return []byte{markPrefix, byte(number % marksKept)} }
 
 func memtablePath(dir string, file int) string {
 	return filepath.Join(dir, fmt.Sprintf("%05d.mem", file))
 }
 
-// readMarks returns an error if a memtable is missing.
-func (d *database) readMarks() error {
-	txn := d.badger.NewTransactionAt(math.MaxUint64, false)
+// verifyMarks returns an error if a memtable is missing.
+func (d *DB) verifyMarks() error {
+	txn := d.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
 	found := map[uint64]bool{}
 	for slot := range uint64(marksKept) {
@@ -54,11 +57,11 @@ func (d *database) readMarks() error {
 			return fmt.Errorf("store: read the marks of memtables: %w", err)
 		}
 		found[item.Version()] = true
-		d.marks.last = max(d.marks.last, item.Version())
+		d.active.lastMark = max(d.active.lastMark, item.Version())
 	}
-	for n := d.marks.last; n > 0 && n+marksKept > d.marks.last; n-- {
+	for n := d.active.lastMark; n > 0 && n+marksKept > d.active.lastMark; n-- {
 		if !found[n] {
-			return fmt.Errorf("the log of a memtable is gone, the last but %d: %w", d.marks.last-n, ErrDamaged)
+			return fmt.Errorf("the log of a memtable is gone, the last but %d: %w", d.active.lastMark-n, ErrDamaged)
 		}
 	}
 	return nil
@@ -82,28 +85,28 @@ func inUse(path string) bool {
 }
 
 // followMemtables notices when Badger has begun another memtable.
-func (d *database) followMemtables() {
-	for inUse(memtablePath(d.dir, d.marks.file+1)) {
-		d.marks = memtableMarks{file: d.marks.file + 1, last: d.marks.last}
+func (d *DB) followMemtables() {
+	for inUse(memtablePath(d.dir, d.active.file+1)) {
+		d.active = activeMemtable{file: d.active.file + 1, lastMark: d.active.lastMark}
 	}
 }
 
-// mark marks the newest memtable if it has no mark. It is called after each request that writes versions, so that no
+// markMemtable marks the newest memtable if it has no mark. It is called after each request that writes versions, so that no
 // memtable comes and goes in between.
-func (d *database) mark() error {
+func (d *DB) markMemtable() error {
 	d.followMemtables()
-	if d.marks.marked {
+	if d.active.marked {
 		return nil
 	}
-	next := d.marks.last + 1
-	batch := d.badger.NewManagedWriteBatch()
+	next := d.active.lastMark + 1
+	batch := d.Badger.NewManagedWriteBatch()
 	defer batch.Cancel()
-	if err := batch.SetEntryAt(badger.NewEntry(markKey(next), []byte{layout}), next); err != nil {
+	if err := batch.SetEntryAt(badger.NewEntry(markKey(next), []byte{markValue}), next); err != nil {
 		return err
 	}
 	if err := batch.Flush(); err != nil {
 		return err
 	}
-	d.marks.last, d.marks.marked = next, true
+	d.active.lastMark, d.active.marked = next, true
 	return nil
 }

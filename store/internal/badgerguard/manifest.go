@@ -1,4 +1,4 @@
-package store
+package badgerguard
 
 import (
 	"encoding/binary"
@@ -19,9 +19,9 @@ import (
 // magic, and then sets of changes, each behind its length and its CRC-32C, 4 bytes
 // big-endian each.
 type manifest struct {
-	sets []*pb.ManifestChangeSet
-	end  int64 // of the last set that can be read
-	bad  bool  // what follows is wrong, not just cut off, and Badger will refuse it
+	sets    []*pb.ManifestChangeSet
+	end     int64 // of the last set that can be read
+	corrupt bool  // what follows is wrong, not just cut off, and Badger will refuse it
 
 	missing bool // there is none
 }
@@ -61,7 +61,7 @@ func parseManifest(b []byte, begin int64) (m manifest) {
 		}
 		set := &pb.ManifestChangeSet{}
 		if wire.Checksum(b[:size]) != sum || proto.Unmarshal(b[:size], set) != nil {
-			m.bad = true
+			m.corrupt = true
 			break
 		}
 		m.sets, m.end = append(m.sets, set), m.end+manifestHead+int64(size)
@@ -105,7 +105,7 @@ type tables map[uint64]*pb.ManifestChange
 
 func (t tables) apply(set *pb.ManifestChangeSet) {
 	for _, change := range set.Changes {
-		if removes(change) {
+		if isDelete(change) {
 			delete(t, change.Id)
 		} else {
 			t[change.Id] = change

@@ -12,44 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMappedFilesHaveBlocks: Badger's files have no holes to fault on. It fails when golang.org/x/sys maps files in another way.
-func TestMappedFilesHaveBlocks(t *testing.T) {
-	o := Options{Dir: t.TempDir()}
-	f, err := os.Create(filepath.Join(o.Dir, "try"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	if err := unix.Fallocate(int(f.Fd()), 0, 0, 1<<20); errors.Is(err, unix.EOPNOTSUPP) {
-		t.Skip("this file system cannot allocate")
-	}
-	s := openFor(t, o)
-	defer s.Close()
-	if got := blocksOf(t, memtablePath(s.kv.db.dir, 1)); got < memtableStep {
-		t.Errorf("the log of the memtable has %d bytes of blocks", got)
-	}
-	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/big"), Value: strings.Repeat("v", bigValue)})
-	if err := s.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	logs, err := filepath.Glob(filepath.Join(s.kv.db.dir, "*.vlog"))
-	if err != nil || len(logs) == 0 {
-		t.Fatalf("%d value logs: %v", len(logs), err)
-	}
-	if got := blocksOf(t, logs[len(logs)-1]); got < valueLogSize {
-		t.Errorf("the value log has %d bytes of blocks", got)
-	}
-}
-
-func blocksOf(t *testing.T, path string) int64 {
-	t.Helper()
-	var st unix.Stat_t
-	if err := unix.Stat(path, &st); err != nil {
-		t.Fatal(err)
-	}
-	return st.Blocks * 512
-}
-
 // TestFullDisk fills the disk under a store. The store fails with a word about it, and has everything when there is room again.
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()

@@ -1,0 +1,137 @@
+package badgerguard
+
+import (
+	"errors"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/dgraph-io/badger/v4"
+)
+
+// ErrDamaged means that the files of a database are corrupt or incomplete. Errors that leave the
+// data intact, such as a full disk, never wrap it.
+var ErrDamaged = errors.New("store: the database is damaged")
+
+// DB is an open Badger database and its guards.
+//
+// Only one goroutine at a time may write, that is, use a Writer, Commit or CollectValueLog. The
+// other methods are safe for concurrent use until Close or Destroy is called.
+//
+// Lock order: poll.mu, then highWater.mu. compactions.mu is never held together with either.
+type DB struct {
+	// Badger is for reading; check ReadErr after each read. Writes to it bypass the guards.
+	Badger *badger.DB
+
+	// Constant after Open.
+	dir          string
+	room         func() // Options.Room
+	unregister   func() // undoes registerDir
+	memtableSize int64  // in bytes
+	oversized    bool   // memtableSize is larger than requested
+	threshold    int    // values of at least this size go to the value log
+	tableAtOpen  uint64 // highest table number in the manifest before Badger opened it
+
+	failure     *firstError
+	compactions *compactionGuard
+	highWater   *highWater
+	poll        pollState
+
+	// Used only by the goroutine that writes.
+	active      activeMemtable
+	uncollected int64 // bytes written to the value log since its last garbage collection
+}
+
+// Dir returns the directory of the database.
+func (d *DB) Dir() string { return d.dir }
+
+// Err returns the first failure that Badger did not report to a caller, or nil. After a failure,
+// writes that seemed to succeed may not be on disk.
+func (d *DB) Err() error { return d.failure.get() }
+
+// Failed returns a channel that is closed when Err becomes non-nil.
+func (d *DB) Failed() <-chan struct{} { return d.failure.done }
+
+// ReadErr returns an error if a finished compaction has lost a table. Reads may then return old
+// versions or miss keys, and their results must be discarded. It usually costs two atomic loads.
+func (d *DB) ReadErr() error { return d.compactions.err() }
+
+// Close closes the database. If a table was lost, it returns that error and leaves Badger open
+// with its compactions blocked, so that the files needed for the rollback are kept.
+func (d *DB) Close() error {
+	err := d.stop()
+	if err == nil {
+		// Badger has written its last memtable to a table.
+		if m, err := readManifest(d.dir); err == nil {
+			_, highest := m.live()
+			d.recordProgress(progress{table: highest})
+		}
+	}
+	return errors.Join(err, d.releaseFiles())
+}
+
+// Destroy closes the database and removes its directory.
+func (d *DB) Destroy() error {
+	return errors.Join(d.stop(), d.releaseFiles(), os.RemoveAll(d.dir))
+}
+
+// stop closes Badger unless a table was lost.
+func (d *DB) stop() (err error) {
+	if d.compactions.beforeClose() {
+		err = d.closeBadger()
+		d.compactions.afterClose()
+	}
+	return errors.Join(err, d.compactions.err())
+}
+
+// releaseFiles cleans up the files that belong to the guards and not to Badger.
+func (d *DB) releaseFiles() error {
+	d.unregister()
+	if spare := memtablePath(d.dir, d.active.file+1); d.active.spare && !inUse(spare) {
+		_ = os.Remove(spare) // otherwise the next Open removes it
+	}
+	return d.highWater.close()
+}
+
+// closeTimeout is how long a database that has failed is given to close.
+const closeTimeout = 5 * time.Second
+
+// closeBadger closes the database. Badger makes a table of its last memtable, and where it cannot, on a full disk say, it tries
+// for ever. What it cannot write is in its logs, and read from there at the next start.
+func (d *DB) closeBadger() error {
+	done := make(chan error, 1)
+	go func() { done <- d.Badger.Close() }()
+	select {
+	case err := <-done:
+		return err
+	case <-d.Failed():
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(closeTimeout):
+		return d.Err()
+	}
+}
+
+// firstError is the first failure of the disk that Badger keeps to itself.
+type firstError struct {
+	err  atomic.Pointer[error]
+	done chan struct{} // closed when there is one
+}
+
+func newFirstError() *firstError { return &firstError{done: make(chan struct{})} }
+
+// set notes a failure, or none. The first one stays.
+func (f *firstError) set(err error) {
+	if err != nil && f.err.CompareAndSwap(nil, &err) {
+		close(f.done)
+	}
+}
+
+func (f *firstError) get() error {
+	if err := f.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

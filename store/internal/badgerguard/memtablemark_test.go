@@ -1,0 +1,56 @@
+package badgerguard
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dgraph-io/badger/v4"
+)
+
+// unflushed returns the directory of a database whose process died before Badger had written the
+// first of two memtables to a table.
+func unflushed(t *testing.T) (dir string, w written) {
+	t.Helper()
+	d := mustOpen(t, t.TempDir())
+	defer d.mustClose()
+	txn := d.Badger.NewTransactionAt(0, false)
+	defer txn.Discard()
+	defer txn.NewIterator(badger.IteratorOptions{}).Close() // keeps the log of the first memtable
+	for newestMemtable(d.dir) < 2 {
+		w.megabytes(t, d, 1)
+	}
+	w.megabytes(t, d, 1)
+	waitFor(t, func() bool { return d.newestTable() > 0 })
+	dir = copied(t, d.dir)
+	must(t, os.Truncate(manifestPath(dir), manifestMagic))
+	must(t, os.Remove(tablePath(dir, d.newestTable())))
+	return dir, w
+}
+
+// The loss of a memtable log is detected although a later log exists.
+func TestMemtableGone(t *testing.T) {
+	dir, w := unflushed(t)
+	damaged := copied(t, dir)
+	must(t, os.Remove(memtablePath(damaged, 1)))
+	if _, err := open(t, damaged); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "memtable") {
+		t.Fatalf("opened without the log: %v", err)
+	}
+	d := mustOpen(t, dir)
+	defer d.mustClose()
+	w.compare(t, d)
+}
+
+// TestMarksGoOn: marks are numbered through restarts and more memtables than there are places for them.
+func TestMarksGoOn(t *testing.T) {
+	dir := t.TempDir()
+	for n := range uint64(marksKept + 3) {
+		d := mustOpen(t, dir)
+		if d.active.lastMark != n {
+			t.Fatalf("opening %d finds mark %d", n, d.active.lastMark)
+		}
+		d.set("/k", "v")
+		d.mustClose()
+	}
+}

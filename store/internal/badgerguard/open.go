@@ -1,0 +1,158 @@
+package badgerguard
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/options"
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+// Options connects a DB to its owner.
+type Options struct {
+	// Logger receives Badger's messages.
+	Logger zerolog.Logger
+	// Room may free disk space. It is called before a compaction creates a table and when the
+	// disk is full, from several goroutines. If it is nil, a full disk is an immediate error.
+	Room func()
+}
+
+const (
+	maxMemtableSize   = 8 << 20
+	maxValueThreshold = 1 << 20
+	valueLogSize      = 16 << 20 // at this size Badger starts a new value log
+)
+
+// Small tables, because a compaction holds up to some twenty that it makes in
+// memory, not compressed: with tables of 2 MB (Badger's default) a million keys of 1 KB that
+// compress well took 1,180 MiB when they had just been written, with 512 KB 540, and no longer.
+func BadgerOptions(dir string) badger.Options {
+	return badger.DefaultOptions(dir).
+		WithDetectConflicts(false).
+		WithMemTableSize(maxMemtableSize).WithNumMemtables(2).
+		WithNumCompactors(2).WithNumLevelZeroTables(4).
+		WithBlockCacheSize(8 << 20).WithIndexCacheSize(8 << 20).
+		WithCompression(options.Snappy).
+		WithChecksumVerificationMode(options.OnBlockRead).WithVerifyValueChecksum(true).
+		WithValueThreshold(maxValueThreshold).WithValueLogFileSize(valueLogSize).
+		WithNumVersionsToKeep(1).WithNumGoroutines(1).
+		WithBaseTableSize(512 << 10).
+		WithMetricsEnabled(false).
+		WithBypassLockGuard(true) // the store has a lock of its own
+}
+
+// Open opens or creates a database in managed mode. o must be derived from BadgerOptions.
+// For an existing database the caller then calls VerifyComplete.
+//
+// The caller must have locked the directory and checked that it is writable, because every error
+// from Badger that is not a disk error is reported as ErrDamaged.
+func Open(o badger.Options, opt Options) (_ *DB, err error) {
+	d := &DB{dir: o.Dir, room: opt.Room, threshold: int(o.ValueThreshold), failure: newFirstError()}
+	defer func() {
+		if r := recover(); r != nil { // Badger panics on some kinds of damage
+			err = classifyOpenError(d.dir, fmt.Errorf("%v", r))
+		}
+		if err != nil && d.unregister != nil {
+			d.unregister()
+		}
+	}()
+	if d.tableAtOpen, err = recoverFiles(d.dir, opt.Logger); err != nil {
+		return nil, err
+	}
+	if d.unregister, err = registerDir(d.dir, opt.Room); err != nil {
+		return nil, err
+	}
+	if o.MemTableSize < maxMemtableSize && largerMemtable(d.dir, o.MemTableSize) {
+		o.MemTableSize, d.oversized = maxMemtableSize, true
+	}
+	d.memtableSize = o.MemTableSize
+	d.compactions = newCompactionGuard(d.dir, d.failure, opt.Room)
+	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions}
+	if d.Badger, err = badger.OpenManaged(o); err != nil {
+		return nil, classifyOpenError(d.dir, err)
+	}
+	d.compactions.afterOpen(d.Badger)
+	d.active.file = newestMemtable(d.dir)
+	if d.highWater, err = openHighWater(d.dir); err != nil {
+		return nil, errors.Join(err, d.Badger.Close())
+	}
+	return d, nil
+}
+
+// VerifyComplete returns ErrDamaged if the database has lost a memtable, the end of its newest
+// log, or the end of its manifest. lastCommit is the highest version written by Commit that the
+// caller can read. It must be called before the first write to an existing database.
+func (d *DB) VerifyComplete(lastCommit uint64) error {
+	found := progress{commit: lastCommit, table: d.tableAtOpen}
+	return errors.Join(d.highWater.verify(found), d.verifyMarks())
+}
+
+// recoverFiles makes the files of a database fit for Badger, or says why they are not, and
+// returns the highest number of a table in the manifest.
+func recoverFiles(dir string, log zerolog.Logger) (lastTable uint64, err error) {
+	if err := cleanOrphans(dir); err != nil {
+		return 0, fmt.Errorf("store: open %s: %w", dir, err)
+	}
+	restored, err := rollBackCompactions(dir)
+	if err != nil {
+		return 0, err
+	}
+	if restored > 0 {
+		log.Warn().Str("dir", dir).Int("tables", restored).Msg("a compaction that may not have been complete was taken back")
+	}
+	if lastTable, err = verifyFiles(dir); err != nil {
+		return 0, err
+	}
+	// A crash may have come between a change and its fsync. The witness will be told of all tables that there are now.
+	if err := durable.Sync(manifestPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, err
+	}
+	return lastTable, nil
+}
+
+// verifyFiles verifies what Badger does not, and returns the highest number of a table in the manifest.
+func verifyFiles(dir string) (lastTable uint64, err error) {
+	m, err := readManifest(dir)
+	if err != nil {
+		return 0, err
+	}
+	if m.missing {
+		return 0, verifyEmpty(dir)
+	}
+	live, highest := m.live()
+	if err := verifyTables(dir, live); err != nil {
+		return 0, err
+	}
+	return highest, verifyMemtables(dir)
+}
+
+// verifyEmpty returns ErrDamaged if a database without a manifest has data: Badger makes
+// the manifest first, and would make another one and remove what that does not name.
+func verifyEmpty(dir string) error {
+	for _, pattern := range []string{"*.sst", "*.mem", "*.vlog"} {
+		if files, _ := filepath.Glob(filepath.Join(dir, pattern)); len(files) > 0 {
+			return fmt.Errorf("store: %s has %s and no MANIFEST: %w", dir, filepath.Base(files[0]), ErrDamaged)
+		}
+	}
+	return nil
+}
+
+// classifyOpenError tells damage from a disk that is full, failing or not ours: then the data may be sound.
+func classifyOpenError(dir string, err error) error {
+	for _, e := range []error{
+		syscall.EIO, syscall.ENOSPC, syscall.EROFS, syscall.EACCES, syscall.EPERM, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM,
+	} {
+		// Badger has some errors as text only.
+		if errors.Is(err, e) || strings.Contains(err.Error(), e.Error()) {
+			return fmt.Errorf("store: open %s: %w", dir, err)
+		}
+	}
+	return fmt.Errorf("store: open %s: %w: %w", dir, err, ErrDamaged)
+}

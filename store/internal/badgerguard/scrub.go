@@ -1,0 +1,104 @@
+package badgerguard
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+)
+
+// PollInterval is how often the owner of a DB should call Poll.
+const PollInterval = 100 * time.Millisecond
+
+// Intervals in calls of Poll.
+const (
+	recordEvery = 10  // the newest table is recorded even if the manifest seems unchanged
+	scrubEvery  = 200 // one table is verified
+)
+
+// pollState is the state that Poll keeps between calls.
+type pollState struct {
+	mu           sync.Mutex
+	calls        int
+	manifestSize int64
+	justChanged  bool   // the previous call saw a new manifestSize
+	scrubbed     uint64 // number of the table that was verified last
+}
+
+// Poll does the periodic checks: it records new tables in the high-water mark, and every 20
+// seconds it scrubs one table, that is, verifies it again to find bit rot. It returns Err, or
+// ErrDamaged for a damaged table.
+func (d *DB) Poll() error {
+	if err := d.Err(); err != nil {
+		return err
+	}
+	p := &d.poll
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.calls++
+	if p.manifestChangedLocked(d.dir) || p.calls%recordEvery == 0 {
+		d.recordProgress(progress{table: d.newestTable()})
+	}
+	if p.calls%scrubEvery == 0 {
+		return d.scrubLocked()
+	}
+	return nil
+}
+
+// manifestChangedLocked reports each change of the manifest in two consecutive calls, because
+// Badger lists a new table only after it has synced the change.
+func (p *pollState) manifestChangedLocked(dir string) bool {
+	info, err := os.Stat(manifestPath(dir))
+	if err != nil {
+		return false // Badger is replacing it
+	}
+	again := p.justChanged
+	p.manifestSize, p.justChanged = info.Size(), info.Size() != p.manifestSize
+	return p.justChanged || again
+}
+
+// newestTable returns the highest number of a table that is in use.
+func (d *DB) newestTable() (highest uint64) {
+	if d.Badger.IsClosed() {
+		return 0
+	}
+	for _, t := range d.Badger.Tables() {
+		highest = max(highest, t.ID)
+	}
+	return highest
+}
+
+// scrubLocked verifies the table with the next higher number. After the last table it starts over.
+func (d *DB) scrubLocked() error {
+	var next uint64
+	for _, t := range d.Badger.Tables() {
+		if t.ID > d.poll.scrubbed && (next == 0 || t.ID < next) {
+			next = t.ID
+		}
+	}
+	d.poll.scrubbed = next
+	if next == 0 {
+		return nil
+	}
+	// A compaction may have removed the table in the meantime.
+	if err := verifyTable(tablePath(d.dir, next)); errors.Is(err, ErrDamaged) && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// VerifyChecksums reads every block of every table. Badger takes a block with
+// a wrong checksum for one without keys when it is asked for one of them.
+func (d *DB) VerifyChecksums() (err error) {
+	defer func() {
+		if p := recover(); p != nil { // on some damage
+			err = fmt.Errorf("store: %s: %v: %w", d.dir, p, ErrDamaged)
+		}
+	}()
+	if err := d.Badger.VerifyChecksum(); err != nil {
+		return fmt.Errorf("store: %s: %w: %w", d.dir, err, ErrDamaged)
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package badgerguard
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/dgraph-io/badger/v4"
+)
+
+// Entry is one version of a key.
+type Entry struct {
+	Key     string
+	Version uint64 // Badger's timestamp
+	Value   []byte
+	Meta    byte // Badger's user metadata
+	Delete  bool // the entry is a tombstone; Value and Meta are ignored
+}
+
+func (e *Entry) addTo(batch *badger.WriteBatch) error {
+	if e.Delete {
+		return batch.DeleteAt([]byte(e.Key), e.Version)
+	}
+	return batch.SetEntryAt(badger.NewEntry([]byte(e.Key), e.Value).WithMeta(e.Meta), e.Version)
+}
+
+// Writer writes entries in requests of a size that Badger takes as one, each when the one before is on the disk: what a
+// memtable needs is seen to in between.
+type Writer struct {
+	d     *DB
+	batch *badger.WriteBatch
+	size  int
+	count int
+}
+
+// NewWriter returns an empty Writer. The caller should defer Cancel.
+func (d *DB) NewWriter() *Writer { return &Writer{d: d} }
+
+// Badger takes 15 % of a memtable (1.2 MB) and 13,107 entries, of a smaller one in proportion.
+const (
+	requestBytes   = 1 << 20
+	requestEntries = 10_000
+	entryOverhead  = 128
+)
+
+// scaled returns what is n for a memtable of the usual size.
+func (d *DB) scaled(n int) int { return int(int64(n) * d.memtableSize / maxMemtableSize) }
+
+// Add queues an entry. If the current request is full, Add writes it first. The caller must not
+// change e.Value afterwards.
+func (w *Writer) Add(e Entry) error {
+	size := len(e.Key) + len(e.Value) + entryOverhead
+	if w.count > 0 && (w.size+size > w.d.scaled(requestBytes) || w.count >= w.d.scaled(requestEntries)) {
+		if err := w.Flush(); err != nil {
+			return err
+		}
+	}
+	if len(e.Value) >= w.d.threshold {
+		if err := w.d.allocateValueLog(len(e.Value)); err != nil {
+			return err
+		}
+	}
+	if w.batch == nil {
+		w.batch = w.d.Badger.NewManagedWriteBatch()
+	}
+	w.size, w.count = w.size+size, w.count+1
+	return e.addTo(w.batch)
+}
+
+// Flush writes the queued entries. With SyncWrites they are durable when it returns.
+func (w *Writer) Flush() error {
+	if w.batch == nil {
+		return nil
+	}
+	if err := w.d.allocateMemtable(w.size); err != nil {
+		return err
+	}
+	batch := w.batch
+	defer batch.Cancel()
+	w.batch, w.size, w.count = nil, 0, 0
+	if err := batch.Flush(); err != nil {
+		return err
+	}
+	return w.d.markMemtable()
+}
+
+// Cancel discards the queued entries. After a successful Flush it does nothing.
+func (w *Writer) Cancel() {
+	if w.batch != nil {
+		w.batch.Cancel()
+	}
+}
+
+// Commit writes the record that declares all earlier writes complete, in a transaction of its
+// own, and raises the high-water mark to version. Each call must use a higher version.
+func (d *DB) Commit(key string, value []byte, version uint64) error {
+	if err := d.allocateMemtable(len(value) + entryOverhead); err != nil {
+		return err
+	}
+	txn := d.Badger.NewTransactionAt(math.MaxUint64, true)
+	defer txn.Discard()
+	if err := txn.Set([]byte(key), value); err != nil {
+		return err
+	}
+	if err := txn.CommitAt(version, nil); err != nil {
+		return err
+	}
+	d.recordProgress(progress{commit: version})
+	return nil
+}
+
+// ValueThreshold returns the size in bytes of the smallest value that goes to the value log.
+func (d *DB) ValueThreshold() int { return d.threshold }
+
+// collectEvery is the number of bytes written to the value log between garbage collections.
+const collectEvery = 64 << 20
+
+// CollectValueLog counts bytes that were written to the value log. After every 64 MiB it makes
+// Badger rewrite the log files that are more than half garbage. Badger knows about garbage only
+// after it has compacted the tables that pointed to it.
+func (d *DB) CollectValueLog(written int64) error {
+	d.uncollected += written
+	if d.uncollected < collectEvery {
+		return nil
+	}
+	d.uncollected = 0
+	for {
+		if err := d.allocateValueLog(valueLogSize); err != nil {
+			return fmt.Errorf("store: collect value log: %w", err)
+		}
+		err := d.Badger.RunValueLogGC(0.5)
+		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("store: collect value log: %w", err)
+		}
+	}
+}
