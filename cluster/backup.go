@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // backupTries is how often a backup is begun when the tree it is to show is
@@ -27,7 +28,7 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 		if err != nil {
 			return nil, fmt.Errorf("cluster: backup: %w", err)
 		}
-		b, err := store.NewBackup(n.keys.Stores(), store.BackupInfo{
+		b, err := store.NewBackup(n.keys.Stores(), backup.Info{
 			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(), Version: n.cfg.Version,
 			Auth: users.Encode(),
 		})

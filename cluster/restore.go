@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // DefaultIndexBump is by how much the indexes of a restored cluster begin
@@ -31,7 +32,7 @@ const maxFirstIndex = 1 << 62
 
 // Restored says what Restore has made.
 type Restored struct {
-	Backup     store.BackupInfo
+	Backup     backup.Info
 	Nodes      uint64
 	ClusterID  uint64
 	MemberID   uint64
@@ -44,7 +45,7 @@ type Restored struct {
 // the same backup with the same settings. Name, DataDir, Token, InitialCluster,
 // AdvertisePeerURLs, Groups (0: those of the backup) and Logger of c count.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
-	in, err := store.NewBackupReader(r)
+	in, err := backup.NewReader(r)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -171,7 +172,7 @@ type filler struct {
 const checkEvery = 1024
 
 // fill makes all stores and returns the seed they have.
-func (f *filler) fill(ctx context.Context, c *Config, in *store.BackupReader, first uint64) (seed string, err error) {
+func (f *filler) fill(ctx context.Context, c *Config, in *backup.Reader, first uint64) (seed string, err error) {
 	defer func() {
 		for _, s := range f.seeders {
 			err = errors.Join(err, s.Abort())
@@ -196,7 +197,7 @@ func (f *filler) fill(ctx context.Context, c *Config, in *store.BackupReader, fi
 		if err != nil {
 			return "", err
 		}
-		if err := f.seeders[keyspace.GroupOf(n.Key, f.groups)].Add(&n); err != nil {
+		if err := f.seeders[keyspace.GroupOf(store.ParseKey(n.Key), f.groups)].Add(&n); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}

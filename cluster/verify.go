@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // DirReport is what VerifyDir found in a member's data directory.
@@ -183,14 +184,14 @@ var errNoState = errors.New("cluster: this only looks")
 
 // BackupReport is what VerifyBackup found in a backup.
 type BackupReport struct {
-	store.BackupInfo
+	backup.Info
 	Nodes  uint64
 	SHA256 string
 }
 
 // VerifyBackup reads a backup and checks everything that can be checked of it.
 func VerifyBackup(r io.Reader) (BackupReport, error) {
-	in, err := store.NewBackupReader(r)
+	in, err := backup.NewReader(r)
 	if err != nil {
 		return BackupReport{}, err
 	}
@@ -198,10 +199,10 @@ func VerifyBackup(r io.Reader) (BackupReport, error) {
 	for {
 		_, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return BackupReport{BackupInfo: in.Info(), Nodes: in.Nodes(), SHA256: in.SHA256()}, nil
+			return BackupReport{Info: in.Info(), Nodes: in.Nodes(), SHA256: in.SHA256()}, nil
 		}
 		if err != nil {
-			return BackupReport{BackupInfo: in.Info(), Nodes: in.Nodes()}, err
+			return BackupReport{Info: in.Info(), Nodes: in.Nodes()}, err
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // maxBackups limits concurrent backups. Each uses a core and several megabytes of memory, and keeps
@@ -61,7 +62,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 }
 
 // backupName returns the file name that is suggested to the client.
-func backupName(info store.BackupInfo) string {
+func backupName(info backup.Info) string {
 	return fmt.Sprintf("witan-%x-%d.wbk", info.ClusterID, info.Index)
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -253,7 +254,7 @@ func (m *member) OpenBackup(context.Context) (*store.Backup, error) {
 	if err := m.failing(); err != nil {
 		return nil, err
 	}
-	return store.NewBackup([]*store.Store{m.st}, store.BackupInfo{
+	return store.NewBackup([]*store.Store{m.st}, backup.Info{
 		ClusterID: testClusterID, Index: m.st.Frontier(), Groups: 1, Time: testNow, Version: "2.3.8",
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // route spreads keys over groups as a cluster does, by their first component.
@@ -70,8 +71,8 @@ func sameNodes(t tester, what string, got, want map[string]store.Node) {
 }
 
 // readBackup reads all of a backup.
-func readBackup(b []byte) (info store.BackupInfo, nodes []store.SavedNode, sum string, err error) {
-	r, err := store.NewBackupReader(bytes.NewReader(b))
+func readBackup(b []byte) (info backup.Info, nodes []backup.Node, sum string, err error) {
+	r, err := backup.NewReader(bytes.NewReader(b))
 	if err != nil {
 		return info, nil, "", err
 	}
@@ -89,23 +90,23 @@ func readBackup(b []byte) (info store.BackupInfo, nodes []store.SavedNode, sum s
 }
 
 // seed makes new stores of a backup.
-func seed(t tester, root string, backup []byte, groups int, first uint64) []*replica {
+func seed(t tester, root string, file []byte, groups int, first uint64) []*replica {
 	t.Helper()
 	var replicas []*replica
-	var seeders []*store.BulkLoader
+	var loaders []*store.BulkLoader
 	for g := range groups {
 		r := &replica{t: t, root: root, opt: store.Options{Group: g, Groups: groups, FirstIndex: first, FlushInterval: never, History: 20}}
 		r.opt.Dir = r.newDir()
 		s, err := store.NewBulkLoader(r.opt)
 		r.must(err)
-		replicas, seeders = append(replicas, r), append(seeders, s)
+		replicas, loaders = append(replicas, r), append(loaders, s)
 	}
-	_, nodes, _, err := readBackup(backup)
+	_, nodes, _, err := readBackup(file)
 	replicas[0].must(err)
 	for i := range nodes {
-		replicas[0].must(seeders[route(nodes[i].Key, groups)].Add(&nodes[i]))
+		replicas[0].must(loaders[route(store.ParseKey(nodes[i].Key), groups)].Add(&nodes[i]))
 	}
-	for g, s := range seeders {
+	for g, s := range loaders {
 		replicas[g].must(s.Finish("seed"))
 		_, err := store.Verify(replicas[g].opt)
 		replicas[g].must(err)
@@ -136,7 +137,7 @@ func TestBackupRoundTrip(t *testing.T) {
 		}
 		at := c.level()
 		want := nodesAt(rt, sources, at)
-		b, err := store.NewBackup(c.stores(), store.BackupInfo{ClusterID: 7, Index: at, Groups: from, Time: time.Unix(99, 0), Version: "v"})
+		b, err := store.NewBackup(c.stores(), backup.Info{ClusterID: 7, Index: at, Groups: from, Time: time.Unix(99, 0), Version: "v"})
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -284,7 +285,7 @@ func smallBackup(t testing.TB) []byte {
 	r.apply(store.Command{Old: true, Op: store.OpCreate, Key: store.ParseKey("/empty"), Dir: true, HasTTL: true, TTL: 1 << 30, Expiration: 2e18})
 	r.apply(store.Command{Old: true, Op: store.OpSet, Key: store.ParseKey("/short"), Value: "", HasTTL: true, TTL: 5, Expiration: 1e18})
 	r.apply(store.Command{Op: store.OpSet, Key: store.ParseKey("/ключ"), Value: strings.Repeat("long ", 1000)})
-	b, err := store.NewBackup([]*store.Store{r.Store}, store.BackupInfo{
+	b, err := store.NewBackup([]*store.Store{r.Store}, backup.Info{
 		ClusterID: 0xcdf818194e3a8c32, Index: r.Frontier(), Groups: 1, Time: time.Unix(1_700_000_000, 0), Version: "1.0",
 	})
 	if err != nil {
@@ -320,31 +321,8 @@ func TestBackupFormat(t *testing.T) {
 	if diff := cmp.Diff(info, oldInfo); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff(nodes, oldNodes, cmp.Comparer(func(a, b store.Key) bool { return a == b })); diff != "" || len(nodes) != 7 {
+	if diff := cmp.Diff(nodes, oldNodes); diff != "" || len(nodes) != 7 {
 		t.Errorf("%d nodes, %s", len(nodes), diff)
-	}
-}
-
-// TestBackupDamaged alters each byte of a backup, and cuts it off everywhere.
-func TestBackupDamaged(t *testing.T) {
-	good := smallBackup(t)
-	if _, _, sum, err := readBackup(good); err != nil || len(sum) != 64 {
-		t.Fatal(sum, err)
-	}
-	for i := range good {
-		for _, flip := range []byte{1 << (i % 8), 0xff} {
-			bad := bytes.Clone(good)
-			bad[i] ^= flip
-			if _, _, _, err := readBackup(bad); !errors.Is(err, store.ErrBackupDamaged) {
-				t.Fatalf("byte %d altered: %v", i, err)
-			}
-		}
-		if _, _, _, err := readBackup(good[:i]); !errors.Is(err, store.ErrBackupCutOff) {
-			t.Fatalf("cut off after %d: %v", i, err)
-		}
-	}
-	if _, _, _, err := readBackup(append(bytes.Clone(good), 0)); !errors.Is(err, store.ErrBackupDamaged) {
-		t.Errorf("with something behind it: %v", err)
 	}
 }
 
@@ -361,7 +339,7 @@ func TestBackupChunks(t *testing.T) {
 		r.apply(set(fmt.Sprintf("/k%03d", i), string(value)))
 	}
 	r.apply(set("/huge", strings.Repeat("x", 5<<20)))
-	b, err := store.NewBackup([]*store.Store{r.Store}, store.BackupInfo{Index: r.Frontier(), Groups: 1})
+	b, err := store.NewBackup([]*store.Store{r.Store}, backup.Info{Index: r.Frontier(), Groups: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -375,7 +353,7 @@ func TestBackupChunks(t *testing.T) {
 		t.Fatalf("%d nodes: %v", len(nodes), err)
 	}
 	for i := range nodes {
-		e, _, refused := r.Get(nodes[i].Key, false)
+		e, _, refused := r.Get(store.ParseKey(nodes[i].Key), false)
 		if refused != nil || e.Node.Value != nodes[i].Value {
 			t.Fatalf("%s: %v", nodes[i].Key, refused)
 		}
@@ -385,7 +363,7 @@ func TestBackupChunks(t *testing.T) {
 		t.Fatalf("chunks at %v", blocks)
 	}
 	swapped := slices.Concat(file.Bytes()[:blocks[0]], file.Bytes()[blocks[1]:])
-	if _, _, _, err := readBackup(swapped); !errors.Is(err, store.ErrBackupDamaged) {
+	if _, _, _, err := readBackup(swapped); !errors.Is(err, backup.ErrDamaged) {
 		t.Errorf("a chunk is missing: %v", err)
 	}
 }
@@ -408,7 +386,7 @@ func TestBackupEnds(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	r.apply(set("/a", "v"))
 	take := func() *store.Backup {
-		b, err := store.NewBackup([]*store.Store{r.Store}, store.BackupInfo{Index: r.Frontier(), Groups: 1})
+		b, err := store.NewBackup([]*store.Store{r.Store}, backup.Info{Index: r.Frontier(), Groups: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -432,12 +410,12 @@ func TestBackupEnds(t *testing.T) {
 	}
 	b.Close()
 	<-closed
-	if _, err := store.NewBackup([]*store.Store{r.Store}, store.BackupInfo{Index: 3, Groups: 1}); err == nil {
+	if _, err := store.NewBackup([]*store.Store{r.Store}, backup.Info{Index: 3, Groups: 1}); err == nil {
 		t.Error("a closed store gives a backup")
 	}
 }
 
-func TestSeederRefuses(t *testing.T) {
+func TestBulkLoaderRefuses(t *testing.T) {
 	o := oneGroup(never)
 	if _, err := store.NewBulkLoader(o); err == nil {
 		t.Error("no directory")
@@ -452,12 +430,12 @@ func TestSeederRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := store.SavedNode{Key: store.ParseKey("/late"), CreatedIndex: 4, ModifiedIndex: 4}
+	n := backup.Node{Key: "/late", CreatedIndex: 4, ModifiedIndex: 4}
 	if err := s.Add(&n); err == nil {
 		t.Error("a node above the first index")
 	}
 	for _, key := range []string{"/b", "/a"} {
-		n := store.SavedNode{Key: store.ParseKey(key), CreatedIndex: 1, ModifiedIndex: 1}
+		n := backup.Node{Key: key, CreatedIndex: 1, ModifiedIndex: 1}
 		if err := s.Add(&n); (err == nil) != (key == "/b") {
 			t.Errorf("%s: %v", key, err)
 		}

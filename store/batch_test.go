@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 func batchOf(ops ...store.Command) store.Command {
@@ -152,7 +153,7 @@ func TestBackupHoldsWholeBatches(t *testing.T) {
 	r.apply(batchOf(opOn(store.OpSet, "/a", ""), opOn(store.OpSet, "/b", ""), opOn(store.OpSet, "/c", "")))
 	r.apply(batchOf(opOn(store.OpCheck, "/a", ""), opOn(store.OpSet, "/d", ""), opOn(store.OpSet, "/e", "")))
 	for at, want := range []uint64{0, 3, 3, 3, 5, 5} {
-		b, err := store.NewBackup([]*store.Store{r.Store}, store.BackupInfo{Index: uint64(at), Groups: 1})
+		b, err := store.NewBackup([]*store.Store{r.Store}, backup.Info{Index: uint64(at), Groups: 1})
 		r.must(err)
 		var file bytes.Buffer
 		r.must(b.WriteTo(&file, nil))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // Limits of a key. Badger's own limit is 65,000 bytes; half of that leaves room
@@ -11,7 +13,7 @@ import (
 // many directories as it has parts, each of which is stored under its whole path,
 // so that the work grows with the square of the depth: hence a limit of its own.
 const (
-	MaxKeyBytes = 32_768
+	MaxKeyBytes = wire.MaxPathBytes // 32,768
 	MaxDepth    = 128
 )
 

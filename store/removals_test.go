@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // fill makes a directory with many nodes at several depths, some of which expire.
@@ -37,7 +38,7 @@ func awaitSwept(t *testing.T, r *replica) {
 // savedNodes returns how many nodes a backup has that is taken now.
 func savedNodes(t *testing.T, s *store.Store) int {
 	t.Helper()
-	b, err := store.NewBackup([]*store.Store{s}, store.BackupInfo{ClusterID: 1, Index: s.Frontier(), Groups: 1})
+	b, err := store.NewBackup([]*store.Store{s}, backup.Info{ClusterID: 1, Index: s.Frontier(), Groups: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

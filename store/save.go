@@ -1,17 +1,11 @@
 package store
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"hash"
 	"io"
-	"slices"
-	"strconv"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
+	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -19,7 +13,7 @@ import (
 // after one index. Apply and reads go on beside it; what it holds is kept on
 // the disk until it is closed.
 type Backup struct {
-	info  BackupInfo
+	info  backup.Info
 	pages []*pager
 }
 
@@ -29,7 +23,7 @@ type Backup struct {
 //
 // With several groups that index may lie inside of a batch. A backup never holds
 // part of one: it takes in the rest of the batch, and its index is raised to cover that.
-func NewBackup(stores []*Store, info BackupInfo) (*Backup, error) {
+func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	b := &Backup{info: info}
 	for _, s := range stores {
 		v, err := s.kv.since(info.Index)
@@ -49,7 +43,7 @@ func NewBackup(stores []*Store, info BackupInfo) (*Backup, error) {
 }
 
 // Info says what the backup is of.
-func (b *Backup) Info() BackupInfo { return b.info }
+func (b *Backup) Info() backup.Info { return b.info }
 
 // Close lets go of the tree.
 func (b *Backup) Close() {
@@ -64,7 +58,7 @@ func (b *Backup) Close() {
 // when a store is; what was written then is no complete backup and does not
 // look like one.
 func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
-	out, err := newBackupWriter(w, b.info)
+	out, err := backup.NewWriter(w, b.info)
 	if err != nil {
 		return err
 	}
@@ -74,13 +68,13 @@ func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
 			return fmt.Errorf("store: backup: %w", err)
 		}
 		if first == nil {
-			return out.finish()
+			return out.Finish()
 		}
 		n, err := first.take()
 		if err != nil {
 			return fmt.Errorf("store: backup: %w", err)
 		}
-		if err := out.add(&n); err != nil {
+		if err := out.Add(&n); err != nil {
 			return err
 		}
 	}
@@ -141,112 +135,23 @@ func (p *pager) fill(stop <-chan struct{}) error {
 }
 
 // take returns the next node.
-func (p *pager) take() (SavedNode, error) {
+func (p *pager) take() (backup.Node, error) {
 	m := p.page[0]
 	p.page = p.page[1:]
 	k, ok := parseNodePlace(m.place)
 	if !ok {
-		return SavedNode{}, fmt.Errorf("store: read node: %w", wire.ErrMalformed)
+		return backup.Node{}, fmt.Errorf("store: read node: %w", wire.ErrMalformed)
 	}
 	r, err := decodeRecord(m.value, m.index)
 	if err != nil {
-		return SavedNode{}, fmt.Errorf("store: read node: %w", err)
+		return backup.Node{}, fmt.Errorf("store: read node: %w", err)
 	}
-	n := SavedNode{
-		Key: k, Value: r.value, Dir: r.dir, CreatedIndex: r.created, ModifiedIndex: r.modified,
+	n := backup.Node{
+		Key: k.path, Value: r.value, Dir: r.dir, CreatedIndex: r.created, ModifiedIndex: r.modified,
 		HasTTL: r.hasTTL, Expiration: r.expiration,
 	}
 	if r.hasTTL {
 		n.Left = time.Duration(max(r.deadline-p.view.head.clock, 0))
 	}
 	return n, nil
-}
-
-// backupWriter writes a backup file.
-type backupWriter struct {
-	w      io.Writer
-	pack   *zstd.Encoder
-	sum    hash.Hash // of all that was written
-	chunk  []byte
-	packed []byte
-	number uint64
-	nodes  uint64
-}
-
-// newBackupWriter begins a backup.
-func newBackupWriter(w io.Writer, info BackupInfo) (*backupWriter, error) {
-	pack, err := newPacker()
-	if err != nil {
-		return nil, err
-	}
-	out := &backupWriter{w: w, pack: pack, sum: sha256.New()}
-	format := backupFormat
-	if info.Auth != "" {
-		format = backupFormatAuth
-	}
-	head, err := makeJSONBlock(blockHeader, backupHeader{
-		Format: format, ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
-		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
-	})
-	if err != nil {
-		return nil, err
-	}
-	for piece := range slices.Chunk([]byte(info.Auth), backupBlockText) {
-		block, err := makeBlock(blockAuth, piece)
-		if err != nil {
-			return nil, err
-		}
-		head = append(head, block...)
-	}
-	return out, out.write(head)
-}
-
-func (o *backupWriter) write(b []byte) error {
-	_, _ = o.sum.Write(b)
-	if _, err := o.w.Write(b); err != nil {
-		return fmt.Errorf("store: write backup: %w", err)
-	}
-	return nil
-}
-
-// add appends a node. Nodes come in order of their places.
-func (o *backupWriter) add(n *SavedNode) error {
-	o.chunk = n.appendTo(o.chunk)
-	o.nodes++
-	if len(o.chunk) < chunkBytes {
-		return nil
-	}
-	return o.flush()
-}
-
-// flush writes the chunk that was begun.
-func (o *backupWriter) flush() error {
-	o.packed = o.pack.EncodeAll(o.chunk, o.packed[:0])
-	o.number++
-	head := chunkHead{
-		number: o.number, packed: uint32(len(o.packed)), unpacked: uint32(len(o.chunk)), sum: wire.Checksum(o.packed),
-	}
-	o.chunk = o.chunk[:0]
-	block, err := makeBlock(blockChunk, head.encode())
-	if err != nil {
-		return err
-	}
-	if err := o.write(block); err != nil {
-		return err
-	}
-	return o.write(o.packed)
-}
-
-// finish writes what makes the backup complete.
-func (o *backupWriter) finish() error {
-	if len(o.chunk) > 0 {
-		if err := o.flush(); err != nil {
-			return err
-		}
-	}
-	end, err := makeJSONBlock(blockEnd, backupEnd{Nodes: o.nodes, SHA256: hex.EncodeToString(o.sum.Sum(nil))})
-	if err != nil {
-		return err
-	}
-	return o.write(end)
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/ristretto/v2/z"
+
+	"github.com/witan-kv/witan/store/backup"
 )
 
 // BulkLoader makes a store whose tree comes from a backup. To the log it is as
@@ -81,9 +83,10 @@ func NewBulkLoader(o Options) (_ *BulkLoader, err error) {
 }
 
 // Add puts a node into the store. Nodes come in the order of a backup.
-func (s *BulkLoader) Add(n *SavedNode) error {
+func (s *BulkLoader) Add(n *backup.Node) error {
 	h := &s.ledger.head
-	place := nodePlace(n.Key)
+	k := ParseKey(n.Key)
+	place := nodePlace(k)
 	if n.ModifiedIndex > h.frontier {
 		return fmt.Errorf("store: seed: %s was changed at %d, after %d", n.Key, n.ModifiedIndex, h.frontier)
 	}
@@ -98,7 +101,7 @@ func (s *BulkLoader) Add(n *SavedNode) error {
 	if n.HasTTL {
 		r.deadline = min(int64(n.Left), math.MaxInt64-1) // the clock starts at 0
 		h.timed++
-		s.notes = append(s.notes, mutation{queueKey(r.deadline, n.Key), version{index: n.ModifiedIndex, value: queued}})
+		s.notes = append(s.notes, mutation{queueKey(r.deadline, k), version{index: n.ModifiedIndex, value: queued}})
 	}
 	m := mutation{place, version{index: n.ModifiedIndex, value: r.encode(n.ModifiedIndex)}}
 	h.hash = s.digest.version(h.hash, &m)

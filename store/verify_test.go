@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
@@ -220,7 +221,7 @@ func TestReseed(t *testing.T) {
 // dumpOf is a backup of the store at its frontier.
 func dumpOf(t *testing.T, s *Store) []byte {
 	t.Helper()
-	b, err := NewBackup([]*Store{s}, BackupInfo{Index: s.Frontier(), Groups: 1})
+	b, err := NewBackup([]*Store{s}, backup.Info{Index: s.Frontier(), Groups: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func rooms() map[string]room {
 			reason: "the command opens and closes; what a request does is decided below",
 		},
 		"cmd/witanctl": {
-			ours:   []string{"openapi/client", "openapi/client/api", "openapi/client/recipe"},
+			ours:   []string{"store/backup", "openapi/client", "openapi/client/api", "openapi/client/recipe"},
 			reason: "it uses the public API only",
 		},
 		"cmd/witan/internal/config":   {ours: []string{"cluster", "httpapi/tlsconn"}, reason: "it reads settings and starts nothing"},
@@ -53,7 +53,7 @@ func rooms() map[string]room {
 		"cmd/witan/internal/workdir":  {reason: "it must be initialized before all else"},
 		"cmd/witan/internal/s3":       {reason: "it stores files and need not know what is in them"},
 		"httpapi": {
-			ours:   []string{"httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/longpoll", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
+			ours:   []string{"store/backup", "httpapi/admission", "cluster", "store", "watch", "openapi", "cluster/auth", "httpapi/audit", "httpapi/password", "httpapi/observe", "httpapi/longpoll", "httpapi/budget", "httpapi/httpserver", "httpapi/apidocs", "httpapi/v3compat"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "it knows a member by its Backend interface and the types in it",
 		},
@@ -83,7 +83,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"store/backup", "cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},

@@ -96,6 +96,9 @@ func AppendText(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
+// MaxPathBytes is the length of the longest key in any format.
+const MaxPathBytes = 32_768
+
 // CanonicalPath reports whether path is a key in its stored form: empty for the root, otherwise
 // components that each follow a slash and are not empty, "." or "..".
 func CanonicalPath(path string) bool {

@@ -85,7 +85,7 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file s
 	if err != nil {
 		return err
 	}
-	file = cmp.Or(file, filepath.Join(dir, fmt.Sprintf("witan-%s-%d.wbk", filepath.Base(info.ClusterID), info.Index)))
+	file = cmp.Or(file, filepath.Join(dir, fmt.Sprintf("witan-%s-%d.wbk", info.ClusterID, info.Index)))
 	if err := temp.Commit(file); err != nil {
 		return err
 	}

@@ -1,0 +1,175 @@
+package backup
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/store/internal/wire"
+)
+
+const (
+	formatPlain = "witan-backup/1"
+	// formatAuth is the format of a backup with users and roles. It has its own name so that older
+	// versions refuse the file instead of restoring it without access control.
+	formatAuth   = "witan-backup/2"
+	maxAuthBytes = 16 << 20 // a reader treats a larger size as damage
+
+	blockSize        = 512
+	blockContentSize = blockSize - 8 - 1 - 4
+
+	blockHeader  = 'H'
+	blockAuth    = 'A'
+	blockChunk   = 'C'
+	blockTrailer = 'E'
+
+	// A writer ends a chunk when it reaches chunkBytes. A reader treats a chunk above maxChunkBytes
+	// as damage; that is far more than the largest value.
+	chunkBytes    = 1 << 20
+	maxChunkBytes = 256 << 20
+
+	flagDir = 1
+	flagTTL = 2
+)
+
+// Info describes the origin of a backup.
+type Info struct {
+	ClusterID uint64
+	Index     uint64    // the backup holds no later change
+	Groups    int       // key groups of the cluster it was taken from
+	Time      time.Time // when it was taken, by the clock of the member
+	Version   string    // of the program
+	Auth      string    `json:"-"` // users and roles as JSON, with password hashes; "" if there are none
+}
+
+// header is the JSON form of Info.
+type header struct {
+	Format    string    `json:"format"`
+	ClusterID string    `json:"clusterID"`
+	Index     uint64    `json:"index"`
+	Groups    int       `json:"groups"`
+	Time      time.Time `json:"time"`
+	Version   string    `json:"version"`
+	AuthBytes int       `json:"authBytes,omitempty"`
+}
+
+// trailer is the content of the last block.
+type trailer struct {
+	Nodes  uint64 `json:"nodes"`
+	SHA256 string `json:"sha256"` // of everything before this block
+}
+
+// Node is a file or directory in a backup. Hidden nodes are included; the root is not.
+type Node struct {
+	Key                         string // canonical path, such as "/a/b"
+	Value                       string // files only
+	Dir                         bool
+	CreatedIndex, ModifiedIndex uint64
+	HasTTL                      bool
+	Left                        time.Duration // until it expires on the group clock; with HasTTL
+	Expiration                  int64         // shown to clients, Unix nanoseconds; with HasTTL
+}
+
+// parent returns the key of the directory that holds key. The root is "".
+func parent(key string) string { return key[:max(strings.LastIndexByte(key, '/'), 0)] }
+
+// compareKeys defines the order of the nodes in a backup.
+func compareKeys(a, b string) int {
+	return cmp.Or(cmp.Compare(len(parent(a)), len(parent(b))), cmp.Compare(a, b))
+}
+
+// appendTo appends the encoding of the node to b.
+func (n *Node) appendTo(b []byte) []byte {
+	var flags byte
+	if n.Dir {
+		flags |= flagDir
+	}
+	if n.HasTTL {
+		flags |= flagTTL
+	}
+	b = append(b, flags)
+	b = wire.AppendText(b, n.Key)
+	b = binary.AppendUvarint(b, n.CreatedIndex)
+	b = binary.AppendUvarint(b, n.ModifiedIndex-n.CreatedIndex)
+	if n.HasTTL {
+		b = binary.AppendUvarint(b, uint64(n.Left))
+		b = binary.AppendVarint(b, n.Expiration)
+	}
+	if !n.Dir {
+		b = wire.AppendText(b, n.Value)
+	}
+	return b
+}
+
+// readNode is the inverse of appendTo. The node shares in's memory.
+func readNode(in *wire.Reader) (Node, error) {
+	flags := in.Byte()
+	n := Node{Dir: flags&flagDir != 0, HasTTL: flags&flagTTL != 0}
+	n.Key = in.Text()
+	n.CreatedIndex = in.Uvarint()
+	n.ModifiedIndex = n.CreatedIndex + in.Uvarint()
+	if n.HasTTL {
+		n.Left, n.Expiration = time.Duration(in.Uvarint()), in.Varint()
+	}
+	if !n.Dir {
+		n.Value = in.Text()
+	}
+	if flags > flagDir|flagTTL || n.Left < 0 || n.ModifiedIndex < n.CreatedIndex ||
+		n.Key == "" || !wire.CanonicalPath(n.Key) || len(n.Key) > wire.MaxPathBytes {
+		in.Fail()
+	}
+	return n, in.Err()
+}
+
+// Magic is the first bytes of every block, and thus of every backup.
+const Magic = "\x57\x2a\x4d\x18"
+
+var errBlockTooLong = errors.New("a block of a backup is too long")
+
+// makeBlock returns a block that holds content.
+func makeBlock(letter byte, content []byte) ([]byte, error) {
+	if len(content) > blockContentSize {
+		return nil, errBlockTooLong
+	}
+	b := make([]byte, blockSize)
+	copy(b, Magic)
+	binary.LittleEndian.PutUint32(b[4:], blockSize-8)
+	b[8] = letter
+	copy(b[9:], content)
+	binary.LittleEndian.PutUint32(b[blockSize-4:], wire.Checksum(b[:blockSize-4]))
+	return b, nil
+}
+
+func makeJSONBlock(letter byte, v any) ([]byte, error) {
+	content, err := json.Marshal(v)
+	if err != nil {
+		return nil, fmt.Errorf("backup: %w", err)
+	}
+	return makeBlock(letter, content)
+}
+
+// chunkHeader is the content of a block 'C'. It describes the frame that follows.
+type chunkHeader struct {
+	number           uint64
+	packed, unpacked uint32
+	sum              uint32
+}
+
+func (c *chunkHeader) encode() []byte {
+	b := binary.LittleEndian.AppendUint64(nil, c.number)
+	b = binary.LittleEndian.AppendUint32(b, c.packed)
+	b = binary.LittleEndian.AppendUint32(b, c.unpacked)
+	return binary.LittleEndian.AppendUint32(b, c.sum)
+}
+
+func decodeChunkHeader(b []byte) chunkHeader {
+	return chunkHeader{
+		number: binary.LittleEndian.Uint64(b),
+		packed: binary.LittleEndian.Uint32(b[8:]), unpacked: binary.LittleEndian.Uint32(b[12:]),
+		sum: binary.LittleEndian.Uint32(b[16:]),
+	}
+}

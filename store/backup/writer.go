@@ -1,0 +1,115 @@
+package backup
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"hash"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/witan-kv/witan/store/internal/wire"
+)
+
+// Writer writes a backup. It is not safe for concurrent use.
+type Writer struct {
+	dst     io.Writer
+	encoder *zstd.Encoder
+	sum     hash.Hash // of all that was written
+	chunk   []byte
+	packed  []byte
+	number  uint64
+	nodes   uint64
+}
+
+// NewWriter writes the header of a backup to w.
+func NewWriter(w io.Writer, info Info) (*Writer, error) {
+	encoder, err := newEncoder()
+	if err != nil {
+		return nil, err
+	}
+	out := &Writer{dst: w, encoder: encoder, sum: sha256.New()}
+	format := formatPlain
+	if info.Auth != "" {
+		format = formatAuth
+	}
+	head, err := makeJSONBlock(blockHeader, header{
+		Format: format, ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
+		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
+	})
+	if err != nil {
+		return nil, err
+	}
+	for piece := range slices.Chunk([]byte(info.Auth), blockContentSize) {
+		block, err := makeBlock(blockAuth, piece)
+		if err != nil {
+			return nil, err
+		}
+		head = append(head, block...)
+	}
+	return out, out.write(head)
+}
+
+func (w *Writer) write(b []byte) error {
+	_, _ = w.sum.Write(b)
+	if _, err := w.dst.Write(b); err != nil {
+		return fmt.Errorf("write backup: %w", err)
+	}
+	return nil
+}
+
+// Add appends a node. The caller must add the nodes in the order of the file format.
+func (w *Writer) Add(n *Node) error {
+	w.chunk = n.appendTo(w.chunk)
+	w.nodes++
+	if len(w.chunk) < chunkBytes {
+		return nil
+	}
+	return w.flush()
+}
+
+// flush compresses and writes the current chunk.
+func (w *Writer) flush() error {
+	w.packed = w.encoder.EncodeAll(w.chunk, w.packed[:0])
+	w.number++
+	head := chunkHeader{
+		number: w.number, packed: uint32(len(w.packed)), unpacked: uint32(len(w.chunk)), sum: wire.Checksum(w.packed),
+	}
+	w.chunk = w.chunk[:0]
+	block, err := makeBlock(blockChunk, head.encode())
+	if err != nil {
+		return err
+	}
+	if err := w.write(block); err != nil {
+		return err
+	}
+	return w.write(w.packed)
+}
+
+// Finish writes the last chunk and the trailer. Without it, a Reader reports ErrTruncated.
+func (w *Writer) Finish() error {
+	if len(w.chunk) > 0 {
+		if err := w.flush(); err != nil {
+			return err
+		}
+	}
+	end, err := makeJSONBlock(blockTrailer, trailer{Nodes: w.nodes, SHA256: hex.EncodeToString(w.sum.Sum(nil))})
+	if err != nil {
+		return err
+	}
+	return w.write(end)
+}
+
+// newEncoder returns a compressor that is cheap enough for a busy member: it uses the fastest
+// level, no goroutines, and about one window of memory.
+func newEncoder() (*zstd.Encoder, error) {
+	e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
+		zstd.WithWindowSize(chunkBytes), zstd.WithLowerEncoderMem(true))
+	if err != nil {
+		return nil, fmt.Errorf("backup: %w", err)
+	}
+	return e, nil
+}
