@@ -128,7 +128,7 @@ func readNode(in *wire.Reader) (Node, error) {
 // Magic is the first bytes of every block, and thus of every backup.
 const Magic = "\x57\x2a\x4d\x18"
 
-var errBlockTooLong = errors.New("a block of a backup is too long")
+var errBlockTooLong = errors.New("store: a block of a backup is too long")
 
 // makeBlock returns a block that holds content.
 func makeBlock(letter byte, content []byte) ([]byte, error) {
@@ -147,7 +147,7 @@ func makeBlock(letter byte, content []byte) ([]byte, error) {
 func makeJSONBlock(letter byte, v any) ([]byte, error) {
 	content, err := json.Marshal(v)
 	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
+		return nil, fmt.Errorf("store: backup: %w", err)
 	}
 	return makeBlock(letter, content)
 }

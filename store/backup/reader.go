@@ -48,7 +48,7 @@ type Reader struct {
 func NewReader(src io.Reader) (*Reader, error) {
 	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxChunkBytes))
 	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
+		return nil, fmt.Errorf("store: backup: %w", err)
 	}
 	r := &Reader{src: src, decoder: decoder, sum: sha256.New(), dirs: map[uint64]struct{}{xxhash.Sum64String(""): {}}}
 	if err := r.readHeader(); err != nil {
@@ -72,7 +72,7 @@ func (r *Reader) Nodes() uint64 { return r.nodes }
 func (r *Reader) SHA256() string { return r.end.SHA256 }
 
 func (r *Reader) damaged(format string, args ...any) error {
-	return fmt.Errorf("%w before byte %d: %s", ErrDamaged, r.offset, fmt.Sprintf(format, args...))
+	return fmt.Errorf("store: %w before byte %d: %s", ErrDamaged, r.offset, fmt.Sprintf(format, args...))
 }
 
 // read fills p.
@@ -80,10 +80,10 @@ func (r *Reader) read(p []byte) error {
 	n, err := io.ReadFull(r.src, p)
 	r.offset += uint64(n)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w after %d bytes; it was not written or copied to its end", ErrTruncated, r.offset)
+		return fmt.Errorf("store: %w after %d bytes; it was not written or copied to its end", ErrTruncated, r.offset)
 	}
 	if err != nil {
-		return fmt.Errorf("read backup: %w", err)
+		return fmt.Errorf("store: read backup: %w", err)
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (r *Reader) readHeader() error {
 		return r.damaged("its header cannot be read")
 	}
 	if h.Format != formatPlain && h.Format != formatAuth {
-		return fmt.Errorf("the backup has the format %q, this version knows %q: use the version that wrote it, or a newer one",
+		return fmt.Errorf("store: the backup has the format %q, this version knows %q: use the version that wrote it, or a newer one",
 			h.Format, formatAuth)
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
@@ -224,7 +224,7 @@ func (r *Reader) finish(content []byte, sum string) error {
 	if n, err := r.src.Read(make([]byte, 1)); n > 0 {
 		return r.damaged("something follows its end")
 	} else if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read backup: %w", err)
+		return fmt.Errorf("store: read backup: %w", err)
 	}
 	r.end = end
 	return io.EOF

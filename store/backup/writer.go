@@ -56,7 +56,7 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 func (w *Writer) write(b []byte) error {
 	_, _ = w.sum.Write(b)
 	if _, err := w.dst.Write(b); err != nil {
-		return fmt.Errorf("write backup: %w", err)
+		return fmt.Errorf("store: write backup: %w", err)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func newEncoder() (*zstd.Encoder, error) {
 	e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(chunkBytes), zstd.WithLowerEncoderMem(true))
 	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
+		return nil, fmt.Errorf("store: backup: %w", err)
 	}
 	return e, nil
 }

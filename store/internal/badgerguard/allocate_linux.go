@@ -13,12 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Badger makes its files with holes and writes them through memory that they are mapped to. Where a hole finds no room on
-// the disk, the process gets SIGBUS, which nothing can catch. So a file gets its blocks before it is mapped, and a full disk is an
-// error that Badger returns, or a wait until there is room. Badger has no way to be given another file system, but maps
-// all its files through one function of golang.org/x/sys, which is reached by its linker name.
+// Badger creates sparse files and writes them through memory maps. On a full disk such a write
+// raises SIGBUS and ends the process. This file allocates the blocks first, so that a full disk
+// causes a wait or an error. Badger has no file system interface, but it maps every file through
+// one variable of golang.org/x/sys, where we install a hook.
 
-// mapper has the functions with which x/sys maps files. The struct is the beginning of the one there (TestMappedFilesHaveBlocks).
+// mapper holds the functions that x/sys maps files with. The struct must be a prefix of the one
+// in x/sys; TestMappedFilesHaveBlocks fails otherwise.
 //
 //go:linkname mapper golang.org/x/sys/unix.mapper
 var mapper *struct {
@@ -28,9 +29,7 @@ var mapper *struct {
 	munmap func(addr, length uintptr) error
 }
 
-// installMmapHook makes every file of a database that is mapped from now on have its blocks.
-//
-//nolint:gochecknoglobals // as mapper is
+// installMmapHook makes every shared, writable mapping call allocateForMmap first.
 var installMmapHook = sync.OnceFunc(func() {
 	mmap := mapper.mmap
 	mapper.mmap = func(addr, length uintptr, prot, flags, fd int, offset int64) (uintptr, error) {
@@ -43,19 +42,17 @@ var installMmapHook = sync.OnceFunc(func() {
 	}
 })
 
-// openDirs has the databases that are open, by their directories.
-//
-//nolint:gochecknoglobals // as mapper is
+// openDirs maps the resolved path of each open database to its openDir.
 var openDirs sync.Map
 
-// openDir is where a database is.
+// openDir is the directory of an open database.
 type openDir struct {
 	dir  os.FileInfo
 	room func() // Options.Room
 }
 
-// registerDir makes every file that is mapped in the directory of a database have its blocks, until it is told to forget it.
-func registerDir(dir string, room func()) (forget func(), err error) {
+// registerDir creates dir and enables the hook for its files until unregister is called.
+func registerDir(dir string, room func()) (unregister func(), err error) {
 	installMmapHook()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
@@ -75,11 +72,12 @@ func registerDir(dir string, room func()) (forget func(), err error) {
 	return func() { openDirs.Delete(resolved) }, nil
 }
 
-// allocateForMmap gives a file of a database that is about to be mapped the blocks that will be written.
+// allocateForMmap allocates blocks for a file in a registered directory: all blocks of a table,
+// and the first blocks of a log. It ignores other files.
 func allocateForMmap(fd int, length int64) error {
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
 	if err != nil {
-		return nil // without /proc it is as it was
+		return nil // without /proc the file stays sparse
 	}
 	found, ok := openDirs.Load(filepath.Dir(path))
 	if !ok {
@@ -98,36 +96,38 @@ func allocateForMmap(fd int, length int64) error {
 	return allocate(fd, length, p.room)
 }
 
-// checkMoved returns an error if a file that Badger has just opened by its name is in somebody else's directory.
+// checkMoved returns an error if the directory was moved or replaced since Open. Badger opens
+// files by path, and would write into a directory that is no longer its own.
 func (p openDir) checkMoved(path string) error {
 	now, err := os.Stat(filepath.Dir(path))
 	if err == nil && os.SameFile(now, p.dir) {
 		return nil
 	}
-	if filepath.Ext(path) == ".sst" { // which Badger only creates
+	if filepath.Ext(path) == ".sst" { // Badger has just created it
 		_ = os.Remove(path)
 	}
 	return fmt.Errorf("the database is no longer in %s: %w", filepath.Dir(path), errors.Join(err, unix.ESTALE))
 }
 
 const (
-	// memtableStep is more than a request takes in the log of a memtable, and memtableBlocks more than there ever is in one: it is
-	// full from 8 MB on, and then takes no other request.
+	// memtableStep exceeds the log space of one request. memtableBlocks exceeds the size of any
+	// memtable log, because a memtable accepts no request after it has reached 8 MB.
 	memtableStep   = 2 << 20
 	memtableBlocks = 10 << 20
-	// valueLogBlocks is for the header. Most value logs never have more.
+	// valueLogBlocks covers the header. Most value logs stay empty.
 	valueLogBlocks = 4096
-	// largestKey is more than Badger takes for one.
+	// largestKey exceeds Badger's limit for a key.
 	largestKey = 1 << 16
 )
 
-// A full disk is waited for 10 s. Whoever owns the store ends it sooner.
+// allocate waits up to 10 s for free space. The owner of the store usually stops it sooner.
 const (
 	roomAttempts = 200
 	roomPause    = 50 * time.Millisecond
 )
 
-// allocate gives a file blocks up to a length. Where there is no room it makes some, and tries again for a while.
+// allocate allocates the first length bytes of a file without changing its size. If the disk is
+// full and room is not nil, it calls room and retries.
 func allocate(fd int, length int64, room func()) error {
 	var st unix.Stat_t
 	if err := unix.Fstat(fd, &st); err == nil && st.Blocks*512 >= length {
@@ -139,7 +139,7 @@ func allocate(fd int, length int64, room func()) error {
 		case errors.Is(err, unix.EINTR):
 			continue
 		case !errors.Is(err, unix.ENOSPC):
-			return nil // not all file systems can; an error of the disk is for those who write
+			return nil // success, no support for fallocate, or an error that the write will report
 		case room == nil || attempt == roomAttempts:
 			return err
 		}
@@ -150,8 +150,9 @@ func allocate(fd int, length int64, room func()) error {
 	}
 }
 
-// allocateMemtable makes sure that there are blocks for a request of a size, which is no less than what it takes in a memtable. Badger may begin
-// another memtable for it, and does not survive that there is no room for its log then. So an empty log is laid ready for that.
+// allocateMemtable allocates log space for a request of at most size bytes. Badger may start a
+// new memtable for the request, and panics if it cannot create the log. So an empty spare log
+// with allocated blocks is created when the active memtable is about half full.
 func (d *DB) allocateMemtable(size int) error {
 	d.followMemtables()
 	m := &d.active
@@ -182,7 +183,7 @@ func (d *DB) allocateFile(path string, flag int, length int64) error {
 	return errors.Join(allocate(int(f.Fd()), length, d.room), f.Close())
 }
 
-// allocateValueLog gives the value log that is in use room for a value.
+// allocateValueLog allocates space in the active value log for a value of size bytes.
 func (d *DB) allocateValueLog(size int) error {
 	logs, err := filepath.Glob(filepath.Join(d.dir, "*.vlog"))
 	if err != nil || len(logs) == 0 {

@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMappedFilesHaveBlocks: Badger's files have no holes to fault on. It fails when golang.org/x/sys maps files in another way.
+// Badger's files must not be sparse where they are written. This test fails if golang.org/x/sys
+// changes how it maps files.
 func TestMappedFilesHaveBlocks(t *testing.T) {
 	dir := t.TempDir()
 	f, err := os.Create(filepath.Join(dir, "try"))

@@ -2,9 +2,10 @@
 
 package badgerguard
 
-// Elsewhere than on Linux a disk that is full when Badger writes ends the process with a signal (see mapped_linux.go).
+// Blocks are allocated only on Linux (see allocate_linux.go). On other systems a full disk may
+// end the process with a signal.
 
-func allocateFiles(string, func()) (forget func(), err error) { return func() {}, nil }
+func allocateFiles(string, func()) (unregister func(), err error) { return func() {}, nil }
 
 func (*DB) allocateValueLog(int) error { return nil }
 

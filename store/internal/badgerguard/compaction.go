@@ -10,45 +10,36 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// compactionGuard watches over those of one database. When Badger compacts and
-// cannot create one of the new tables, because an fsync of it fails say, it
-// goes on without: its goroutine reports an error that it took down before there
-// was any (levels.go: subcompact, 4.9.6). The keys of that table are gone, and
-// lookups find older versions of them or nothing.
+// compactionGuard detects a compaction that has lost a table.
 //
-// What gives it away is that the manifest names fewer tables than were begun. They are counted
-// at the end of each compaction. Until then an iterator keeps the
-// old tables from being removed, so that the compaction can be taken back
-// (see takeBack) when the database is opened again. A file without a name would be the other sign, and was the
-// only one at first: on a full disk there is none (storm 3×4, seed 9240), and while a memtable is flushed there is one.
+// If a compaction cannot create one of its output tables, Badger 4.9.6 drops the error and
+// continues without the table (levels.go, subcompact). Reads of its keys then return older
+// versions or nothing. The guard compares the number of tables that the compaction began with the
+// number that it added to the manifest. Until then an iterator pins the input tables, so that the
+// next Open can roll the compaction back.
 //
-// Badger tells of compactions to its log and to nobody else: what it says there
-// before it creates the first table, and when it is done, calls begin and end, in
-// goroutines of the compaction.
-//
-// Found by storm 3×4, seed 9009: a member answered from such a store, and by
-// storm 1×4, seed 9104: a member alone had nothing to mend it with.
+// The logger calls begin and end from the goroutines of the compaction.
 type compactionGuard struct {
 	dir       string
 	failure   *firstError
-	room      func()        // makes room on the disk
+	room      func()        // Options.Room; may be nil
 	open      chan struct{} // closed when the database is open
-	checking  atomic.Bool   // whether a table was lost is being looked at, with mu held
-	tableLost atomic.Bool   // a table was lost
+	checking  atomic.Bool   // end is counting tables, with mu held
+	tableLost atomic.Bool   // never reset
 
 	mu      sync.Mutex
 	changed sync.Cond // owner or closing has changed
-	owner   int       // the compactor that compacts, nobody if none does
+	owner   int       // the compactor that may run, or noCompactor
 	db      *badger.DB
 	closing bool
 	pins    []*badger.Iterator
 
 	manifest       manifestReader
-	live           tables // that there are by the manifest, as far as it was read
-	begun, created int    // tables of this compaction: begun, and named by the manifest
+	live           tables // according to the part of the manifest read so far
+	begun, created int    // tables of this compaction: announced, and in the manifest
 }
 
-// noCompactor is the number of no compactor.
+// noCompactor is the owner while no compaction runs.
 const noCompactor = -1
 
 func newCompactionGuard(dir string, f *firstError, room func()) *compactionGuard {
@@ -57,7 +48,7 @@ func newCompactionGuard(dir string, f *firstError, room func()) *compactionGuard
 	return c
 }
 
-// afterOpen tells which database it is.
+// afterOpen releases the compactions that Badger started while it was opening.
 func (c *compactionGuard) afterOpen(db *badger.DB) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -65,11 +56,11 @@ func (c *compactionGuard) afterOpen(db *badger.DB) {
 	close(c.open)
 }
 
-// beforeClose is called before the database is closed. It reports whether it may be: where a
-// table may be lost nothing is to be changed any more.
+// beforeClose waits for the running compaction and reports whether Badger may be closed. After
+// the loss of a table it may not, because the files must not change any more.
 //
-// What Badger compacts while it closes cannot be taken back if it includes what is
-// flushed only then.
+// No iterator can be created while Badger closes, so beforeClose pins all tables now. A
+// compaction that includes the memtable flushed during the close cannot be rolled back.
 func (c *compactionGuard) beforeClose() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,7 +76,7 @@ func (c *compactionGuard) beforeClose() bool {
 	return true
 }
 
-// afterClose is called when the database is closed.
+// afterClose unpins the tables, unless a rollback needs them.
 func (c *compactionGuard) afterClose() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,7 +85,7 @@ func (c *compactionGuard) afterClose() {
 	}
 }
 
-// unpinTablesLocked lets the old tables go. They and what else the anchors hold are removed now.
+// unpinTablesLocked closes the iterators. Badger then removes the obsolete tables and logs.
 func (c *compactionGuard) unpinTablesLocked() {
 	for _, it := range c.pins {
 		it.Close()
@@ -102,44 +93,44 @@ func (c *compactionGuard) unpinTablesLocked() {
 	c.pins = nil
 }
 
-// openTimeout is for how long a compaction waits for the database to be open. What goes on before
-// cannot be taken back. It is longer than an opening takes, and the end of the wait is for an opening that waits for the
-// compaction in turn: one that fails, or that flushes to a first level that is full.
+// openTimeout limits how long a compaction waits for Open, before which tables cannot be pinned.
+// The limit prevents a deadlock: Open itself waits for compactions when it fails, and when it
+// flushes a memtable to a full level 0.
 const openTimeout = 10 * time.Second
 
 // begin is called before each table of a compaction is created.
-func (c *compactionGuard) begin(by int, keys uint64) {
+func (c *compactionGuard) begin(compactor int, keys uint64) {
 	select {
 	case <-c.open:
 	case <-time.After(openTimeout):
 	}
-	c.enter(by, keys)
+	c.enter(compactor, keys)
 	if c.room != nil {
 		c.room()
 	}
 }
 
-// enter waits for a compaction's turn, which it keeps until its end, and counts the table. Compactions go
-// one at a time, so that each one's tables are known.
-func (c *compactionGuard) enter(by int, keys uint64) {
+// enter waits until the compactor is the owner, and counts its table. Compactions run one at a
+// time, so that each new table in the manifest belongs to a known compaction.
+func (c *compactionGuard) enter(compactor int, keys uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// Once a table may be lost no compaction goes on: it would go by what is left.
-	for c.owner != by && c.owner != noCompactor || c.tableLost.Load() && !c.closing {
+	// After the loss of a table, further compactions would work on incomplete data.
+	for c.owner != compactor && c.owner != noCompactor || c.tableLost.Load() && !c.closing {
 		c.changed.Wait()
 	}
 	if c.owner == noCompactor {
-		c.owner = by
+		c.owner = compactor
 		c.readManifestLocked()
 		c.begun, c.created = 0, 0
 		c.pinTablesLocked()
 	}
-	if keys > 0 { // or no table is made of them
+	if keys > 0 { // Badger does not create an empty table
 		c.begun++
 	}
 }
 
-// pinTablesLocked keeps all tables that there are now.
+// pinTablesLocked prevents Badger from removing the files of the current tables.
 func (c *compactionGuard) pinTablesLocked() {
 	if c.db == nil || c.db.IsClosed() {
 		return
@@ -148,12 +139,12 @@ func (c *compactionGuard) pinTablesLocked() {
 	c.pins = append(c.pins, txn.NewIterator(badger.IteratorOptions{AllVersions: true}))
 }
 
-// end is called when a compaction has ended.
-func (c *compactionGuard) end(by int, done bool) {
+// end is called after a compaction. done is false if Badger has reported it as failed.
+func (c *compactionGuard) end(compactor int, done bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.owner != by {
-		return // it had nothing to create
+	if c.owner != compactor {
+		return // the compaction had no output
 	}
 	c.checking.Store(true)
 	if err := c.checkCountLocked(done); err != nil {
@@ -176,16 +167,16 @@ func (c *compactionGuard) checkCountLocked(done bool) error {
 	}
 	lost := fmt.Sprintf("%d of %d tables", c.begun-c.created, c.begun)
 	if back, err := planRollback(c.dir); err == nil && back != nil {
-		return fmt.Errorf("store: Badger could not create %s, and went on without; the next start takes that compaction back", lost)
+		return fmt.Errorf("store: Badger could not create %s in a compaction; the next start rolls it back", lost)
 	}
-	return fmt.Errorf("store: Badger could not create %s, and went on without: %w", lost, ErrDamaged)
+	return fmt.Errorf("store: Badger could not create %s in a compaction: %w", lost, ErrDamaged)
 }
 
 // err returns an error if a table was lost in any compaction that has ended.
 func (c *compactionGuard) err() error {
 	if c.checking.Load() {
 		c.mu.Lock()
-		c.mu.Unlock() //nolint:staticcheck // waits for the answer
+		c.mu.Unlock() //nolint:staticcheck // waits for end to finish counting
 	}
 	if c.tableLost.Load() {
 		return c.failure.get()
@@ -193,16 +184,17 @@ func (c *compactionGuard) err() error {
 	return nil
 }
 
-// readManifestLocked reads what the manifest says since it was read last, and counts the tables that compactions have made.
-// In a set that names all tables there are (see manifestReader), those of memtables that were flushed meanwhile count as well.
+// readManifestLocked reads the new changes in the manifest and counts the tables created by
+// compactions. If Badger has rewritten the manifest, the origin of a table is unknown, and
+// flushed memtables are counted too.
 func (c *compactionGuard) readManifestLocked() {
-	sets, anew, err := c.manifest.read(c.dir)
+	sets, rewritten, err := c.manifest.read(c.dir)
 	if err != nil {
 		c.failure.set(err)
 		return
 	}
 	for i, set := range sets {
-		all := anew && i == 0
+		all := rewritten && i == 0
 		for _, change := range set.Changes {
 			if (all || isCompaction(set)) && !isDelete(change) && c.live[change.Id] == nil {
 				c.created++

@@ -17,20 +17,20 @@ import (
 	"github.com/dgraph-io/badger/v4/pb"
 )
 
-// noise does not compress, so that so many values fill a table.
+// noise returns incompressible bytes, so that the size of the tables is predictable.
 func noise(random *rand.ChaCha8, size int) string {
 	b := make([]byte, size)
 	_, _ = random.Read(b) // it cannot fail
 	return string(b)
 }
 
-// written is what was written to a store: the key and the hash of the value of each log position from 1 on.
+// written records the key and the hash of the value of each commit.
 type written []struct {
 	key  string
 	hash uint64
 }
 
-// megabytes sets values of 100 KB until so many megabytes are written.
+// megabytes writes n megabytes in values of 100 KB.
 func (w *written) megabytes(t *testing.T, d *testDB, n int) {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{byte(len(*w)), byte(len(*w) >> 8)})
@@ -44,7 +44,7 @@ func (w *written) megabytes(t *testing.T, d *testDB, n int) {
 	}
 }
 
-// compare checks that the store holds what was written.
+// compare checks that the database has the last value of every key.
 func (w *written) compare(t *testing.T, d *testDB) {
 	t.Helper()
 	if d.version != uint64(len(*w)) {
@@ -61,7 +61,18 @@ func (w *written) compare(t *testing.T, d *testDB) {
 	}
 }
 
-// blockCompactions takes the turn of compactions until release is called.
+// waitForCompaction waits until the manifest lists a compaction. Badger starts its compactors after
+// a random delay.
+func waitForCompaction(t *testing.T, d *testDB) {
+	t.Helper()
+	waitFor(t, func() bool {
+		m, err := readManifest(d.dir)
+		must(t, err)
+		return slices.ContainsFunc(m.sets, isCompaction)
+	})
+}
+
+// blockCompactions makes all compactions wait until release is called.
 func blockCompactions(c *compactionGuard) (release func()) {
 	const stranger = 999
 	c.mu.Lock()
@@ -78,8 +89,8 @@ func blockCompactions(c *compactionGuard) (release func()) {
 	}
 }
 
-// loseTable makes Badger lose the first tables of its next compaction: the files are
-// there already.
+// loseTable makes Badger lose the first tables of its next compaction, by creating their files in
+// advance.
 func loseTable(t *testing.T, d *testDB, w *written, tables int) {
 	t.Helper()
 	release := blockCompactions(d.compactions)
@@ -100,8 +111,8 @@ func loseTable(t *testing.T, d *testDB, w *written, tables int) {
 	}
 }
 
-// forceClose ends what a closed store leaves behind that has lost a table. Its
-// directory must not be used any more.
+// forceClose closes the Badger that Close leaves open after the loss of a table. The directory
+// must not be used afterwards.
 func forceClose(t *testing.T, d *testDB) {
 	t.Helper()
 	c := d.compactions
@@ -123,16 +134,16 @@ func forceClose(t *testing.T, d *testDB) {
 	}
 }
 
-// A table that Badger could not create when it compacted is missed, nothing is read
-// of what is left, and the next start takes the compaction back.
-func TestLostTableIsTakenBack(t *testing.T) {
+// A lost table is detected, reads fail, and the next Open rolls the compaction back.
+func TestLostTableIsRolledBack(t *testing.T) {
 	for name, tables := range map[string]int{"one": 1, "all": 200} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			d := mustOpen(t, dir)
 			var w written
 			if tables == 1 {
-				w.megabytes(t, d, 44) // some are compacted before
+				w.megabytes(t, d, 44)
+				waitForCompaction(t, d)
 			}
 			loseTable(t, d, &w, tables)
 			t.Log(d.Err())
@@ -156,8 +167,8 @@ func TestLostTableIsTakenBack(t *testing.T) {
 	}
 }
 
-// A table that is lost while nothing kept the old ones is damage.
-func TestLostTableThatCannotBeTakenBack(t *testing.T) {
+// A lost table is damage if the input tables were not pinned.
+func TestLostTableWithoutRollback(t *testing.T) {
 	dir := t.TempDir()
 	d := mustOpen(t, dir)
 	c := d.compactions
@@ -172,13 +183,13 @@ func TestLostTableThatCannotBeTakenBack(t *testing.T) {
 	forceClose(t, d)
 }
 
-// Nor is it taken back to a table that is damaged.
+// A rollback must not restore a damaged table.
 func TestLostTableAndDamage(t *testing.T) {
 	dir := t.TempDir()
 	d := mustOpen(t, dir)
 	var w written
 	loseTable(t, d, &w, 1)
-	_ = d.Close() // tells of the failure again
+	_ = d.Close() // returns the same failure
 	dir = copied(t, dir)
 	forceClose(t, d)
 	back, err := planRollback(dir)
@@ -194,7 +205,7 @@ func TestLostTableAndDamage(t *testing.T) {
 	}
 }
 
-// A table is missed by the number of tables, also when the manifest is written anew.
+// Counting detects a lost table, even if Badger rewrites the manifest.
 func TestTablesAreCounted(t *testing.T) {
 	flushed := func(numbers ...uint64) *pb.ManifestChangeSet {
 		set := &pb.ManifestChangeSet{}
@@ -210,28 +221,28 @@ func TestTablesAreCounted(t *testing.T) {
 	}
 	type sets = []*pb.ManifestChangeSet
 	for _, c := range []struct {
-		name string
-		anew bool // what there is afterwards is a manifest of its own
-		then sets
-		lost bool
+		name      string
+		rewritten bool // the sets replace the manifest
+		then      sets
+		lost      bool
 	}{
 		{"one of two", false, sets{compacted(11)}, true},
 		{"both", false, sets{compacted(11, 12)}, false},
 		{"one, and a memtable", false, sets{flushed(13), compacted(11), flushed(14)}, true},
-		{"both, named anew", true, sets{flushed(8, 11, 12)}, false},
-		{"one of two, named anew", true, sets{flushed(8, 12)}, true},
-		{"both, after what was named anew", true, sets{flushed(8, 9), compacted(11, 12)}, false},
-		{"one of two, after what was named anew", true, sets{flushed(8, 9), compacted(11)}, true},
+		{"both, rewritten", true, sets{flushed(8, 11, 12)}, false},
+		{"one of two, rewritten", true, sets{flushed(8, 12)}, true},
+		{"both, after a rewrite", true, sets{flushed(8, 9), compacted(11, 12)}, false},
+		{"one of two, after a rewrite", true, sets{flushed(8, 9), compacted(11)}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			writeManifest(t, dir, sets{flushed(8, 9)})
 			watch := newCompactionGuard(dir, newFirstError(), func() {})
 			close(watch.open)
-			for _, keys := range []uint64{5, 0, 7} { // of none no table is made
+			for _, keys := range []uint64{5, 0, 7} { // 0 keys make no table
 				watch.begin(1, keys)
 			}
-			if c.anew {
+			if c.rewritten {
 				other := t.TempDir()
 				writeManifest(t, other, c.then)
 				must(t, os.Rename(manifestPath(other), manifestPath(dir)))
@@ -261,14 +272,14 @@ func appendSets(t *testing.T, dir string, sets []*pb.ManifestChangeSet) {
 	}
 }
 
-// What is compacted while a database is being opened waits until it is open, and the old tables are kept.
+// A compaction that starts during Open waits for it and then pins its inputs.
 func TestCompactionWaitsForOpen(t *testing.T) {
 	dir := t.TempDir()
 	db, err := badger.OpenManaged(BadgerOptions(dir).WithLogger(nil))
 	must(t, err)
 	synctest.Test(t, func(t *testing.T) {
-		roomy := false
-		c := newCompactionGuard(dir, newFirstError(), func() { roomy = true })
+		madeRoom := false
+		c := newCompactionGuard(dir, newFirstError(), func() { madeRoom = true })
 		begun := make(chan struct{})
 		go func() {
 			c.begin(1, 5)
@@ -277,12 +288,12 @@ func TestCompactionWaitsForOpen(t *testing.T) {
 		synctest.Wait()
 		c.afterOpen(db)
 		<-begun
-		if len(c.pins) != 1 || !roomy {
-			t.Errorf("%d anchors, room made: %v", len(c.pins), roomy)
+		if len(c.pins) != 1 || !madeRoom {
+			t.Errorf("%d pins, room made: %v", len(c.pins), madeRoom)
 		}
 		c.unpinTablesLocked()
 
-		// One whose opening waits for it in turn goes on some time.
+		// If Open never finishes, the compaction continues after a timeout.
 		c = newCompactionGuard(dir, newFirstError(), func() {})
 		c.begin(1, 5)
 	})
@@ -291,12 +302,16 @@ func TestCompactionWaitsForOpen(t *testing.T) {
 	}
 }
 
-// While tables come and go none is taken for lost, and none is kept that is not needed.
-func TestNoTableIsTakenForLost(t *testing.T) {
+// Normal compactions raise no false alarm and leave no obsolete files.
+func TestCompactionsLoseNothing(t *testing.T) {
 	dir := t.TempDir()
 	d := mustOpen(t, dir)
 	var w written
-	w.megabytes(t, d, 100)
+	w.megabytes(t, d, 50)
+	if !testing.Short() {
+		w.megabytes(t, d, 50)
+	}
+	waitForCompaction(t, d)
 	nothingElse := func(dir string) bool {
 		m, err := readManifest(dir)
 		must(t, err)
@@ -306,17 +321,6 @@ func TestNoTableIsTakenForLost(t *testing.T) {
 		return maps.Equal(files, filesOf(live))
 	}
 	waitFor(t, func() bool { return nothingElse(d.dir) })
-	m, err := readManifest(d.dir)
-	must(t, err)
-	compacted := 0
-	for _, set := range m.sets {
-		if isCompaction(set) {
-			compacted++
-		}
-	}
-	if compacted == 0 {
-		t.Error("nothing was compacted")
-	}
 	w.megabytes(t, d, 20) // some are compacted while it is closed
 	d.mustClose()
 	if logs, err := filepath.Glob(filepath.Join(dir, "*.mem")); err != nil || len(logs) > 0 {
@@ -330,7 +334,7 @@ func TestNoTableIsTakenForLost(t *testing.T) {
 	w.compare(t, d)
 }
 
-// filesOf returns what listTables returns if the files are those of all tables.
+// filesOf returns the expected result of listTables for the given tables.
 func filesOf(all tables) tableFiles {
 	files := tableFiles{}
 	for number := range all {

@@ -93,11 +93,12 @@ func (d *DB) releaseFiles() error {
 	return d.highWater.close()
 }
 
-// closeTimeout is how long a database that has failed is given to close.
+// closeTimeout limits how long Close waits for Badger after a failure.
 const closeTimeout = 5 * time.Second
 
-// closeBadger closes the database. Badger makes a table of its last memtable, and where it cannot, on a full disk say, it tries
-// for ever. What it cannot write is in its logs, and read from there at the next start.
+// closeBadger closes Badger, which writes its last memtable to a table. If that fails, for
+// example on a full disk, Badger retries forever. It is safe to stop waiting: the next Open
+// replays the log of the memtable.
 func (d *DB) closeBadger() error {
 	done := make(chan error, 1)
 	go func() { done <- d.Badger.Close() }()
@@ -114,15 +115,15 @@ func (d *DB) closeBadger() error {
 	}
 }
 
-// firstError is the first failure of the disk that Badger keeps to itself.
+// firstError holds the first of several errors. It is safe for concurrent use.
 type firstError struct {
 	err  atomic.Pointer[error]
-	done chan struct{} // closed when there is one
+	done chan struct{} // closed when err is set
 }
 
 func newFirstError() *firstError { return &firstError{done: make(chan struct{})} }
 
-// set notes a failure, or none. The first one stays.
+// set stores err unless it is nil or an error is already stored.
 func (f *firstError) set(err error) {
 	if err != nil && f.err.CompareAndSwap(nil, &err) {
 		close(f.done)

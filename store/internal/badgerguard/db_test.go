@@ -87,7 +87,7 @@ func waitFor(t *testing.T, done func() bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("waited for nothing")
+			t.Fatal("the condition did not become true")
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestCloseRecordsLastTable(t *testing.T) {
 	}
 }
 
-// TestDiskTroubleIsNoDamage: a store that may be sound is not to be set aside.
+// A database that may be intact must not be reported as damaged.
 func TestDiskTroubleIsNoDamage(t *testing.T) {
 	for _, err := range []error{syscall.EIO, fmt.Errorf("while sync file: x, error: %v", syscall.EIO), &fs.PathError{Op: "write", Err: syscall.ENOSPC}} { //nolint:errorlint // as Badger does
 		if errors.Is(classifyOpenError("db-1", err), ErrDamaged) {
@@ -125,8 +125,8 @@ func TestDiskTroubleIsNoDamage(t *testing.T) {
 	}
 }
 
-// What Badger keeps for its next tables is found, and given back.
-func TestBuffersAreGivenBack(t *testing.T) {
+// This test fails if Badger's private pool of buffers has changed.
+func TestFreeBuffers(t *testing.T) {
 	t.Parallel()
 	d := mustOpen(t, t.TempDir())
 	defer d.Close()

@@ -72,9 +72,9 @@ func (h *highWater) verify(found progress) error {
 	defer h.mu.Unlock()
 	switch want := h.recorded; {
 	case found.commit < want.commit:
-		return fmt.Errorf("its log ends at commit %d, and had gone to %d: %w", found.commit, want.commit, ErrDamaged)
+		return fmt.Errorf("its log ends at commit %d, but had reached %d: %w", found.commit, want.commit, ErrDamaged)
 	case found.table < want.table:
-		return fmt.Errorf("its MANIFEST ends at table %d, and had gone to %d: %w", found.table, want.table, ErrDamaged)
+		return fmt.Errorf("its MANIFEST ends at table %d, but had reached %d: %w", found.table, want.table, ErrDamaged)
 	}
 	return nil
 }

@@ -15,15 +15,14 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// manifest is the log in which Badger notes what tables there are: 8 bytes of
-// magic, and then sets of changes, each behind its length and its CRC-32C, 4 bytes
-// big-endian each.
+// manifest is Badger's log of created and deleted tables. The file has 8 bytes of magic, followed
+// by change sets. Each set is preceded by its length and its CRC-32C (4 bytes each, big-endian).
 type manifest struct {
 	sets    []*pb.ManifestChangeSet
-	end     int64 // of the last set that can be read
-	corrupt bool  // what follows is wrong, not just cut off, and Badger will refuse it
+	end     int64 // offset after the last valid set
+	corrupt bool  // the next set is invalid, not just truncated; Badger will refuse the file
 
-	missing bool // there is none
+	missing bool // the file does not exist
 }
 
 const (
@@ -33,9 +32,8 @@ const (
 
 func manifestPath(dir string) string { return filepath.Join(dir, "MANIFEST") }
 
-// readManifest reads the manifest of the database in dir; that of none is empty. Badger
-// takes whatever it cannot read at the end of a manifest for a write that a crash cut short, removes the
-// tables that were named there and says nothing: the witness knows how far it went.
+// readManifest reads the manifest in dir. Like Badger, it ignores a truncated set at the end. The
+// high-water mark detects whether that set had been complete.
 func readManifest(dir string) (manifest, error) {
 	b, err := os.ReadFile(manifestPath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +48,7 @@ func readManifest(dir string) (manifest, error) {
 	return parseManifest(b[manifestMagic:], manifestMagic), nil
 }
 
-// parseManifest reads the part b of a manifest that begins with a set, at byte begin of the file.
+// parseManifest decodes the change sets in b, which starts at offset begin of the file.
 func parseManifest(b []byte, begin int64) (m manifest) {
 	m.end = begin
 	for len(b) >= manifestHead {
@@ -70,15 +68,15 @@ func parseManifest(b []byte, begin int64) (m manifest) {
 	return m
 }
 
-// manifestReader reads what has come to a manifest since it was last read.
+// manifestReader follows a manifest that Badger is appending to.
 type manifestReader struct {
-	file os.FileInfo // of what was read
+	file os.FileInfo // identifies the file that end refers to
 	end  int64
 }
 
-// read returns the new sets. If the manifest was written anew, which Badger does after some thousands of
-// changes, they begin with one that names all tables there are.
-func (r *manifestReader) read(dir string) (sets []*pb.ManifestChangeSet, anew bool, err error) {
+// read returns the sets added since the last call. Badger rewrites the manifest after thousands
+// of changes. Then, and on the first call, rewritten is true and the first set lists all tables.
+func (r *manifestReader) read(dir string) (sets []*pb.ManifestChangeSet, rewritten bool, err error) {
 	f, err := os.Open(manifestPath(dir))
 	if err != nil {
 		return nil, false, fmt.Errorf("store: %w", err)
@@ -88,7 +86,7 @@ func (r *manifestReader) read(dir string) (sets []*pb.ManifestChangeSet, anew bo
 	if err != nil {
 		return nil, false, fmt.Errorf("store: %w", err)
 	}
-	if anew = r.file == nil || !os.SameFile(r.file, info) || info.Size() < r.end; anew {
+	if rewritten = r.file == nil || !os.SameFile(r.file, info) || info.Size() < r.end; rewritten {
 		r.file, r.end = info, manifestMagic
 	}
 	b, err := io.ReadAll(io.NewSectionReader(f, r.end, max(info.Size()-r.end, 0)))
@@ -97,10 +95,10 @@ func (r *manifestReader) read(dir string) (sets []*pb.ManifestChangeSet, anew bo
 	}
 	m := parseManifest(b, r.end)
 	r.end = m.end
-	return m.sets, anew, nil
+	return m.sets, rewritten, nil
 }
 
-// tables is what tables there are, by their numbers, each as it was created.
+// tables maps the number of each existing table to the change that created it.
 type tables map[uint64]*pb.ManifestChange
 
 func (t tables) apply(set *pb.ManifestChangeSet) {
@@ -113,9 +111,8 @@ func (t tables) apply(set *pb.ManifestChangeSet) {
 	}
 }
 
-// live returns the tables that there are after all changes, and the highest
-// number of one that the manifest speaks of. Other tables that lie about are
-// what a crash has left of making them.
+// live returns the tables that exist after all changes, and the highest table number in any
+// change. Other table files in the directory are unfinished or obsolete.
 func (m *manifest) live() (live tables, highest uint64) {
 	live = tables{}
 	for _, set := range m.sets {
@@ -127,7 +124,7 @@ func (m *manifest) live() (live tables, highest uint64) {
 	return live, highest
 }
 
-// appendManifest makes a set of changes the last one.
+// appendManifest truncates the manifest at offset end, appends set, and syncs the file.
 func appendManifest(dir string, end int64, set *pb.ManifestChangeSet) (err error) {
 	body, err := proto.Marshal(set)
 	if err != nil {

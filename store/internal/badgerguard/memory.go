@@ -9,11 +9,11 @@ import (
 	"github.com/dgraph-io/ristretto/v2/z"
 )
 
-// largerMemtable reports whether a memtable that a process has left may be larger than
-// the given size: it was killed, and had more memory. Badger reads it into an arena of the size it
-// is opened with, and ends the process if that is too small.
+// largerMemtable reports whether dir has a memtable log of more than size bytes, as left by a
+// killed process that had more memory. Badger replays a log into an arena of the configured size,
+// and exits the process if the log does not fit.
 func largerMemtable(dir string, size int64) bool {
-	logs, _ := filepath.Glob(filepath.Join(dir, "*.mem")) // the pattern is sound
+	logs, _ := filepath.Glob(filepath.Join(dir, "*.mem")) // the only possible error is a bad pattern
 	for _, log := range logs {
 		if info, err := os.Stat(log); err == nil && info.Size() > size {
 			return true
@@ -26,10 +26,10 @@ func largerMemtable(dir string, size int64) bool {
 // process that had more memory. Closing and reopening the database gives the requested size.
 func (d *DB) Oversized() bool { return d.oversized }
 
-// FreeBuffers lets go of the buffers that Badger keeps: 30 of 80 MiB in use, in a member that may
-// have 128. The database must not be closed meanwhile.
+// FreeBuffers releases the buffers that Badger keeps for building tables. In a member limited to
+// 128 MiB they were 30 of the 80 MiB in use.
 func (d *DB) FreeBuffers() {
-	const fresh = 512 // bytes of a buffer that was not kept but made now
+	const fresh = 512 // size of the buffer that an empty pool allocates
 	pool := bufferPool(d.Badger)
 	for kept := pool != nil; kept; {
 		b := pool.Get(fresh, "")
@@ -38,8 +38,8 @@ func (d *DB) FreeBuffers() {
 	}
 }
 
-// bufferPool returns the buffers that Badger has made tables in and keeps for the next ones: up to eight,
-// of some times the size of a memtable each. It has no option for them, and no method. nil if it has none.
+// bufferPool returns Badger's pool of up to eight table buffers, each several times the size of a
+// memtable. Badger has no API for it. The result is nil if the private field has changed.
 func bufferPool(db *badger.DB) *z.AllocatorPool {
 	field := reflect.ValueOf(db).Elem().FieldByName("allocPool")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*z.AllocatorPool]() {

@@ -13,11 +13,10 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// verifyMemtables verifies the logs of memtables, in which Badger takes
-// everything from the first wrong checksum on for a write that a crash cut
-// short. That it may be in the newest log only: before there was another one,
-// all that is in a log was on the disk. Whether something is missing at the
-// end of the newest the witness tells.
+// verifyMemtables verifies all memtable logs except the newest. Badger treats a wrong checksum as
+// a write interrupted by a crash, and drops the rest of the log. That can be true only for the
+// newest log, because a log is synced before the next one is started. The high-water mark
+// protects the newest log.
 func verifyMemtables(dir string) error {
 	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {
@@ -32,11 +31,11 @@ func verifyMemtables(dir string) error {
 	return nil
 }
 
-// logHeader is what a log begins with: the key it is encrypted with, none, and
-// random bytes for that.
+// logHeader is the size of the header of a memtable log or value log: the ID of an encryption key
+// (we use none) and an initialization vector.
 const logHeader = 20
 
-// verifyMemtable verifies a log: entries and then zeros.
+// verifyMemtable verifies that a log consists of valid entries followed by zeros.
 func verifyMemtable(path string) (err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -69,7 +68,8 @@ func verifyMemtable(path string) (err error) {
 	return nil
 }
 
-// logReader reads entries: a header, key, value, and the CRC-32C of those in 4 bytes big-endian.
+// logReader reads log entries. An entry is a header, a key, a value, and their CRC-32C (4 bytes,
+// big-endian).
 type logReader struct {
 	in   *bufio.Reader
 	left int64
@@ -77,7 +77,7 @@ type logReader struct {
 	err  error
 }
 
-// take returns the next n bytes until the next call.
+// take returns the next n bytes. They are valid until the next call.
 func (r *logReader) take(n int64) []byte {
 	if r.err != nil {
 		return nil
@@ -92,12 +92,12 @@ func (r *logReader) take(n int64) []byte {
 	return r.buf
 }
 
-// maxLogHeader bounds two bytes and three varints.
-const maxLogHeader = 22
+// maxEntryHeader is the largest size of an entry's header: two bytes and three varints.
+const maxEntryHeader = 22
 
 // entry reads an entry, and reports whether there may be another one.
 func (r *logReader) entry() bool {
-	head, err := r.in.Peek(int(min(maxLogHeader, r.left)))
+	head, err := r.in.Peek(int(min(maxEntryHeader, r.left)))
 	if err != nil {
 		r.err = err
 	}

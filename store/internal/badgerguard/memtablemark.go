@@ -12,25 +12,24 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// activeMemtable are records that number the memtables of a database, each in the
-// memtable it is of. Badger takes a log that is missing for one that has become a table. Marks tell the difference:
-// whatever memtable is lost, its mark is lost with it, and those of later ones are there. (Of the newest one the witness tells.)
-//
-// A mark is written after the first versions that a memtable gets, and before the ledger that vouches for them. So a
-// memtable without a mark has nothing that is missed.
-//
-// Memtables become tables in their order, and no more than four have not. So the last few marks are enough, and are kept
-// at as many places in turn. Their versions are their numbers.
+// activeMemtable is the writer's knowledge of the memtable that Badger is filling.
 type activeMemtable struct {
-	file     int    // number of the log of the newest memtable
-	marked   bool   // that one has a mark
-	lastMark uint64 // mark
+	file     int    // number of its log file
+	marked   bool   // it has a mark
+	lastMark uint64 // number of the newest mark in the database
 
-	written   int64 // into the newest memtable, counted too high
-	allocated int64 // blocks of its log
-	spare     bool  // the log of the next one is there
+	written   int64 // upper estimate of the bytes in its log
+	allocated int64 // bytes allocated for its log
+	spare     bool  // the log of the next memtable has been created
 }
 
+// Badger assumes that a missing memtable log has become a table. To detect a lost log, every
+// memtable gets a mark: an entry whose version is a sequence number. A lost memtable leaves a gap
+// in the sequence. (The high-water mark detects the loss of the newest one.)
+//
+// A mark is written after the first request into its memtable and before the next Commit, so a
+// memtable without a mark holds no committed entries. Memtables become tables in order, and at
+// most four are waiting, so only the last few marks are needed.
 const (
 	marksKept  = 8   // number of keys that the marks use in rotation
 	markPrefix = 'k' // first byte of those keys; the owner of the DB must not use it
@@ -43,7 +42,7 @@ func memtablePath(dir string, file int) string {
 	return filepath.Join(dir, fmt.Sprintf("%05d.mem", file))
 }
 
-// verifyMarks returns an error if a memtable is missing.
+// verifyMarks finds the last mark, and returns ErrDamaged if an earlier one is missing.
 func (d *DB) verifyMarks() error {
 	txn := d.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
@@ -61,13 +60,13 @@ func (d *DB) verifyMarks() error {
 	}
 	for n := d.active.lastMark; n > 0 && n+marksKept > d.active.lastMark; n-- {
 		if !found[n] {
-			return fmt.Errorf("the log of a memtable is gone, the last but %d: %w", d.active.lastMark-n, ErrDamaged)
+			return fmt.Errorf("the log of a memtable is missing (%d before the newest): %w", d.active.lastMark-n, ErrDamaged)
 		}
 	}
 	return nil
 }
 
-// newestMemtable returns the number of the log of the newest memtable of an open database. An empty log is a spare one.
+// newestMemtable returns the file number of the active memtable of an open database.
 func newestMemtable(dir string) (newest int) {
 	logs, _ := filepath.Glob(filepath.Join(dir, "*.mem"))
 	for _, path := range logs {
@@ -79,20 +78,21 @@ func newestMemtable(dir string) (newest int) {
 	return newest
 }
 
+// inUse reports whether a memtable log exists and is not an empty spare.
 func inUse(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Size() > 0
 }
 
-// followMemtables notices when Badger has begun another memtable.
+// followMemtables updates d.active if Badger has started a new memtable.
 func (d *DB) followMemtables() {
 	for inUse(memtablePath(d.dir, d.active.file+1)) {
 		d.active = activeMemtable{file: d.active.file + 1, lastMark: d.active.lastMark}
 	}
 }
 
-// markMemtable marks the newest memtable if it has no mark. It is called after each request that writes versions, so that no
-// memtable comes and goes in between.
+// markMemtable writes a mark into the active memtable if it has none. It must be called after
+// every request, so that no memtable is skipped.
 func (d *DB) markMemtable() error {
 	d.followMemtables()
 	if d.active.marked {

@@ -30,9 +30,12 @@ const (
 	valueLogSize      = 16 << 20 // at this size Badger starts a new value log
 )
 
-// Small tables, because a compaction holds up to some twenty that it makes in
-// memory, not compressed: with tables of 2 MB (Badger's default) a million keys of 1 KB that
-// compress well took 1,180 MiB when they had just been written, with 512 KB 540, and no longer.
+// BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, but
+// must not enlarge the memtables or change the compression: the guards depend on them.
+//
+// Tables are small because a compaction holds about twenty of them in memory, uncompressed. After
+// a million compressible values of 1 KB the process used 1,180 MiB with Badger's default of 2 MB,
+// and 540 MiB with 512 KB, at the same speed.
 func BadgerOptions(dir string) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithDetectConflicts(false).
@@ -94,8 +97,8 @@ func (d *DB) VerifyComplete(lastCommit uint64) error {
 	return errors.Join(d.highWater.verify(found), d.verifyMarks())
 }
 
-// recoverFiles makes the files of a database fit for Badger, or says why they are not, and
-// returns the highest number of a table in the manifest.
+// recoverFiles repairs the effects of a crash and verifies the files. It returns the highest
+// table number in the manifest.
 func recoverFiles(dir string, log zerolog.Logger) (lastTable uint64, err error) {
 	if err := cleanOrphans(dir); err != nil {
 		return 0, fmt.Errorf("store: open %s: %w", dir, err)
@@ -105,19 +108,21 @@ func recoverFiles(dir string, log zerolog.Logger) (lastTable uint64, err error) 
 		return 0, err
 	}
 	if restored > 0 {
-		log.Warn().Str("dir", dir).Int("tables", restored).Msg("a compaction that may not have been complete was taken back")
+		log.Warn().Str("dir", dir).Int("tables", restored).Msg("rolled back a compaction that may be incomplete")
 	}
 	if lastTable, err = verifyFiles(dir); err != nil {
 		return 0, err
 	}
-	// A crash may have come between a change and its fsync. The witness will be told of all tables that there are now.
+	// The process may have died between a change of the manifest and its fsync. The change must be
+	// durable before the high-water mark records it.
 	if err := durable.Sync(manifestPath(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, err
 	}
 	return lastTable, nil
 }
 
-// verifyFiles verifies what Badger does not, and returns the highest number of a table in the manifest.
+// verifyFiles verifies the tables and memtable logs, and returns the highest table number in the
+// manifest.
 func verifyFiles(dir string) (lastTable uint64, err error) {
 	m, err := readManifest(dir)
 	if err != nil {
@@ -133,8 +138,8 @@ func verifyFiles(dir string) (lastTable uint64, err error) {
 	return highest, verifyMemtables(dir)
 }
 
-// verifyEmpty returns ErrDamaged if a database without a manifest has data: Badger makes
-// the manifest first, and would make another one and remove what that does not name.
+// verifyEmpty returns ErrDamaged if a directory without a manifest holds data. Badger creates the
+// manifest first, so it was lost. Badger would create a new one and delete all tables.
 func verifyEmpty(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "*.vlog"} {
 		if files, _ := filepath.Glob(filepath.Join(dir, pattern)); len(files) > 0 {
@@ -144,12 +149,13 @@ func verifyEmpty(dir string) error {
 	return nil
 }
 
-// classifyOpenError tells damage from a disk that is full, failing or not ours: then the data may be sound.
+// classifyOpenError wraps err in ErrDamaged, unless its cause is the disk, a permission or a
+// resource limit. In those cases the data may be intact.
 func classifyOpenError(dir string, err error) error {
 	for _, e := range []error{
 		syscall.EIO, syscall.ENOSPC, syscall.EROFS, syscall.EACCES, syscall.EPERM, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM,
 	} {
-		// Badger has some errors as text only.
+		// Badger formats most causes into the text instead of wrapping them.
 		if errors.Is(err, e) || strings.Contains(err.Error(), e.Error()) {
 			return fmt.Errorf("store: open %s: %w", dir, err)
 		}

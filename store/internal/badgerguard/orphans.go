@@ -10,8 +10,7 @@ import (
 	"slices"
 )
 
-// cleanOrphans does away with log files that a power cut has left without content and
-// that Badger does not know how to take.
+// cleanOrphans removes or truncates the log files that a crash has left without content.
 func cleanOrphans(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -32,7 +31,7 @@ func cleanOrphans(dir string) error {
 		}
 		switch {
 		case info.Size() == 0:
-			// Caught between its creation and its first byte. Badger takes it for damage.
+			// The file was created but never written. Badger would refuse to open it.
 			if err := os.Remove(path); err != nil {
 				return err
 			}
@@ -40,7 +39,7 @@ func cleanOrphans(dir string) error {
 			valueLogs = append(valueLogs, path)
 		}
 	}
-	// Badger cuts the newest one itself.
+	// Badger truncates the newest value log itself.
 	slices.Sort(valueLogs)
 	for _, path := range valueLogs[:max(len(valueLogs), 1)-1] {
 		if err := truncateEmptyValueLog(path); err != nil {
@@ -50,9 +49,9 @@ func cleanOrphans(dir string) error {
 	return nil
 }
 
-// truncateEmptyValueLog cuts a value log without values to its header. Badger does so when
-// it opens the newest one, and removes it the next time. But it does not sync that:
-// after a power cut the file has its first size again, which is that of a full one, and is kept for ever.
+// truncateEmptyValueLog truncates a value log without values to its header, so that Badger
+// removes it. Badger does this for the newest log but does not sync. After a power cut the file
+// has its full size again and would be kept forever.
 func truncateEmptyValueLog(path string) (err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -62,7 +61,7 @@ func truncateEmptyValueLog(path string) (err error) {
 	in := bufio.NewReaderSize(f, 1<<16)
 	if _, err := in.Discard(logHeader); err != nil {
 		if errors.Is(err, io.EOF) {
-			return nil // shorter: not ours to judge
+			return nil // no complete header: leave the file to Badger
 		}
 		return err
 	}

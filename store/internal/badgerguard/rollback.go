@@ -14,13 +14,12 @@ import (
 	"github.com/dgraph-io/badger/v4/pb"
 )
 
-// rollBackCompactions takes back the last compactions of a database that is not open, if
-// one of them may have lost a table: its old tables are there. They are kept until the new ones were found complete (see
-// compactions); what they hold is all that was to be compacted.
-// Where nothing was lost, taking a compaction back costs its work and nothing
-// else: tables with newer versions of the keys stay above the old ones.
+// rollBackCompactions undoes the latest compactions of a closed database if their input tables
+// still exist, and returns the number of restored tables. The compactionGuard keeps the inputs
+// until it has counted the outputs, so such a compaction may have lost a table.
 //
-// It reports how many tables have come back.
+// Undoing a complete compaction only wastes its work: tables with newer versions stay above the
+// restored tables.
 func rollBackCompactions(dir string) (restored int, err error) {
 	back, err := planRollback(dir)
 	if err != nil || back == nil {
@@ -36,20 +35,20 @@ func rollBackCompactions(dir string) (restored int, err error) {
 		restored++
 	}
 	if err := appendManifest(dir, back.end, back.set); err != nil {
-		return 0, fmt.Errorf("store: take back a compaction: %w", err)
+		return 0, fmt.Errorf("store: roll back a compaction: %w", err)
 	}
 	return restored, nil
 }
 
-// rollback is what is to be added to a manifest, and where, to take changes back.
+// rollback is a change set that undoes compactions, and the manifest offset to write it at.
 type rollback struct {
 	set *pb.ManifestChangeSet
 	end int64
 }
 
-// planRollback returns what takes back the last compactions, nil if none need be
-// or their old tables are gone.
-func planRollback(dir string) (*rollback, error) { //nolint:nilnil // see above
+// planRollback returns the rollback of the latest compactions whose inputs all exist. It returns
+// nil if there is no such compaction.
+func planRollback(dir string) (*rollback, error) {
 	m, err := readManifest(dir)
 	if err != nil || m.corrupt {
 		return nil, err
@@ -76,7 +75,7 @@ func planRollback(dir string) (*rollback, error) { //nolint:nilnil // see above
 	return &rollback{set: set, end: m.end}, nil
 }
 
-// without returns the tables that there would be without the compactions from set i on.
+// without returns the tables that would exist without the compactions in m.sets[i:].
 func (m *manifest) without(i int) tables {
 	t := tables{}
 	for at, set := range m.sets {
@@ -87,7 +86,7 @@ func (m *manifest) without(i int) tables {
 	return t
 }
 
-// isCompaction reports whether a set of changes is a compaction's: a flush removes nothing.
+// isCompaction distinguishes a compaction from a flush, which deletes no table.
 func isCompaction(set *pb.ManifestChangeSet) bool {
 	return slices.ContainsFunc(set.Changes, isDelete)
 }
@@ -110,8 +109,8 @@ func difference(from, to tables) *pb.ManifestChangeSet {
 	return set
 }
 
-// tableFiles tells of the tables whose files are there whether there is something
-// in them: when Badger removes one, it empties it first.
+// tableFiles maps the number of each table file to whether the file has content. Badger truncates
+// a file before it removes it.
 type tableFiles map[uint64]bool
 
 func listTables(dir string) (tableFiles, error) {
@@ -136,13 +135,13 @@ func listTables(dir string) (tableFiles, error) {
 	return files, nil
 }
 
-// tableNumber returns the number of a table by its file's name.
+// tableNumber parses the name of a table file.
 func tableNumber(path string) (number uint64, ok bool) {
 	number, err := strconv.ParseUint(strings.TrimSuffix(filepath.Base(path), ".sst"), 10, 64)
 	return number, err == nil
 }
 
-// haveInputs reports whether all tables that a set of changes removes are there.
+// haveInputs reports whether all tables that set deletes still have their files.
 func (f tableFiles) haveInputs(set *pb.ManifestChangeSet) bool {
 	return !slices.ContainsFunc(set.Changes, func(change *pb.ManifestChange) bool {
 		return isDelete(change) && !f[change.Id]

@@ -11,8 +11,8 @@ import (
 	"github.com/dgraph-io/badger/v4/pb"
 )
 
-// What is taken back are the last compactions, as far as the old tables are there.
-func TestPlanTakeBack(t *testing.T) {
+// The latest compactions are rolled back as far as their input tables exist.
+func TestPlanRollback(t *testing.T) {
 	flush := func(number uint64) *pb.ManifestChangeSet {
 		return &pb.ManifestChangeSet{Changes: []*pb.ManifestChange{{Id: number}}}
 	}
@@ -36,7 +36,7 @@ func TestPlanTakeBack(t *testing.T) {
 		want  string // the level of each table afterwards, or nothing
 	}{
 		{"all is well", numbers{5, 7, 8}, ""},
-		{"nobody has looked whether all is well", numbers{1, 2, 3, 5, 6, 7, 8}, "1:0 2:0 6:0 8:0"},
+		{"crash before the count", numbers{1, 2, 3, 5, 6, 7, 8}, "1:0 2:0 6:0 8:0"},
 		{"one was lost, and nothing was kept", numbers{4, 5, 7, 8}, ""},
 		{"the last compaction", numbers{3, 4, 5, 6, 7, 8}, "3:6 5:6 6:0 8:0"},
 		{"both", numbers{1, 2, 3, 4, 5, 6, 7, 8}, "1:0 2:0 6:0 8:0"},
@@ -53,7 +53,7 @@ func TestPlanTakeBack(t *testing.T) {
 			must(t, err)
 			if back == nil {
 				if c.want != "" {
-					t.Error("nothing is taken back")
+					t.Error("nothing is rolled back")
 				}
 				return
 			}

@@ -89,11 +89,10 @@ func (d *DB) scrubLocked() error {
 	return nil
 }
 
-// VerifyChecksums reads every block of every table. Badger takes a block with
-// a wrong checksum for one without keys when it is asked for one of them.
+// VerifyChecksums makes Badger verify every block of every table. Any error is ErrDamaged.
 func (d *DB) VerifyChecksums() (err error) {
 	defer func() {
-		if p := recover(); p != nil { // on some damage
+		if p := recover(); p != nil { // Badger panics on some kinds of damage
 			err = fmt.Errorf("store: %s: %v: %w", d.dir, p, ErrDamaged)
 		}
 	}()

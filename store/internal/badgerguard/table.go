@@ -21,15 +21,11 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// verifyTables reads the tables of a database and verifies all that is in them,
-// before Badger does. Badger panics on a table that is cut off or has a damaged
-// index, in a goroutine of its own, which nobody can recover from. And a block
-// with a wrong checksum it takes for the end of the table, without a word: a
-// reader is told that the keys are not there, and a compaction, which may begin
-// as soon as the database is open, writes what is left to a sound table and
-// removes the damaged one.
+// verifyTables verifies the given tables in parallel. It must run before Badger opens them.
 //
-// 1 GB in the page cache takes 0.7 to 1.2 s on two cores that others use, too.
+// If a table is truncated or its index is damaged, Badger panics in its own goroutine, where we
+// cannot recover. A block with a wrong checksum is silently treated as the end of the table:
+// reads miss its keys, and a compaction makes the loss permanent.
 func verifyTables(dir string, all tables) error {
 	next := make(chan string)
 	errs := make([]error, min(runtime.GOMAXPROCS(0), len(all)))
@@ -55,8 +51,8 @@ func tablePath(dir string, number uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%06d.sst", number))
 }
 
-// verifyTable verifies a table. It begins with blocks, one after the other, and ends with the index that tells where
-// they are, its length, its checksum and the length of that, lengths in 4 bytes big-endian.
+// verifyTable verifies one table. The file holds the blocks, the index of the blocks, the length
+// of the index, its checksum, and the length of the checksum. Lengths are 4 bytes, big-endian.
 func verifyTable(path string) (err error) {
 	defer func() {
 		if err != nil {
@@ -87,7 +83,7 @@ func verifyTable(path string) (err error) {
 	return verifyBlocks(io.NewSectionReader(f, 0, tail.end), fb.GetRootAsTableIndex(index, 0))
 }
 
-// verifyBlocks verifies the blocks of a table, which fill what is in front of the index.
+// verifyBlocks verifies that the blocks are intact and cover r without gaps.
 func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 	in := bufio.NewReaderSize(r, 1<<18)
 	var at uint64
@@ -95,7 +91,7 @@ func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 	var o fb.BlockOffset
 	for i := range index.OffsetsLength() {
 		if !index.Offsets(&o, i) || uint64(o.Offset()) != at || at+uint64(o.Len()) > uint64(r.Size()) {
-			return fmt.Errorf("block %d is not where it belongs: %w", i, ErrDamaged)
+			return fmt.Errorf("block %d has a wrong offset or length: %w", i, ErrDamaged)
 		}
 		raw = slices.Grow(raw[:0], int(o.Len()))[:o.Len()]
 		if _, err := io.ReadFull(in, raw); err != nil {
@@ -113,8 +109,8 @@ func verifyBlocks(r *io.SectionReader, index *fb.TableIndex) error {
 	return nil
 }
 
-// validBlock reports whether a block is what was written: it ends with its
-// checksum and the length of that.
+// validBlock verifies a decompressed block, which ends with its checksum and the length of the
+// checksum.
 func validBlock(b []byte) bool {
 	if len(b) < 4 {
 		return false
@@ -135,7 +131,7 @@ type tableTail struct {
 	err error
 }
 
-// part returns the bytes in front of a length, and goes on in front of them.
+// part reads a length and the bytes that precede it, and moves backwards over both.
 func (t *tableTail) part() []byte {
 	var n [4]byte
 	t.read(n[:])
@@ -155,8 +151,8 @@ func (t *tableTail) read(b []byte) {
 	_, t.err = t.f.ReadAt(b, t.end)
 }
 
-// parseChecksum reads Badger's Checksum message: field 1 the algorithm, field
-// 2 the sum. What it cannot read is the checksum of nothing.
+// parseChecksum decodes Badger's Checksum message: field 1 is the algorithm, field 2 the sum. For
+// malformed input it returns a checksum that matches no data.
 func parseChecksum(b []byte) *pb.Checksum {
 	sum := &pb.Checksum{}
 	in := wire.NewReader(string(b))

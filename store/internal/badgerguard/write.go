@@ -24,8 +24,9 @@ func (e *Entry) addTo(batch *badger.WriteBatch) error {
 	return batch.SetEntryAt(badger.NewEntry([]byte(e.Key), e.Value).WithMeta(e.Meta), e.Version)
 }
 
-// Writer writes entries in requests of a size that Badger takes as one, each when the one before is on the disk: what a
-// memtable needs is seen to in between.
+// Writer writes entries in requests that are small enough for Badger not to split them. It sends
+// one request at a time, allocates disk space before each, and marks a new memtable after each.
+// The entries are not atomic: any subset may survive a crash.
 type Writer struct {
 	d     *DB
 	batch *badger.WriteBatch
@@ -36,14 +37,15 @@ type Writer struct {
 // NewWriter returns an empty Writer. The caller should defer Cancel.
 func (d *DB) NewWriter() *Writer { return &Writer{d: d} }
 
-// Badger takes 15 % of a memtable (1.2 MB) and 13,107 entries, of a smaller one in proportion.
+// Limits of a request for a memtable of maxMemtableSize. Badger's own limits are 15 % of the
+// memtable (1.2 MB) and 13,107 entries.
 const (
 	requestBytes   = 1 << 20
 	requestEntries = 10_000
 	entryOverhead  = 128
 )
 
-// scaled returns what is n for a memtable of the usual size.
+// scaled converts a limit for maxMemtableSize to the memtable size of this database.
 func (d *DB) scaled(n int) int { return int(int64(n) * d.memtableSize / maxMemtableSize) }
 
 // Add queues an entry. If the current request is full, Add writes it first. The caller must not

@@ -42,8 +42,8 @@ func TestMemtableGone(t *testing.T) {
 	w.compare(t, d)
 }
 
-// TestMarksGoOn: marks are numbered through restarts and more memtables than there are places for them.
-func TestMarksGoOn(t *testing.T) {
+// The numbering of marks continues across restarts and after their keys are reused.
+func TestMarksContinue(t *testing.T) {
 	dir := t.TempDir()
 	for n := range uint64(marksKept + 3) {
 		d := mustOpen(t, dir)
@@ -52,5 +52,17 @@ func TestMarksGoOn(t *testing.T) {
 		}
 		d.set("/k", "v")
 		d.mustClose()
+	}
+}
+
+// A wrong checksum in a log other than the newest cannot come from an interrupted write.
+func TestMemtableCorrupt(t *testing.T) {
+	dir, _ := unflushed(t)
+	b, err := os.ReadFile(memtablePath(dir, 1))
+	must(t, err)
+	b[1<<20] ^= 1
+	must(t, os.WriteFile(memtablePath(dir, 1), b, 0o600))
+	if _, err := open(t, dir); !errors.Is(err, ErrDamaged) {
+		t.Error("opened with", err)
 	}
 }
