@@ -164,9 +164,9 @@ linters:
       # A reason beside the code may repeat what is excluded here.
       - {linters: [nolintlint], text: unused for linter "gosec"}
       # Member and cluster ids are SHA-1 because etcd's are. They prove nothing.
-      - {linters: [gosec], path: ^cluster/ids\.go, text: "G(401|505)"}
+      - {linters: [gosec], path: ^cluster/internal/membership/member\.go, text: "G(401|505)"}
       # Nonces that tell repeats apart, and the order in which members are tried, are no secrets.
-      - {linters: [gosec], path: ^(cluster/(authchange|membership|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
+      - {linters: [gosec], path: ^(cluster/(internal/membership/(auth|manager)|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
       # Strings over bytes that do not change while they are in use, which saves a copy on every read.
       - {linters: [gosec], path: ^store/(pack|recent)\.go, text: G103}
       # What is unpacked here is embedded in the program.

@@ -11,9 +11,12 @@ import (
 	"github.com/lni/dragonboat/v4"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	sm "github.com/lni/dragonboat/v4/statemachine"
+	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -29,7 +32,8 @@ type aside struct {
 func openAside(c *Config, id *datadir.Identity) (*aside, error) {
 	copied := *id // Started is not to be changed by this
 	a := &aside{Node: newNode(*c)}
-	a.id, a.meta = &copied, newMeta(&copied)
+	a.id, a.meta = &copied, membership.NewState(&copied, zerolog.Nop())
+	a.metaGroup = replica.New(raftlog.MetaShard, c.replicaConfig(id.MemberID, a.life))
 	a.transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Addresses: func(uint64) []string { return nil }, Logger: a.log,
 	})
@@ -62,13 +66,13 @@ func (a *aside) start() error {
 
 // countingMeta is the meta group's state machine, and tells how far it is.
 type countingMeta struct {
-	*meta
+	*membership.State
 	applied *atomic.Uint64
 }
 
 // Update implements sm.IStateMachine.
 func (m *countingMeta) Update(e sm.Entry) (sm.Result, error) {
-	r, err := m.meta.Update(e)
+	r, err := m.State.Update(e)
 	m.applied.Store(e.Index)
 	return r, err
 }
@@ -101,7 +105,7 @@ func (a *aside) await(ctx context.Context, shard uint64, applied func() uint64) 
 	}
 	last, err := lastCommand(log)
 	if err != nil {
-		return fmt.Errorf("group %s: read the raft log: %w", groupNames([]uint64{shard})[0], err)
+		return fmt.Errorf("group %s: read the raft log: %w", raftlog.GroupName(shard), err)
 	}
 	ticker := time.NewTicker(asidePause)
 	defer ticker.Stop()

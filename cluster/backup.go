@@ -19,7 +19,7 @@ const backupTries = 5
 // answered to anybody before the call. The caller writes and closes it, and
 // does not close the node before.
 func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
-	users, err := n.readAuth(ctx)
+	users, err := n.authLease.Renew(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}

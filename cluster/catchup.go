@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
@@ -28,9 +29,9 @@ func (n *Node) catchUp(ctx context.Context) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, ErrStopped):
-			return n.awaitRemoval(ctx)
-		case isAny(err, ErrExpelled, errOtherInstance, errRolledBack):
+		case errors.Is(err, ErrStopped): // a group has removed this member
+			return n.members.AwaitRemoval(ctx)
+		case isAny(err, ErrExpelled, membership.ErrOtherInstance, membership.ErrRolledBack):
 			return err
 		}
 		// Package healthlog reports the missing members.
@@ -40,22 +41,6 @@ func (n *Node) catchUp(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
-}
-
-// awaitRemoval handles a replica that stops during catchUp, which means that its group has removed
-// this member. It asks the other members until one confirms that the removal is complete. That may
-// take an election.
-func (n *Node) awaitRemoval(ctx context.Context) error {
-	for !n.probe(ctx) {
-		select {
-		case <-time.After(reconcileRetry):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-n.life.Stopped():
-			return ErrStopped
-		}
-	}
-	return n.expelledError()
 }
 
 func (n *Node) catchUpOnce(ctx context.Context) error {
@@ -70,17 +55,10 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if err := n.seedAuth(ctx); err != nil {
 		return err
 	}
-	_, err := n.proposeMeta(ctx, &metaCommand{
-		Op: opPublish, ID: n.id.MemberID, Name: n.cfg.Name, ClientURLs: slices.Sorted(slices.Values(n.cfg.AdvertiseClientURLs)),
-		Instance: n.id.Instance, Boots: n.id.Boots, Nonce: n.processNonce,
-	})
-	switch {
-	case isAny(err, ErrMemberRemoved, ErrNoMember):
-		return n.expelledError()
-	case err != nil:
-		return fmt.Errorf("cluster: publish this member: %w", err)
+	if err := n.members.Publish(ctx, n.cfg.Name, n.cfg.AdvertiseClientURLs, n.processNonce); err != nil {
+		return err
 	}
-	if n.published.Swap(true) {
+	if n.id.Published {
 		return nil
 	}
 	n.id.Published = true
@@ -96,17 +74,13 @@ func (n *Node) untilRefused(ctx context.Context) (context.Context, context.Cance
 		defer close(watching)
 		select {
 		case <-n.life.Removed():
-			cancel(n.expelledError())
+			cancel(n.members.RemovedError())
 		case err := <-n.life.Failed():
 			cancel(err)
 		case <-ctx.Done():
 		}
 	}()
 	return ctx, func() { cancel(nil); <-watching }
-}
-
-func (n *Node) expelledError() error {
-	return fmt.Errorf("%w: %x", ErrExpelled, n.id.MemberID)
 }
 
 func isAny(err error, targets ...error) bool {

@@ -30,7 +30,7 @@ func (n *Node) close() error {
 	}
 	n.leavePanics()
 	if n.life.Reached(lifecycle.Serving) {
-		leadership.HandOver(n.raftGroups(), n.others(), n.transport)
+		leadership.HandOver(n.raftGroups(), n.peers.OtherIDs(), n.transport)
 	}
 	n.stopServing()
 	var errs []error

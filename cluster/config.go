@@ -8,6 +8,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -18,10 +21,7 @@ const (
 )
 
 // Peer is a member as --initial-cluster names it.
-type Peer struct {
-	Name string
-	URLs []string // peer URLs
-}
+type Peer = bootstrap.Peer
 
 // JoinMode says what a member does that starts without data.
 type JoinMode string
@@ -46,7 +46,7 @@ type Config struct {
 	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
 
-	mistaken bool // an earlier attempt of Open tried to found a cluster that exists already
+	clusterExists bool // set by Open when the cluster has refused this member as a founder
 
 	// StrictReconfig refuses membership changes after which the started
 	// members would not be a quorum.
@@ -135,4 +135,9 @@ func (c *Config) reportWaiting(what string) {
 	if c.Waiting != nil {
 		c.Waiting(what)
 	}
+}
+
+// replicaConfig returns the settings that all replicas of a member share.
+func (c *Config) replicaConfig(self uint64, life *lifecycle.State) replica.Config {
+	return replica.Config{Self: self, Timeout: c.requestTimeout(), Tick: newTiming(c).tick, Stopped: life.Stopped()}
 }

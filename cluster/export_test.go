@@ -16,13 +16,10 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 }
 
 // SkippedMeta returns how many entries of the meta group could not be read.
-func (n *Node) SkippedMeta() uint64 { return n.meta.unread.Count() }
+func (n *Node) SkippedMeta() uint64 { return n.meta.Skipped.Count() }
 
 // FreezeMeta keeps this member from applying the meta group's log until thaw is called.
-func (n *Node) FreezeMeta() (thaw func()) {
-	n.meta.mu.Lock()
-	return n.meta.mu.Unlock
-}
+func (n *Node) FreezeMeta() (thaw func()) { return n.meta.Freeze() }
 
 // RootReadWait is how long a plain read of the root waits for the other groups.
 const RootReadWait = rootReadWait

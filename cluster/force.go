@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
@@ -95,13 +96,13 @@ func (n *Node) replay(ctx context.Context) (next *datadir.Identity, err error) {
 	if err := a.applyCommitted(ctx); err != nil {
 		return nil, err
 	}
-	return alone(n.id, &a.meta.table)
+	return alone(n.id, a.meta.Table())
 }
 
 // alone returns the identity of a member that is its cluster's only one.
-func alone(id *datadir.Identity, t *table) (*datadir.Identity, error) {
+func alone(id *datadir.Identity, t membership.Table) (*datadir.Identity, error) {
 	self, known := t.Members[id.MemberID]
-	if !known || !self.started() {
+	if !known || !self.Started() {
 		return nil, errors.New("this member had not caught up with its cluster and does not have its data; choose another survivor")
 	}
 	if self.Leaving {

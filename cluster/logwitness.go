@@ -242,7 +242,7 @@ func (n *Node) checkLogs(log *witnessedLog) error {
 	for _, g := range n.raftGroups() {
 		err := log.check(g.Shard, n.id.MemberID, n.nh.HasNodeInfo)
 		if err != nil {
-			return n.logDamaged(fmt.Sprintf("the raft log of group %s", groupNames([]uint64{g.Shard})[0]), err)
+			return n.logDamaged(fmt.Sprintf("the raft log of group %s", raftlog.GroupName(g.Shard)), err)
 		}
 	}
 	return nil

@@ -1,57 +1,67 @@
 package cluster
 
-import "github.com/witan-kv/witan/cluster/peer"
+import (
+	"context"
+	"slices"
 
-// Members lists the members by ascending id.
-func (n *Node) Members() []Member { return n.meta.members() }
+	"github.com/witan-kv/witan/cluster/internal/membership"
+)
+
+// Member is one server of the cluster, as /v2/members shows it.
+type Member = membership.Member
+
+// Errors of membership changes, other than ErrTimeout and ErrStopped. Compare with errors.Is.
+var (
+	// ErrPeerURLExists means that another member has one of the peer URLs.
+	ErrPeerURLExists = membership.ErrPeerURLExists
+	// ErrIDExists means that a current or former member has the id.
+	ErrIDExists = membership.ErrIDExists
+	// ErrNoMember means that no member has ever had the id.
+	ErrNoMember = membership.ErrNoMember
+	// ErrMemberRemoved means that the member was removed. Its id is never used again.
+	ErrMemberRemoved = membership.ErrMemberRemoved
+	// ErrChangePending means that another membership change is still in progress.
+	ErrChangePending = membership.ErrChangePending
+)
+
+// ErrExpelled is returned by Open for a member that was removed from its cluster.
+var ErrExpelled = membership.ErrExpelled
+
+// UnsafeChangeError refuses a membership change that would cost the cluster its quorum.
+type UnsafeChangeError = membership.UnsafeChangeError
+
+// UnfinishedError means that a membership change is committed, but some groups had not applied it
+// when the request timed out. The change continues in the background.
+type UnfinishedError = membership.UnfinishedError
+
+// MemberID computes the id of a founder from its peer URLs and the cluster token, as etcd does
+// (contract §4.1).
+func MemberID(peerURLs []string, token string) uint64 {
+	return membership.MemberID(slices.Sorted(slices.Values(peerURLs)), token)
+}
+
+// Members lists the members by ascending id, from the local table.
+func (n *Node) Members() []Member { return n.meta.Members() }
 
 // Leader returns the member that leads the first key group, which is the whole
 // key space unless there are several.
 func (n *Node) Leader() (Member, bool) {
 	leader, _, _ := n.keys.Groups[0].Leader()
-	return n.meta.member(leader)
+	r, ok := n.meta.Record(leader)
+	return r.Member, ok
 }
 
-// peerURLs is where the transport finds a member. A member that has just
-// joined may not have it in its table yet.
-func (n *Node) peerURLs(member uint64) []string {
-	if n.meta.removed(member) {
-		return nil
-	}
-	if m, ok := n.meta.member(member); ok {
-		return n.contacts.complete(member, m.PeerURLs)
-	}
-	for _, c := range n.id.Contacts {
-		if c.ID == member {
-			return n.contacts.complete(member, c.PeerURLs)
-		}
-	}
-	return n.contacts.complete(member, nil)
+// AddMember adds a member that will serve peers at urls, and returns when every group is ready for
+// it. The member counts for quorums only after it has started and caught up.
+func (n *Node) AddMember(ctx context.Context, urls PeerURLs) (Member, error) {
+	return n.members.Add(ctx, urls)
 }
 
-func (n *Node) peerMembers() []peer.Member {
-	var out []peer.Member
-	for _, m := range n.meta.members() {
-		out = append(out, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
-	}
-	return out
-}
+// RemoveMember removes a member permanently, and returns when no group has a replica on it. The
+// member then stops by itself.
+func (n *Node) RemoveMember(ctx context.Context, id uint64) error { return n.members.Remove(ctx, id) }
 
-// others lists the ids of the other members.
-func (n *Node) others() []uint64 {
-	var ids []uint64
-	for _, m := range n.meta.members() {
-		if m.ID != n.id.MemberID {
-			ids = append(ids, m.ID)
-		}
-	}
-	return ids
-}
-
-// Member is one server of the cluster, as /v2/members shows it.
-type Member struct {
-	ID         uint64   `json:"id,string"`
-	Name       string   `json:"name,omitempty"`       // empty until the member has started
-	PeerURLs   []string `json:"peerURLs"`             // sorted
-	ClientURLs []string `json:"clientURLs,omitempty"` // sorted; empty until the member has started
+// UpdateMember replaces the peer URLs of a member, which may then be restarted at the new ones.
+func (n *Node) UpdateMember(ctx context.Context, id uint64, urls PeerURLs) error {
+	return n.members.Update(ctx, id, urls)
 }

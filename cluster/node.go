@@ -4,15 +4,17 @@ import (
 	"context"
 	"math/rand/v2"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -43,17 +45,16 @@ type Node struct {
 	latency   metrics.Latencies
 
 	// Members and users.
-	meta         *meta
-	published    atomic.Bool // the cluster has recorded this member's data directory
-	contacts     contacts
-	strangers    chan refusal // refusals by members of other clusters, for runStrangers
-	authLeaseEnd atomic.Int64 // in nanoseconds since started
-	authChanging sync.Mutex   // serializes this member's changes of users and roles
+	meta      *membership.State
+	peers     *membership.Directory
+	members   *membership.Manager
+	authLease *authlease.Lease
 
 	// The peer port.
 	transport   *peer.Transport
 	server      *peer.Server
 	failedDials healthlog.FailedDials
+	refusals    *bootstrap.RefusalHandler
 
 	stop      context.CancelFunc // ends the background goroutines
 	wg        sync.WaitGroup     // counts them
@@ -70,7 +71,6 @@ func newNode(cfg Config) *Node {
 		processNonce: rand.Uint64(),
 		keys:         new(keyspace.Keyspace),
 		latency:      metrics.NewLatencies(),
-		strangers:    make(chan refusal, 1),
 		failedDials:  healthlog.NewFailedDials(),
 		stop:         func() {},
 	}
@@ -89,3 +89,7 @@ func (n *Node) ClusterID() uint64 { return n.id.ClusterID }
 func (n *Node) raftGroups() []*replica.Replica {
 	return append([]*replica.Replica{n.metaGroup}, n.keys.Replicas()...)
 }
+
+// Removed is closed when the member learns that it was removed from the cluster. The caller should
+// close the node and exit.
+func (n *Node) Removed() <-chan struct{} { return n.life.Removed() }

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/authlease"
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -25,11 +28,11 @@ import (
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	for {
 		n, err := open(ctx, cfg)
-		again, discardErr := mistakenFounder(&cfg, err)
+		again, discardErr := discardRefusedFounder(&cfg, err)
 		if !again || discardErr != nil {
 			return n, errors.Join(err, discardErr)
 		}
-		cfg.mistaken = true
+		cfg.clusterExists = true
 	}
 }
 
@@ -50,6 +53,7 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 	if err := n.claimDataDir(ctx); err != nil {
 		return nil, err
 	}
+	n.setUpMembership()
 	if err := n.openPeerPort(); err != nil {
 		return nil, err
 	}
@@ -96,16 +100,14 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := n.refuseCopy(ctx); err != nil {
-		return err
+	switch {
+	case n.id == nil:
+		n.id, err = createIdentity(ctx, &n.cfg)
+	case !n.cfg.ForceNewCluster: // a new cluster may be forced from a copy
+		err = n.cfg.bootstrap().CheckNotRunning(ctx, n.id)
 	}
-	if n.id == nil {
-		if err := datadir.CheckNoData(dir); err != nil {
-			return err
-		}
-		if err := n.enter(ctx); err != nil {
-			return err
-		}
+	if err != nil {
+		return err
 	}
 	n.id.Boots++
 	n.id.PeerURLs = n.cfg.AdvertisePeerURLs
@@ -115,12 +117,24 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	if n.cfg.Groups != n.id.Groups {
 		n.log.Warn().Int("asked", n.cfg.Groups).Int("groups", n.id.Groups).Msg("the number of groups is fixed when a cluster is made")
 	}
-	n.published.Store(n.id.Published)
-	n.meta = newMeta(n.id)
-	n.meta.unread.Log = n.log
 	n.log.Info().Str("cluster", peer.Target(n.id.ClusterID)).Str("member", peer.Target(n.id.MemberID)).
 		Str("name", n.cfg.Name).Int("groups", n.id.Groups).Bool("restart", n.id.Started).Msg("starting member")
 	return nil
+}
+
+// setUpMembership creates the table of members, the transport, and the parts that depend on them. It
+// starts nothing.
+func (n *Node) setUpMembership() {
+	n.metaGroup = replica.New(raftlog.MetaShard, n.cfg.replicaConfig(n.id.MemberID, n.life))
+	n.meta = membership.NewState(n.id, n.log)
+	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
+	n.refusals = bootstrap.NewRefusalHandler(n.cfg.bootstrap(), n.id, n.peers, n.life)
+	n.transport = n.newTransport()
+	n.members = &membership.Manager{
+		Identity: n.id, State: n.meta, Directory: n.peers, MetaGroup: n.metaGroup,
+		Transport: n.transport, Dialer: n.cfg.dialer(), Strict: n.cfg.StrictReconfig, Life: n.life, Log: n.log,
+	}
+	n.authLease = authlease.New(n.members)
 }
 
 // openStores opens the store of every key group and sets up n.keys.
@@ -130,8 +144,6 @@ func (n *Node) openStores(ctx context.Context) error {
 	if err := n.space.Check(); err != nil {
 		return err
 	}
-	shared := replica.Config{Self: n.id.MemberID, Timeout: n.cfg.requestTimeout(), Tick: newTiming(&n.cfg).tick, Stopped: n.life.Stopped()}
-	n.metaGroup = replica.New(raftlog.MetaShard, shared)
 	_, size, err := datadir.FreeSpace(n.cfg.DataDir)
 	if err != nil {
 		return err
@@ -145,7 +157,7 @@ func (n *Node) openStores(ctx context.Context) error {
 			return fmt.Errorf("cluster: group %d: %w", i, err)
 		}
 		n.keys.AddGroup(keyspace.GroupConfig{
-			Replica:   replica.New(raftlog.KeyShard(i), shared),
+			Replica:   replica.New(raftlog.KeyShard(i), n.metaGroup.Config),
 			Store:     st,
 			BootCount: n.id.Boots,
 			Lineage:   n.id.Seed,
@@ -166,28 +178,25 @@ func (n *Node) startBackground() {
 	n.stop = stop
 	n.wg.Go(func() { n.keys.Run(ctx, n.cfg.Now) })
 	for _, g := range n.raftGroups() {
-		n.wg.Go(func() { n.runReconcile(ctx, g) })
+		reconciler := membership.Reconciler{Manager: n.members, Group: g, ElectionTimeout: n.cfg.ElectionTimeout}
+		n.wg.Go(func() { reconciler.Run(ctx) })
 		n.wg.Go(func() { leadership.CampaignIfAlone(ctx, g, n.transport) })
 	}
-	n.wg.Go(func() { n.runPeers(ctx) })
-	n.wg.Go(func() { n.runStrangers(ctx) })
+	n.wg.Go(func() { n.members.WatchRemovals(ctx) })
+	n.wg.Go(func() { n.refusals.Run(ctx) })
 	monitor := healthlog.Monitor{
 		Replicas: n.raftGroups(), Transport: n.transport, FailedDials: n.failedDials,
 		Life: n.life, Started: n.started, ElectionTimeout: n.cfg.ElectionTimeout,
-		Waiting: n.cfg.reportWaiting, Log: n.log, Others: n.otherMembers, NameOf: n.nameOf,
-		PeerURLs: func(id uint64) ([]string, bool) {
-			m, known := n.meta.member(id)
-			return m.PeerURLs, known
-		},
+		Waiting: n.cfg.reportWaiting, Log: n.log, Members: n.meta, Directory: n.peers,
 	}
 	n.wg.Go(func() { monitor.Run(ctx) })
-	n.wg.Go(func() { n.runMemberLog(ctx) })
+	n.wg.Go(func() { membership.LogChanges(ctx, n.meta, n.life, n.log) })
 	balancer := leadership.Balancer{
-		Groups: n.keys.Replicas(), Placement: n.meta.replicas, NameOf: n.nameOf,
+		Groups: n.keys.Replicas(), Members: n.meta, Directory: n.peers,
 		Transport: n.transport, ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })
-	n.wg.Go(func() { n.runAuth(ctx) })
+	n.wg.Go(func() { n.authLease.Run(ctx, n.keys.EndDeniedWatches) })
 	n.wg.Go(func() {
 		if err := n.space.Run(ctx); err != nil {
 			n.halt(err)

@@ -2,31 +2,38 @@ package cluster
 
 import (
 	"fmt"
+	"net"
 	"slices"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// openPeerPort serves the peer port. Raft connections are refused until raft runs.
-func (n *Node) openPeerPort() error {
-	n.transport = peer.New(peer.Config{
+// newTransport returns the transport for this member's raft messages.
+func (n *Node) newTransport() *peer.Transport {
+	return peer.New(peer.Config{
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Dialer: n.cfg.dialer(),
-		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peerURLs, Met: n.contacts.meet, Dialed: n.failedDials.Record,
+		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Met: n.peers.Announce, Dialed: n.failedDials.Record,
 		Silence:  silenceTicks * newTiming(&n.cfg).tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
-		Instance: n.instance, Admit: n.admit, Refused: n.refused, Replicas: replicas{n},
+		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: replicas{n},
 		Logger: n.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
+}
+
+// openPeerPort serves the peer port. Raft connections are refused until raft runs.
+func (n *Node) openPeerPort() error {
 	n.server = peer.NewServer(n.transport, peer.Info{
 		Cluster: peer.Target(n.id.ClusterID),
-		Members: n.peerMembers,
+		Members: n.meta.PeerMembers,
 		Version: func() any { return VersionsOf(n.cfg.Version) },
-		Running: n.published.Load,
-		Join:    n.takeInWhenCaught,
+		Running: n.peers.Published,
+		Join:    n.members.Join,
 		Store:   n.sendStore,
 	}, n.log)
 	ports, err := Ports(n.cfg.ListenPeerURLs)
@@ -46,6 +53,20 @@ func (n *Node) openPeerPort() error {
 	}
 	return nil
 }
+
+// listenForPeers opens one of the peer ports.
+func (c *Config) listenForPeers(p Port) (net.Listener, error) {
+	if p.HTTPS && c.PeerTLS == nil {
+		return nil, peer.ErrNoTLS
+	}
+	l, err := net.Listen("tcp", p.Address)
+	if err != nil || !p.HTTPS {
+		return l, err
+	}
+	return c.PeerTLS.Listen(l, p.HTTP), nil
+}
+
+func (c *Config) dialer() peer.Dialer { return peer.Dialer{TLS: c.PeerTLS} }
 
 // replicas gives the transport the state of this member's replicas, against which it validates raft
 // messages.
@@ -82,12 +103,15 @@ func (r replicas) Votes(shard uint64) bool {
 }
 
 // Behind implements peer.Replicas.
-func (r replicas) Behind(shard, last, expected uint64) { r.n.behind(shard, last, expected) }
+func (r replicas) Behind(shard, last, expected uint64) {
+	r.n.life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
+		raftlog.GroupName(shard), last, expected, datadir.RejoinAdvice))
+}
 
 // CheckProposal implements peer.Replicas.
 func (r replicas) CheckProposal(shard, member uint64, c *peer.Claim, command []byte) error {
 	if shard == raftlog.MetaShard {
-		return checkMetaCommand(command)
+		return membership.CheckCommand(command)
 	}
 	return proposal.CheckEntry(command, member, c.Boots, r.n.keys.Frontier())
 }

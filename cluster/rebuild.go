@@ -145,13 +145,13 @@ func (n *Node) sendStore(ctx context.Context, q peer.StoreRequest, w io.Writer) 
 		return &peer.RefusedError{Reason: "cluster: there is no such group"}
 	}
 	// Only one that has started before has had a store: it is known by its data directory, unless this member has not read the table yet.
-	switch r, _ := n.meta.record(q.Member); {
+	switch r, _ := n.meta.Record(q.Member); {
 	case r.Instance == 0 && !n.life.Reached(lifecycle.Serving):
 		return errors.New("cluster: this member does not know all members yet; try another one or again")
 	case r.Instance == 0:
 		return &peer.RefusedError{Reason: "cluster: no member that has started has this id"}
 	}
-	if err := n.admit(q.Member, q.Claim); err != nil {
+	if err := n.peers.Admit(q.Member, q.Claim); err != nil {
 		return &peer.RefusedError{Reason: err.Error()}
 	}
 	g := n.keys.Groups[q.Group]

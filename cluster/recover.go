@@ -72,7 +72,7 @@ func openForRecovery(ctx context.Context, c Config, id *datadir.Identity) (a *as
 		err = a.applyCommitted(ctx)
 	}
 	if err == nil {
-		next, err = alone(id, &a.meta.table)
+		next, err = alone(id, a.meta.Table())
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, a.close())

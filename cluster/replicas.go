@@ -45,7 +45,7 @@ func (n *Node) startRaft() error {
 		return err
 	}
 	n.life.Enter(lifecycle.StartingReplicas)
-	if err := n.startMeta(t, n.meta.newStateMachine); err != nil {
+	if err := n.startMeta(t, n.meta.NewStateMachine); err != nil {
 		return err
 	}
 	for _, g := range n.keys.Groups {

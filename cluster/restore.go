@@ -77,7 +77,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 		return Restored{}, err
 	}
 	c.Token += "\n" + seed // so that neither the old cluster's members nor those of another restore are of this cluster
-	id, err := newIdentity(&c)
+	id, err := c.bootstrap().FounderIdentity()
 	if err != nil {
 		return Restored{}, err
 	}
@@ -101,11 +101,11 @@ func (c *Config) validateRestore() error {
 	if c.Groups < 1 || c.Groups > MaxGroups {
 		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, MaxGroups)
 	}
-	id, err := newIdentity(c)
+	id, err := c.bootstrap().FounderIdentity()
 	if err != nil {
 		return err
 	}
-	if err := c.checkOwnURLs(id); err != nil {
+	if err := c.bootstrap().CheckOwnURLs(id); err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)
 	}
 	return nil

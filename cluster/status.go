@@ -71,7 +71,7 @@ func (n *Node) Status() Status {
 		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
 	}
 	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
-	for _, m := range n.meta.members() {
+	for _, m := range n.meta.Members() {
 		if m.ID != n.id.MemberID {
 			s.Followers = append(s.Followers, Follower{m.ID, n.transport.AppendsTo(m.ID)})
 		}
@@ -115,7 +115,7 @@ func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
 		Meta: n.metaGroup, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
-		Members: n.peerMembers, Position: replicas{n}.Position, Disk: n.diskMetrics,
+		Members: n.meta, Position: replicas{n}.Position, Disk: n.diskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

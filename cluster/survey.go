@@ -100,7 +100,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	if s.open, _, err = openForRecovery(ctx, c, id); err != nil {
 		return err
 	}
-	s.ClusterID, s.Self, s.Members = id.ClusterID, s.open.meta.table.Members[id.MemberID].Member, s.open.meta.members()
+	s.ClusterID, s.Self, s.Members = id.ClusterID, s.open.meta.Table().Members[id.MemberID].Member, s.open.meta.Members()
 	for _, g := range s.open.keys.Groups {
 		s.Indexes = append(s.Indexes, g.Store.Frontier())
 	}

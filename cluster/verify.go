@@ -105,7 +105,7 @@ func (r *DirReport) verifyLog(c *Config, id *datadir.Identity) (err error) {
 		return err
 	}
 	t.election = math.MaxInt32 // nobody is to be elected, not even itself
-	if err := a.startMeta(t, a.meta.newStateMachine); err != nil {
+	if err := a.startMeta(t, a.meta.NewStateMachine); err != nil {
 		return err
 	}
 	var faults []error
@@ -114,7 +114,7 @@ func (r *DirReport) verifyLog(c *Config, id *datadir.Identity) (err error) {
 			faults = append(faults, fmt.Errorf("cluster: group %d: %w", i, err))
 		}
 	}
-	r.Members = len(a.meta.members())
+	r.Members = len(a.meta.Members())
 	return errors.Join(faults...)
 }
 

@@ -64,11 +64,11 @@ type Membership interface {
 	Leader() (cluster.Member, bool)
 
 	// AddMember adds a member that has not started yet.
-	AddMember(ctx context.Context, peerURLs []string) (cluster.Member, error)
+	AddMember(ctx context.Context, peerURLs cluster.PeerURLs) (cluster.Member, error)
 	// RemoveMember removes a member permanently.
 	RemoveMember(ctx context.Context, id uint64) error
 	// UpdateMember changes the peer URLs of a member.
-	UpdateMember(ctx context.Context, id uint64, peerURLs []string) error
+	UpdateMember(ctx context.Context, id uint64, peerURLs cluster.PeerURLs) error
 }
 
 // closeTree releases the tree of an answer, if it has one.

@@ -284,7 +284,7 @@ func (m *member) Members() []cluster.Member {
 	return slices.Clone(m.members)
 }
 
-func (m *member) AddMember(_ context.Context, peerURLs []string) (cluster.Member, error) {
+func (m *member) AddMember(_ context.Context, peerURLs cluster.PeerURLs) (cluster.Member, error) {
 	if err := m.failing(); err != nil {
 		return cluster.Member{}, err
 	}
@@ -299,7 +299,7 @@ func (m *member) RemoveMember(_ context.Context, id uint64) error {
 	return m.change(id, func(i int) { m.members = slices.Delete(m.members, i, i+1) })
 }
 
-func (m *member) UpdateMember(_ context.Context, id uint64, peerURLs []string) error {
+func (m *member) UpdateMember(_ context.Context, id uint64, peerURLs cluster.PeerURLs) error {
 	return m.change(id, func(i int) { m.members[i].PeerURLs = peerURLs })
 }
 

@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/go-playground/validator/v10"
+
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/password"
@@ -96,14 +98,14 @@ func FuzzMembersJSON(f *testing.F) {
 	for _, seed := range []string{`{"peerURLs":["http://b:2380"," https://[::1]:1"]}`, `{"peerURLs":[null]}`, `{"peerURLs":"x"}`, `null`, `{`} {
 		f.Add([]byte(seed))
 	}
-	s := Server{validator: newValidator()}
+	s := Server{validator: validator.New()}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		urls, err := s.parsePeerURLs(body)
 		if err == nil && (len(urls) == 0 || !slices.IsSorted(urls)) {
 			t.Fatalf("%q", urls)
 		}
 		for _, u := range urls {
-			if err := cluster.CheckPeerURL(u); err != nil {
+			if _, err := cluster.ParsePeerURLs([]string{u}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -7,15 +7,13 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/go-playground/validator/v10"
-
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
 // memberRequest is the body of a request to add or update a member.
 type memberRequest struct {
-	PeerURLs []string `json:"peerURLs" validate:"min=1,max=16,dive,peerurl"`
+	PeerURLs []string `json:"peerURLs" validate:"min=1"` // cluster.ParsePeerURLs checks the items
 }
 
 // maxMemberBytes is the longest body of a memberRequest.
@@ -23,7 +21,7 @@ const maxMemberBytes = 64 << 10
 
 // readPeerURLs returns the peer URLs in the request body, sorted and without duplicates. On failure
 // it writes the error response.
-func (s *Server) readPeerURLs(w http.ResponseWriter, r *http.Request) (urls []string, ok bool) {
+func (s *Server) readPeerURLs(w http.ResponseWriter, r *http.Request) (urls cluster.PeerURLs, ok bool) {
 	if ct := mediaType(r.Header.Get(headerContentType)); ct != "application/json" {
 		writeMessage(w, http.StatusUnsupportedMediaType, "Bad Content-Type "+ct+", accept application/json")
 		return nil, false
@@ -50,7 +48,7 @@ func mediaType(contentType string) string {
 	return contentType
 }
 
-func (s *Server) parsePeerURLs(body []byte) ([]string, error) {
+func (s *Server) parsePeerURLs(body []byte) (cluster.PeerURLs, error) {
 	var req memberRequest
 	var mistyped *json.UnmarshalTypeError
 	if err := json.Unmarshal(body, &req); errors.As(err, &mistyped) {
@@ -61,36 +59,8 @@ func (s *Server) parsePeerURLs(body []byte) ([]string, error) {
 	for i, u := range req.PeerURLs {
 		req.PeerURLs[i] = strings.TrimSpace(u)
 	}
-	if err := s.validator.Struct(&req); err != nil {
-		return nil, explainPeerURLs(err)
+	if s.validator.Struct(&req) != nil {
+		return nil, errors.New("no valid URLs given")
 	}
-	return cluster.CanonicalPeerURLs(req.PeerURLs), nil
-}
-
-// newValidator returns a validator that knows the rule "peerurl".
-func newValidator() *validator.Validate {
-	v := validator.New(validator.WithRequiredStructEnabled())
-	err := v.RegisterValidation("peerurl", func(f validator.FieldLevel) bool {
-		return cluster.CheckPeerURL(f.Field().String()) == nil
-	})
-	if err != nil {
-		panic(err) // fails only for an empty rule name
-	}
-	return v
-}
-
-// explainPeerURLs turns the first validation error of a memberRequest into a message
-// for the client.
-func explainPeerURLs(err error) error {
-	var faults validator.ValidationErrors
-	if !errors.As(err, &faults) {
-		return err
-	}
-	switch faults[0].Tag() {
-	case "min":
-		return errors.New("no valid URLs given")
-	case "max":
-		return cluster.ErrTooManyPeerURLs
-	}
-	return cluster.CheckPeerURL(faults[0].Value().(string))
+	return cluster.ParsePeerURLs(req.PeerURLs)
 }

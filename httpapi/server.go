@@ -171,7 +171,7 @@ func newServer(c Config) *Server {
 		memory:       memory,
 		encodeSlots:  make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		backups:      make(chan struct{}, maxBackups),
-		validator:    newValidator(),
+		validator:    validator.New(),
 		passwords:    password.NewChecker(c.BcryptCost),
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())

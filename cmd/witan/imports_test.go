@@ -83,7 +83,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"store/backup", "cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"cluster/internal/bootstrap", "cluster/internal/authlease", "cluster/internal/membership", "store/backup", "cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
@@ -123,19 +123,34 @@ func rooms() map[string]room {
 			reason: "it knows keys and groups, and nothing of members",
 		},
 		"cluster/internal/leadership": {
-			ours:   []string{"cluster/peer", "cluster/internal/replica"},
+			ours:   []string{"cluster/internal/membership", "cluster/peer", "cluster/internal/replica"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "it moves leaders and knows no keys",
 		},
 		"cluster/internal/healthlog": {
-			ours:   []string{"cluster/peer", "cluster/internal/lifecycle", "cluster/internal/replica"},
+			ours:   []string{"cluster/internal/membership", "cluster/peer", "cluster/internal/lifecycle", "cluster/internal/replica"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "it only observes",
 		},
 		"cluster/internal/metrics": {
-			ours:   []string{"watch", "cluster/peer", "cluster/internal/keyspace", "cluster/internal/replica"},
+			ours:   []string{"cluster/internal/membership", "watch", "cluster/peer", "cluster/internal/keyspace", "cluster/internal/replica"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "it only observes",
+		},
+		"cluster/internal/membership": {
+			ours:   []string{"cluster/auth", "cluster/peer", "cluster/internal/datadir", "cluster/internal/lifecycle", "cluster/internal/raftlog", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it knows members and no keys",
+		},
+		"cluster/internal/authlease": {
+			ours:   []string{"cluster/auth", "cluster/internal/lifecycle", "cluster/internal/membership", "cluster/internal/replica"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it needs only the meta group",
+		},
+		"cluster/internal/bootstrap": {
+			ours:   []string{"cluster/peer", "cluster/internal/datadir", "cluster/internal/healthlog", "cluster/internal/lifecycle", "cluster/internal/membership"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it decides on an identity without raft or stores",
 		},
 		"cluster/discovery": {
 			ours:   []string{"cluster"},

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -34,10 +35,8 @@ type Monitor struct {
 	ElectionTimeout time.Duration
 	Waiting         func(what string) // receives the reason why a starting member has no leader
 	Log             zerolog.Logger
-
-	PeerURLs func(member uint64) (urls []string, known bool) // from the table of members
-	Others   func() []peer.Member                            // all members but this one, with names
-	NameOf   func(member uint64) string
+	Members         *membership.State
+	Directory       *membership.Directory
 }
 
 // Run logs until ctx ends.

@@ -135,13 +135,13 @@ func (m *Monitor) leads() []groupLeader {
 func (m *Monitor) logTakeover(t *takeover) {
 	var before []string
 	for _, old := range t.before {
-		before = append(before, m.NameOf(old))
+		before = append(before, m.Directory.NameOf(old))
 	}
 	text := "another member leads now"
 	if t.leader == m.Replicas[0].Self {
 		text = "this member leads now"
 	}
-	fields := m.Log.With().Str("leader", m.NameOf(t.leader)).Strs("groups", t.groups).Uints64("terms", t.terms)
+	fields := m.Log.With().Str("leader", m.Directory.NameOf(t.leader)).Strs("groups", t.groups).Uints64("terms", t.terms)
 	if len(before) > 0 {
 		fields = fields.Strs("before", before)
 	}

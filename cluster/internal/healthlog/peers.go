@@ -84,12 +84,12 @@ func (m *Monitor) watchPeers(ctx context.Context) {
 
 // checkOutage probes a member and logs any change. It reports whether the outage continues.
 func (m *Monitor) checkOutage(ctx context.Context, id uint64, o *outage) bool {
-	urls, known := m.PeerURLs(id)
+	member, known := m.Members.Record(id)
 	if !known {
 		return false // it was removed
 	}
 	err := m.Transport.Probe(ctx, id)
-	log := m.Log.With().Str("member", peer.Target(id)).Str("name", m.NameOf(id)).Strs("peers", urls).Logger()
+	log := m.Log.With().Str("member", peer.Target(id)).Str("name", m.Directory.NameOf(id)).Strs("peers", member.PeerURLs).Logger()
 	if err == nil {
 		if o.reported != notReported {
 			log.Info().Stringer("after", time.Since(o.since).Round(time.Second)).Msg("a member can be reached again")

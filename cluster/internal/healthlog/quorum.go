@@ -89,7 +89,7 @@ func (m *Monitor) checkQuorum(ctx context.Context, q *quorumState, since time.Ti
 // otherVoters returns the other voters of the meta group, and the number of all its voters. Until
 // this member knows the voters, it assumes that all members vote.
 func (m *Monitor) otherVoters() (others []peer.Member, all int) {
-	others = m.Others()
+	others = m.Directory.Others()
 	voters := m.Replicas[0].Voters()
 	if len(voters) == 0 {
 		return others, len(others) + 1

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -21,9 +22,9 @@ const (
 // Balancer spreads the leaders of the key groups evenly. Each member runs one, and gives one group
 // away when it leads at least two more than another member. All fields are required.
 type Balancer struct {
-	Groups          []*replica.Replica         // the key groups, by number
-	Placement       func(group int) []uint64   // the members that have a replica of a group
-	NameOf          func(member uint64) string // for the log
+	Groups          []*replica.Replica // the key groups, by number
+	Members         *membership.State
+	Directory       *membership.Directory
 	Transport       *peer.Transport
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
@@ -58,10 +59,10 @@ func (b *Balancer) balance(ctx context.Context) {
 		return
 	}
 	r := b.Groups[group]
-	for _, target := range b.Placement(group) {
+	for _, target := range b.Members.Replicas(group) {
 		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) {
 			moved := r.TransferLeader(target, b.ElectionTimeout)
-			b.Log.Info().Int("group", group).Str("to", b.NameOf(target)).Bool("moved", moved).
+			b.Log.Info().Int("group", group).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
 				Msg("leadership given away to spread the load")
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
@@ -41,7 +42,7 @@ type Source struct {
 	Transport *peer.Transport
 	Latencies Latencies
 
-	Members  func() []peer.Member
+	Members  *membership.State
 	Position func(shard uint64) (peer.Position, bool) // in the raft log
 	Disk     func() Disk
 }
@@ -89,7 +90,7 @@ func collectDisk(s samples, d Disk) {
 func (m *Source) collectMembers(s samples) {
 	s.with("name", m.Name).with("member_id", peer.Target(m.Meta.Self)).with("cluster_id", peer.Target(m.ClusterID)).
 		flag("witan_member_info", "Always 1 once the member has started. The labels name it.", true)
-	members := m.Members()
+	members := m.Members.Members()
 	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
 	for _, other := range members {
 		if other.ID == m.Meta.Self {

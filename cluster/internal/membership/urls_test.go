@@ -1,6 +1,16 @@
-package cluster
+package membership
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
+
+func TestParsePeerURLsCanonicalizes(t *testing.T) {
+	got, err := ParsePeerURLs([]string{"http://b:1", "HTTP://a:1", "http://a:1"})
+	if want := (PeerURLs{"http://a:1", "http://b:1"}); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
 
 func TestSameURLs(t *testing.T) {
 	for _, tt := range []struct {

@@ -1,6 +1,9 @@
-package cluster
+package membership
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // The values are etcd's own (contract §4.1).
 func TestIDs(t *testing.T) {
@@ -14,11 +17,11 @@ func TestIDs(t *testing.T) {
 		{"3.x default", []string{"http://localhost:2380"}, 0x8e9e05c52164694d, 0xcdf818194e3a8c32},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			id := MemberID(tc.urls, "etcd-cluster")
+			id := MemberID(slices.Sorted(slices.Values(tc.urls)), "etcd-cluster")
 			if id != tc.member {
 				t.Errorf("member id %x, want %x", id, tc.member)
 			}
-			if c := clusterID([]uint64{id}); c != tc.cluster {
+			if c := ClusterID([]uint64{id}); c != tc.cluster {
 				t.Errorf("cluster id %x, want %x", c, tc.cluster)
 			}
 		})

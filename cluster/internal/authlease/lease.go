@@ -1,0 +1,108 @@
+// Package authlease lets a member authorize requests from its local copy of the users and roles,
+// without ever granting a permission whose revocation has been acknowledged.
+//
+// While auth is enabled, a member trusts its copy only under a lease, which runs from the start of
+// its last successful ReadIndex. A change is acknowledged when every member has confirmed it, or when
+// all leases from before the change have expired.
+package authlease
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+)
+
+// These times are constants because all members must agree on them. While a member is down, a change
+// takes duration plus clockMargin, which is within etcdctl's timeout of 2 s.
+const (
+	duration      = 1500 * time.Millisecond
+	clockMargin   = 100 * time.Millisecond // for clocks that run at different rates
+	renewInterval = 300 * time.Millisecond
+)
+
+// Lease is one member's access to the users and roles. It is safe for concurrent use.
+type Lease struct {
+	manager   *membership.Manager
+	state     *membership.State
+	metaGroup *replica.Replica
+	life      *lifecycle.State
+
+	epoch time.Time
+	end   atomic.Int64 // expiry of the lease, in nanoseconds since epoch
+
+	// changeMu serializes this member's changes, which would otherwise outdate each other. It is
+	// held during proposals, so it comes before all other locks.
+	changeMu sync.Mutex
+}
+
+// New returns an expired lease on the table that m manages.
+func New(m *membership.Manager) *Lease {
+	return &Lease{manager: m, state: m.State, metaGroup: m.MetaGroup, life: m.Life, epoch: time.Now()}
+}
+
+// Current returns the users and roles with every change acknowledged so far. It waits only if the
+// lease has expired, and then needs a quorum.
+func (l *Lease) Current(ctx context.Context) (*auth.Table, error) {
+	if t, current := l.Local(); current {
+		return t, nil
+	}
+	return l.Renew(ctx)
+}
+
+// Local returns the local users and roles without waiting. The caller must not grant anything from
+// them unless current is true.
+func (l *Lease) Local() (t *auth.Table, current bool) {
+	end := l.end.Load() // load this first: a lease does not cover a table that was read earlier
+	t = l.state.Auth()
+	return t, !t.Enabled || time.Since(l.epoch) < time.Duration(end)
+}
+
+// Renew extends the lease with a linearizable read of the users and roles. If calls race, the
+// earlier expiry may be stored, which only shortens the lease.
+func (l *Lease) Renew(ctx context.Context) (*auth.Table, error) {
+	begun := time.Since(l.epoch)
+	if err := l.metaGroup.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	l.end.Store(max(l.end.Load(), int64(begun+duration)))
+	return l.state.Auth(), nil
+}
+
+// Run keeps the lease alive while auth is enabled, until ctx ends. After a change it calls enforce,
+// which must end the watches that are now forbidden, and then confirms the change. A renewal or
+// confirmation that fails is repeated in the next round.
+func (l *Lease) Run(ctx context.Context, enforce func()) {
+	select {
+	case <-l.life.Entered(lifecycle.Serving):
+	case <-ctx.Done():
+		return
+	}
+	for enforced := uint64(0); ctx.Err() == nil; {
+		changed := l.state.Changed()
+		t := l.state.Auth()
+		if t.Version != enforced {
+			enforce()
+			enforced = t.Version
+		}
+		var again <-chan time.Time
+		if self, ok := l.state.Record(l.metaGroup.Self); ok && self.AuthSeen < t.Version {
+			again = time.After(renewInterval)
+			_ = l.manager.ConfirmAuth(ctx, t.Version)
+		}
+		if t.Enabled {
+			again = time.After(renewInterval)
+			_, _ = l.Renew(ctx)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+		}
+	}
+}

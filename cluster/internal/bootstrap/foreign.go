@@ -1,0 +1,57 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+const joinAdvice = "to join that one add this member to it (etcdctl member add NAME URL) and start with --initial-cluster-state=existing " +
+	"and an empty data directory"
+
+// foreignMember is an expected member whose URL answers with another cluster id. This happens when
+// founders are started with different settings.
+type foreignMember struct {
+	member peer.Member // as this member knows it
+	response
+}
+
+// findForeign returns the members whose responses have another cluster id than this member.
+func findForeign(id *datadir.Identity, members []peer.Member, responses []response) []foreignMember {
+	var out []foreignMember
+	for _, m := range members {
+		i := slices.IndexFunc(responses, func(r response) bool { return slices.Contains(m.PeerURLs, r.url) })
+		if i >= 0 && responses[i].Cluster != peer.Target(id.ClusterID) {
+			out = append(out, foreignMember{m, responses[i]})
+		}
+	}
+	return out
+}
+
+// checkForeign returns an error if this member must stop because of foreign members. all is the
+// size of its own cluster.
+//
+// In general only the operator can tell whose settings are wrong, so a founder continues without
+// the foreign members. It stops if an established cluster expects it as a member, or if the members
+// of established clusters leave too few for its own quorum.
+func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMember) error {
+	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() })
+	refuse := func(s *foreignMember, advice string) error {
+		return fmt.Errorf("cluster: %s is a member of a running cluster (%s), %w than that of --initial-cluster here (%s); %s",
+			s.url, describeMembers(s.Members), peer.ErrOtherCluster, describeMembers(founders(id)), advice)
+	}
+	for i := range running {
+		expected := func(m peer.Member) bool { return membership.SameURLs(m.PeerURLs, c.PeerURLs) }
+		if slices.ContainsFunc(running[i].Members, expected) {
+			return refuse(&running[i], "it expects this member; "+healthlog.FoundersAdvice)
+		}
+	}
+	if left := all - len(running); left < all/2+1 {
+		return refuse(&running[0], joinAdvice)
+	}
+	return nil
+}

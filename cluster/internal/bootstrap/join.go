@@ -1,0 +1,88 @@
+package bootstrap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// JoinExisting joins a running cluster to which this member has been added, and returns the
+// member's identity. InitialCluster must list exactly the members of that cluster.
+func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
+	responses := c.queryOthers(ctx, existingQueryTimeout)
+	if len(responses) == 0 {
+		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
+			"--initial-cluster-state=existing needs a running member in --initial-cluster")
+	}
+	r := responses[0]
+	if err := c.checkMembers(r.Members); err != nil {
+		return nil, fmt.Errorf("cluster: error validating peerURLs against %s: %w", r.url, err)
+	}
+	return c.requestJoin(ctx, responses, peer.JoinRequest{})
+}
+
+// checkMembers checks that the initial cluster and the running one have the same members, compared
+// by their peer URLs. Names may differ (contract §5.3).
+func (c *Config) checkMembers(members []peer.Member) error {
+	if len(members) != len(c.InitialCluster) {
+		return fmt.Errorf("member count is unequal: --initial-cluster has %d, the cluster %d (%s); add this member first, and list all members",
+			len(c.InitialCluster), len(members), describeMembers(members))
+	}
+	for _, p := range c.InitialCluster {
+		if !slices.ContainsFunc(members, func(m peer.Member) bool { return membership.SameURLs(m.PeerURLs, p.URLs) }) {
+			return fmt.Errorf("unmatched member while checking PeerURLs: the cluster has none with %s; its members are %s",
+				strings.Join(p.URLs, ","), describeMembers(members))
+		}
+	}
+	return nil
+}
+
+// requestJoin sends req to the members that responded, one after the other, until one of them
+// accepts or refuses it.
+func (c *Config) requestJoin(ctx context.Context, responses []response, req peer.JoinRequest) (*datadir.Identity, error) {
+	instance, err := datadir.LoadInstance(c.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	req.Instance, req.PeerURLs = instance, c.PeerURLs
+	if len(responses) == 0 {
+		return nil, errors.New("cluster: no other member answers")
+	}
+	var failures []error
+	for _, r := range responses {
+		accepted, err := c.Dialer.Join(ctx, r.url, req)
+		if err == nil {
+			return joinedIdentity(&accepted, instance), nil
+		}
+		failures = append(failures, fmt.Errorf("cluster: join by way of %s: %w", r.url, err))
+		if errors.As(err, new(*peer.RefusedError)) {
+			break
+		}
+	}
+	return nil, errors.Join(failures...)
+}
+
+// joinedIdentity builds the identity of an accepted process. A founder that starts late does not
+// count as joined, because its replicas are voters from the beginning.
+func joinedIdentity(r *peer.JoinAnswer, instance uint64) *datadir.Identity {
+	c := &r.Cluster
+	id := datadir.NewIdentity(instance)
+	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true
+	id.Groups, id.FirstIndex, id.Seed, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
+	for _, f := range c.Founders {
+		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
+		if f.ID == r.Member {
+			id.Joined = false
+		}
+	}
+	for _, m := range r.Members {
+		id.Contacts = append(id.Contacts, datadir.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
+	}
+	return id
+}

@@ -1,0 +1,109 @@
+package bootstrap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// foreignRecheck is the pause between two checks for foreign members, once this member has
+// published itself.
+const foreignRecheck = time.Minute
+
+// RefusalHandler reacts when other members refuse the identity with which this member has started.
+type RefusalHandler struct {
+	cfg       *Config
+	id        *datadir.Identity
+	directory *membership.Directory
+	life      *lifecycle.State
+	foreign   chan refusal // from Refused to Run
+}
+
+// refusal is a connection that was refused by a member of another cluster.
+type refusal struct {
+	member uint64 // the member that was expected at that address
+	err    error
+}
+
+// NewRefusalHandler returns a handler that reports fatal refusals to life.
+func NewRefusalHandler(cfg *Config, id *datadir.Identity, directory *membership.Directory, life *lifecycle.State) *RefusalHandler {
+	return &RefusalHandler{cfg: cfg, id: id, directory: directory, life: life, foreign: make(chan refusal, 1)}
+}
+
+// Refused is the callback for peer.Config. It never blocks, and may be called concurrently.
+func (h *RefusalHandler) Refused(by uint64, err error) {
+	switch {
+	case errors.Is(err, peer.ErrExpelled):
+		h.life.MarkRemoved()
+	case errors.Is(err, peer.ErrOtherCluster):
+		// Another cluster uses the member's address, or the founders disagree. Run finds out.
+		select {
+		case h.foreign <- refusal{by, err}:
+		default:
+		}
+	default:
+		h.life.Fail(fmt.Errorf("cluster: refused where member %x should be: %w", by, err))
+	}
+}
+
+// Run logs foreign members until ctx ends. It may fail this member because of them (see
+// checkForeign), but only if the member has never published itself.
+func (h *RefusalHandler) Run(ctx context.Context) {
+	logged := map[uint64]string{}
+	for {
+		var r refusal
+		select {
+		case r = <-h.foreign:
+		case <-ctx.Done():
+			return
+		}
+		err := h.inspect(ctx, r, logged)
+		pause := foreignRecheck
+		if !h.directory.Published() {
+			if err != nil {
+				h.life.Fail(err)
+				return
+			}
+			pause = queryTimeout
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// inspect queries all other members, logs the foreign ones, and returns the result of checkForeign.
+// logged holds the cluster id last logged for each member, to avoid repeating a line.
+func (h *RefusalHandler) inspect(ctx context.Context, r refusal, logged map[uint64]string) error {
+	members := h.directory.Others()
+	var urls []string
+	for _, m := range members {
+		urls = append(urls, m.PeerURLs...)
+	}
+	foreign := findForeign(h.id, members, h.cfg.query(ctx, urls, queryTimeout))
+	here := peer.Target(h.id.ClusterID) + ": " + describeMembers(founders(h.id))
+	for _, s := range foreign {
+		if logged[s.member.ID] == s.Cluster { // the same cluster id implies the same founders
+			continue
+		}
+		logged[s.member.ID] = s.Cluster
+		h.cfg.Log.Warn().Str("name", s.member.Name).Strs("peers", s.member.PeerURLs).Str("here", here).
+			Str("there", s.Cluster+": "+describeMembers(s.Members)).Str("help", healthlog.FoundersAdvice).
+			Msg("a member is of another cluster; this one goes on without it")
+	}
+	if logged[r.member] == "" { // it has stopped since the refusal
+		logged[r.member] = "unknown"
+		h.cfg.Log.Warn().Str("name", h.directory.NameOf(r.member)).Err(r.err).Str("here", here).Str("help", healthlog.FoundersAdvice).
+			Msg("a member is of another cluster; this one goes on without it")
+	}
+	return h.cfg.checkForeign(h.id, len(members)+1, foreign)
+}

@@ -1,0 +1,130 @@
+package membership
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+
+	sm "github.com/lni/dragonboat/v4/statemachine"
+
+	"github.com/witan-kv/witan/cluster/auth"
+)
+
+// command is one entry of the meta group's log, encoded as JSON. Every command is idempotent, so a
+// proposal without a result can be sent again.
+type command struct {
+	Op         op       `json:"op"`
+	ID         uint64   `json:"id,string,omitempty"`    // of the member
+	Nonce      uint64   `json:"nonce,string,omitempty"` // equal in all copies of one request
+	Name       string   `json:"name,omitempty"`
+	PeerURLs   []string `json:"peerURLs,omitempty"`
+	ClientURLs []string `json:"clientURLs,omitempty"`
+	Instance   uint64   `json:"instance,string,omitempty"`
+	Boots      uint64   `json:"boots,omitempty"`
+	Strict     bool     `json:"strict,omitempty"`
+	Change     uint64   `json:"change,omitempty"`
+	Shard      uint64   `json:"shard,omitempty"`
+
+	Auth        *auth.Command `json:"auth,omitempty"`
+	AuthVersion uint64        `json:"authVersion,omitempty"`
+	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
+}
+
+type op string
+
+const (
+	opPublish op = "publish" // record a member's name, client URLs and data directory at its start
+	opAdd     op = "add"     // begin the addition of a member
+	opRemove  op = "remove"  // begin the removal of a member
+	opUpdate  op = "update"  // replace a member's peer URLs
+	opClaim   op = "claim"   // bind an added member to the data directory of a joining process
+	opReached op = "reached" // record that group Shard has applied Change
+
+	opAuthChange op = "authChange" // apply Auth if the auth table still has AuthVersion
+	opAuthSeen   op = "authSeen"   // record that a member enforces AuthVersion
+	opAuthSeed   op = "authSeed"   // install AuthSeed, after a restore or a recovery
+)
+
+// CheckCommand validates an entry that another member proposes to the meta group, before it enters
+// the log.
+func CheckCommand(data []byte) error {
+	var cmd command
+	if err := json.Unmarshal(data, &cmd); err != nil {
+		return err
+	}
+	switch cmd.Op {
+	case opAdd, opUpdate:
+		_, err := ParsePeerURLs(cmd.PeerURLs)
+		return err
+	case opPublish, opRemove, opClaim, opReached, opAuthChange, opAuthSeen, opAuthSeed:
+		return nil
+	}
+	return fmt.Errorf("the unknown operation %q", cmd.Op)
+}
+
+// status says whether a command was applied, or why it was refused.
+
+type status uint64
+
+const (
+	done status = iota + 1
+	noMember
+	memberRemoved
+	peerURLTaken
+	idTaken
+	changePending
+	unsafeChange
+	otherInstance
+	rolledBack
+	authOutdated
+)
+
+// result is the state machine's answer to a command.
+type result struct {
+	status status
+	change uint64 // the change to wait for, 0 if there is none
+	reason string
+}
+
+func (r result) encode() sm.Result {
+	data := binary.LittleEndian.AppendUint64(nil, r.change)
+	return sm.Result{Value: uint64(r.status), Data: append(data, r.reason...)}
+}
+
+func decodeResult(r sm.Result) (result, error) {
+	if len(r.Data) < 8 {
+		return result{}, fmt.Errorf("cluster: a result of %d bytes from the meta group", len(r.Data))
+	}
+	return result{
+		status: status(r.Value),
+		change: binary.LittleEndian.Uint64(r.Data),
+		reason: string(r.Data[8:]),
+	}, nil
+}
+
+// err returns nil if the command was applied, and otherwise the error for its status.
+func (r result) err() error {
+	switch r.status {
+	case done:
+		return nil
+	case noMember:
+		return ErrNoMember
+	case memberRemoved:
+		return ErrMemberRemoved
+	case peerURLTaken:
+		return ErrPeerURLExists
+	case idTaken:
+		return ErrIDExists
+	case otherInstance:
+		return ErrOtherInstance
+	case rolledBack:
+		return ErrRolledBack
+	case authOutdated:
+		return ErrAuthOutdated
+	case unsafeChange:
+		return &UnsafeChangeError{r.reason}
+	case changePending:
+		return fmt.Errorf("%w: %s; try again when it is done", ErrChangePending, r.reason)
+	}
+	return fmt.Errorf("cluster: the meta group answered %d, which this version does not know", r.status)
+}

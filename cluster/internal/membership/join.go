@@ -1,0 +1,106 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// Join handles the request of a process without data to become a member. The process gets the id of
+// the member that has its peer URLs. With req.Add, that member is added if necessary. A member that
+// has used another data directory is refused or, with req.Replace, removed and added under a new
+// id.
+//
+// The error is a *peer.RefusedError if asking again would not help.
+func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinAnswer, error) {
+	if !m.Life.Reached(lifecycle.Serving) {
+		return peer.JoinAnswer{}, errors.New("cluster: this member has not caught up with its cluster yet; try another one or again")
+	}
+	urls, err := ParsePeerURLs(req.PeerURLs)
+	if err != nil {
+		return peer.JoinAnswer{}, &peer.RefusedError{Reason: "cluster: join: " + err.Error()}
+	}
+	if req.Instance == 0 {
+		return peer.JoinAnswer{}, &peer.RefusedError{Reason: "cluster: join: the number of the data directory is missing"}
+	}
+	req.PeerURLs = urls
+	if err := m.MetaGroup.ReadIndex(ctx); err != nil {
+		return peer.JoinAnswer{}, err
+	}
+	r, err := m.memberFor(ctx, &req)
+	if err != nil {
+		return peer.JoinAnswer{}, err
+	}
+	if r.Started() && r.Instance == 0 {
+		return peer.JoinAnswer{}, &peer.RefusedError{Reason: ErrOtherInstance.Error()}
+	}
+	if _, err := m.propose(ctx, &command{Op: opClaim, ID: r.ID, Instance: req.Instance}); err != nil {
+		if errors.Is(err, ErrOtherInstance) || errors.Is(err, ErrMemberRemoved) {
+			return peer.JoinAnswer{}, &peer.RefusedError{Reason: err.Error()}
+		}
+		return peer.JoinAnswer{}, err
+	}
+	return peer.JoinAnswer{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers()}, nil
+}
+
+// memberFor finds, adds or replaces the member that the joining process will be.
+func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record, error) {
+	r, found := m.findByURLs(req.PeerURLs)
+	if found && req.Replace && r.Instance != req.Instance && (r.Started() || r.Instance != 0) {
+		if err := m.removeLost(ctx, &r); err != nil {
+			return Record{}, err
+		}
+		found = false
+	}
+	if found {
+		return r, nil
+	}
+	if !req.Add && !req.Replace {
+		return Record{}, &peer.RefusedError{Reason: fmt.Sprintf(
+			"no member has the peer URLs %s; add it first (etcdctl member add NAME %s)",
+			strings.Join(req.PeerURLs, ","), strings.Join(req.PeerURLs, ","))}
+	}
+	member, err := m.Add(ctx, req.PeerURLs)
+	return Record{Member: member}, err
+}
+
+// findByURLs returns the member that has the given peer URLs.
+func (m *Manager) findByURLs(urls PeerURLs) (Record, bool) {
+	for _, member := range m.State.Members() {
+		if SameURLs(member.PeerURLs, urls) {
+			return m.State.Record(member.ID)
+		}
+	}
+	return Record{}, false
+}
+
+// removeLost removes a member that is reported to have lost its data, unless it is still running.
+func (m *Manager) removeLost(ctx context.Context, r *Record) error {
+	id := peer.Target(r.ID)
+	if r.ID == m.Identity.MemberID || m.Transport.Probe(ctx, r.ID) == nil {
+		if m.Transport.MayTell(r.ID) {
+			m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a process asks to replace a member that is running; it is refused")
+		}
+		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (etcdctl member remove %s)", id, id)
+	}
+	if err := m.Remove(ctx, r.ID); err != nil && !errors.Is(err, ErrMemberRemoved) {
+		return err
+	}
+	m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a member that lost its data is replaced")
+	return nil
+}
+
+// clusterInfo returns the parts of the identity that all members share.
+func (m *Manager) clusterInfo() peer.Cluster {
+	c := peer.Cluster{
+		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Seed, Removed: m.Identity.Removed,
+	}
+	for _, member := range m.Identity.Members {
+		c.Founders = append(c.Founders, peer.Founder{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})
+	}
+	return c
+}

@@ -1,0 +1,182 @@
+package membership
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// probeTimeout limits the check whether members are reachable.
+const probeTimeout = time.Second
+
+// Manager changes the table by proposing commands to the meta group. Any member can do so, not only
+// the leader. All fields are required.
+//
+// A Manager is safe for concurrent use. Without a quorum its methods return replica.ErrTimeout, and
+// the command may still be applied.
+type Manager struct {
+	Identity  *datadir.Identity
+	State     *State
+	Directory *Directory
+	MetaGroup *replica.Replica
+	Transport *peer.Transport
+	Dialer    peer.Dialer
+	Strict    bool // refuse changes that put the quorum at risk
+	Life      *lifecycle.State
+	Log       zerolog.Logger
+}
+
+// Add adds a member, and waits until every group has it as a learner.
+func (m *Manager) Add(ctx context.Context, urls PeerURLs) (Member, error) {
+	member := Member{ID: addedMemberID(urls, time.Now()), PeerURLs: urls}
+	res, err := m.propose(ctx, &command{
+		Op: opAdd, ID: member.ID, PeerURLs: urls, Nonce: rand.Uint64(), Strict: m.Strict,
+	})
+	if err != nil {
+		return Member{}, err
+	}
+	return member, m.awaitChange(ctx, res.change)
+}
+
+// Remove removes a member permanently, and waits until no group has a replica on it.
+func (m *Manager) Remove(ctx context.Context, id uint64) error {
+	if m.Strict {
+		if err := m.checkReachable(ctx, id); err != nil {
+			return err
+		}
+	}
+	res, err := m.propose(ctx, &command{Op: opRemove, ID: id, Nonce: rand.Uint64(), Strict: m.Strict})
+	if err != nil {
+		return err
+	}
+	return m.awaitChange(ctx, res.change)
+}
+
+// Update replaces the peer URLs of a member. Raft addresses members by id, so no group changes.
+func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
+	_, err := m.propose(ctx, &command{Op: opUpdate, ID: id, PeerURLs: urls})
+	return err
+}
+
+// propose commits a command and waits until this member has applied it. A refusal is returned as an
+// error. Commands are idempotent, so it retries until the request times out.
+func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
+	data, err := json.Marshal(cmd)
+	if err != nil {
+		return result{}, fmt.Errorf("cluster: %w", err)
+	}
+	g := m.MetaGroup
+	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, replica.ErrTimeout)
+	defer cancel()
+	for tries := 1; ; tries++ {
+		res, err := proposeOnce(ctx, g, data)
+		switch {
+		case err == nil && cmd.Op == opRemove && res.status == memberRemoved && tries > 1:
+			return result{status: done}, nil // an earlier attempt has removed it
+		case err == nil:
+			return res, res.err()
+		case !errors.Is(err, replica.ErrRetry):
+			return result{}, err
+		case ctx.Err() != nil:
+			return result{}, context.Cause(ctx)
+		}
+	}
+}
+
+// proposeOnce makes one attempt. It returns replica.ErrRetry if another attempt may succeed.
+func proposeOnce(ctx context.Context, g *replica.Replica, data []byte) (result, error) {
+	res, err := g.ProposeOnce(ctx, data)
+	if err != nil {
+		return result{}, err
+	}
+	return decodeResult(res)
+}
+
+// awaitChange waits until all groups have applied a change. After the request timeout it returns an
+// *UnfinishedError.
+func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
+	timer := time.NewTimer(m.MetaGroup.Timeout)
+	defer timer.Stop()
+	for {
+		changed := m.State.Changed()
+		c := m.State.Table().Change
+		if c == nil || c.ID != id {
+			return nil
+		}
+		if c.Remove && c.Member == m.Identity.MemberID && c.onlyMetaPending() {
+			return nil // a member never sees the last step of its own removal
+		}
+		select {
+		case <-changed:
+		case <-timer.C:
+			return &UnfinishedError{Member: c.Member, Remove: c.Remove, Groups: c.pendingGroups()}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-m.Life.Stopped():
+			return replica.ErrStopped
+		}
+	}
+}
+
+// checkReachable refuses a removal unless a quorum of the remaining members is reachable. The table
+// alone would allow removing the second of three members while the third is down.
+func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
+	if _, ok := m.State.Record(leaving); !ok {
+		return nil // the state machine refuses it with the exact reason
+	}
+	var rest []Member
+	for _, member := range m.State.Members() {
+		if member.ID != leaving {
+			rest = append(rest, member)
+		}
+	}
+	reachable := m.countReachable(ctx, rest)
+	if quorum := len(rest)/2 + 1; reachable < quorum && len(rest) > 0 {
+		return &UnsafeChangeError{fmt.Sprintf(
+			"%d members would be left of which %d can be reached, fewer than the quorum of %d; start the others first, or remove those that are down",
+			len(rest), reachable, quorum)}
+	}
+	return nil
+}
+
+// countReachable counts the members that answer on their peer port. This member always counts.
+func (m *Manager) countReachable(ctx context.Context, members []Member) int {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	answered := make([]bool, len(members))
+	var wg sync.WaitGroup
+	for i, member := range members {
+		wg.Go(func() { answered[i] = member.ID == m.Identity.MemberID || m.isReachable(ctx, member) })
+	}
+	wg.Wait()
+	count := 0
+	for _, ok := range answered {
+		if ok {
+			count++
+		}
+	}
+	return count
+}
+
+// isReachable reports whether a member answers at one of its peer URLs.
+func (m *Manager) isReachable(ctx context.Context, member Member) bool {
+	for _, u := range member.PeerURLs {
+		d, err := m.Dialer.Ask(ctx, u)
+		if err == nil && slices.ContainsFunc(d.Members, func(o peer.Member) bool { return o.ID == member.ID }) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,87 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// This file handles the member's own record: it publishes it at the start, and notices its removal.
+
+// removalPoll is how often a leaving member asks whether its removal is complete.
+const removalPoll = 200 * time.Millisecond
+
+// Publish records this start of the member in the table. processNonce must be the same in all calls
+// of one process. Retrying does not help after ErrExpelled, ErrOtherInstance or ErrRolledBack.
+func (m *Manager) Publish(ctx context.Context, name string, clientURLs []string, processNonce uint64) error {
+	_, err := m.propose(ctx, &command{
+		Op: opPublish, ID: m.Identity.MemberID, Name: name, ClientURLs: slices.Sorted(slices.Values(clientURLs)),
+		Instance: m.Identity.Instance, Boots: m.Identity.Boots, Nonce: processNonce,
+	})
+	switch {
+	case errors.Is(err, ErrMemberRemoved), errors.Is(err, ErrNoMember):
+		return m.RemovedError()
+	case err != nil:
+		return fmt.Errorf("cluster: publish this member: %w", err)
+	}
+	m.Directory.published.Store(true)
+	return nil
+}
+
+// WatchRemovals closes the connections of members that the table no longer admits, and marks Life
+// when this member itself is removed. It runs until then, or until ctx ends.
+func (m *Manager) WatchRemovals(ctx context.Context) {
+	for {
+		changed := m.State.Changed()
+		m.Transport.Recheck()
+		m.Directory.forgetRemoved()
+		self, known := m.State.Record(m.Identity.MemberID)
+		if m.State.removed(m.Identity.MemberID) || known && self.Leaving && m.removalConfirmed(ctx) {
+			m.Life.MarkRemoved()
+			return
+		}
+		var again <-chan time.Time
+		if self.Leaving {
+			again = time.After(removalPoll)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// AwaitRemoval waits until another member confirms that this one was removed, and then returns
+// RemovedError. The confirmation may need an election first.
+func (m *Manager) AwaitRemoval(ctx context.Context) error {
+	for !m.removalConfirmed(ctx) {
+		select {
+		case <-time.After(removalPoll):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-m.Life.Stopped():
+			return replica.ErrStopped
+		}
+	}
+	return m.RemovedError()
+}
+
+// removalConfirmed asks the other members whether this one was removed. The local table cannot
+// tell, because the last step of a removal is committed after the member has left the meta group.
+func (m *Manager) removalConfirmed(ctx context.Context) bool {
+	return slices.ContainsFunc(m.Directory.OtherIDs(), func(other uint64) bool {
+		return errors.Is(m.Transport.Probe(ctx, other), peer.ErrExpelled)
+	})
+}
+
+// RemovedError returns ErrExpelled with the id of this member.
+func (m *Manager) RemovedError() error {
+	return fmt.Errorf("%w: %x", ErrExpelled, m.Identity.MemberID)
+}

@@ -1,0 +1,169 @@
+package membership
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	sm "github.com/lni/dragonboat/v4/statemachine"
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// State is the meta group's state machine on this member. The table is small, so it lives in memory
+// and is stored only in Dragonboat's log and snapshots.
+//
+// A State is safe for concurrent use. Reads are local and may be stale.
+type State struct {
+	Skipped replica.Skipped // counts malformed log entries
+
+	mu      sync.RWMutex // no other lock of the member is taken under it
+	table   Table
+	changed chan struct{} // closed and replaced when the table changes
+
+	auth atomic.Pointer[auth.Table] // table.auth(), for requests to read without mu
+}
+
+var _ sm.IStateMachine = (*State)(nil)
+
+// NewState returns the state before the first log entry. It depends only on the parts of the
+// identity that are equal on all members.
+func NewState(id *datadir.Identity, log zerolog.Logger) *State {
+	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed)}
+	var ids []uint64
+	for _, im := range id.Members {
+		ids = append(ids, im.ID)
+		t.Members[im.ID] = Record{Member: Member{ID: im.ID, PeerURLs: im.PeerURLs}}
+	}
+	for range id.Groups {
+		t.Replicas = append(t.Replicas, slices.Clone(ids))
+	}
+	s := &State{Skipped: replica.Skipped{Log: log}, table: t, changed: make(chan struct{})}
+	s.auth.Store(noAuth)
+	return s
+}
+
+// Members lists the members that are not being removed, by ascending id.
+func (s *State) Members() []Member {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.table.members()
+}
+
+// PeerMembers returns Members in the format of the peer port.
+func (s *State) PeerMembers() []peer.Member {
+	var out []peer.Member
+	for _, m := range s.Members() {
+		out = append(out, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
+	}
+	return out
+}
+
+// Record returns the record of a member, even if it is being removed.
+func (s *State) Record(id uint64) (Record, bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	r, ok := s.table.Members[id]
+	return r, ok
+}
+
+// removed reports whether the removal of a member is complete.
+func (s *State) removed(id uint64) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Contains(s.table.Removed, id)
+}
+
+// Replicas lists the members that should hold a replica of a key group.
+func (s *State) Replicas(group int) []uint64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.table.Replicas[group]
+}
+
+// Table returns a copy of the table that later commands do not affect.
+func (s *State) Table() Table {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	t := s.table
+	t.Members, t.Replicas = maps.Clone(t.Members), slices.Clone(t.Replicas)
+	return t
+}
+
+// Changed returns a channel that is closed at the next change of the table. To miss no change, call
+// it before reading the table.
+func (s *State) Changed() <-chan struct{} {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.changed
+}
+
+func (s *State) notifyLocked() {
+	s.auth.Store(s.table.auth())
+	close(s.changed)
+	s.changed = make(chan struct{})
+}
+
+// Freeze blocks all methods but Auth until thaw is called. Tests use it to make a replica lag.
+func (s *State) Freeze() (thaw func()) {
+	s.mu.Lock()
+	return s.mu.Unlock
+}
+
+// NewStateMachine is the sm.CreateStateMachineFunc that starts the meta group.
+func (s *State) NewStateMachine(_, _ uint64) sm.IStateMachine { return s }
+
+// Update implements sm.IStateMachine.
+func (s *State) Update(e sm.Entry) (sm.Result, error) {
+	var cmd command
+	if err := json.Unmarshal(e.Cmd, &cmd); err != nil {
+		s.Skipped.Add(e.Index, err)
+		return sm.Result{}, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	res, err := s.table.apply(&cmd, e.Index)
+	if err != nil {
+		s.Skipped.Add(e.Index, err)
+		return sm.Result{}, nil
+	}
+	s.notifyLocked()
+	return res.encode(), nil
+}
+
+// Lookup implements sm.IStateMachine. It is unused: readers call the methods of State.
+func (s *State) Lookup(any) (any, error) { return nil, nil }
+
+// SaveSnapshot implements sm.IStateMachine.
+func (s *State) SaveSnapshot(w io.Writer, _ sm.ISnapshotFileCollection, _ <-chan struct{}) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if err := json.NewEncoder(w).Encode(&s.table); err != nil {
+		return fmt.Errorf("cluster: meta snapshot: %w", err)
+	}
+	return nil
+}
+
+// RecoverFromSnapshot implements sm.IStateMachine.
+func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan struct{}) error {
+	var t Table
+	if err := json.NewDecoder(r).Decode(&t); err != nil {
+		return fmt.Errorf("cluster: meta snapshot: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.table = t
+	s.notifyLocked()
+	return nil
+}
+
+// Close implements sm.IStateMachine.
+func (s *State) Close() error { return nil }
