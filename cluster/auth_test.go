@@ -81,7 +81,7 @@ func TestAuthSurvivesRestoreAndForce(t *testing.T) {
 	want := changeAuth(t, old.Nodes[0], auth.OpEnable, "")
 	old.Stop(0)
 	old.Restart(0)
-	file, _ := backupOf(t, old.Nodes[0])
+	file, _ := clustertest.Backup(t, old.Nodes[0])
 
 	c := clustertest.Restore(t, clustertest.Options{}, file)
 	expectAuth(t, c.Nodes[0], want)

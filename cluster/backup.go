@@ -11,13 +11,12 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 )
 
-// backupTries is how often a backup is begun when the tree it is to show is
-// discarded meanwhile, which takes a history of a few events.
+// backupTries is how often OpenBackup tries. With a very short event history, the versions at the
+// chosen index can be discarded before the backup has pinned them.
 const backupTries = 5
 
-// OpenBackup takes hold of the whole tree as it is now: of everything that was
-// answered to anybody before the call. The caller writes and closes it, and
-// does not close the node before.
+// OpenBackup pins the whole tree at an index that includes every write acknowledged before the
+// call. It needs a quorum. The caller writes the backup, and must close it before the node.
 func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	users, err := n.authLease.Renew(ctx)
 	if err != nil {
@@ -43,9 +42,8 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	}
 }
 
-// CheckSpace returns an error if the disk that dir is on has too little room
-// left for a backup to be written there. On the disk of the data directory
-// that is well before the member itself would refuse writes.
+// CheckSpace returns an error if the disk of dir is too full for a backup. The limit is twice the
+// free space at which the member refuses writes, so backups stop well before that.
 func (n *Node) CheckSpace(dir string) error {
 	free, size, err := datadir.FreeSpace(dir)
 	if err != nil {

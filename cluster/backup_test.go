@@ -5,24 +5,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
-// written is what writers were answered: by key, its changes in order.
-type written struct {
+// writeLog records the acknowledged changes of each key, in order.
+type writeLog struct {
 	mu      sync.Mutex
 	changes map[store.Key][]change
 }
@@ -33,7 +29,7 @@ type change struct {
 }
 
 // at returns the node that a key had right after the given index.
-func (w *written) at(k store.Key, index uint64) (n *store.Node) {
+func (w *writeLog) at(k store.Key, index uint64) (n *store.Node) {
 	for _, c := range w.changes[k] {
 		if c.index > index {
 			break
@@ -43,8 +39,8 @@ func (w *written) at(k store.Key, index uint64) (n *store.Node) {
 	return n
 }
 
-// write changes keys of its own through a member until ctx ends.
-func (w *written) write(ctx context.Context, n *cluster.Node, writer int) error {
+// write changes keys through n until ctx ends. No two writers use the same key.
+func (w *writeLog) write(ctx context.Context, n *cluster.Node, writer int) error {
 	random := rand.New(rand.NewPCG(uint64(writer), 1))
 	for i := 0; ctx.Err() == nil; i++ {
 		k := store.ParseKey(fmt.Sprintf("/d%d-%d/%c/k%d", writer, random.IntN(5), 'a'+rune(random.IntN(3)), random.IntN(4)))
@@ -75,10 +71,10 @@ func (w *written) write(ctx context.Context, n *cluster.Node, writer int) error 
 }
 
 // load writes through all members until stopped.
-func load(t *testing.T, c *clustertest.Cluster) (w *written, stop func()) {
+func load(t *testing.T, c *clustertest.Cluster) (w *writeLog, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	w = &written{changes: map[store.Key][]change{}}
+	w = &writeLog{changes: map[store.Key][]change{}}
 	var wg sync.WaitGroup
 	for i, n := range c.Nodes {
 		wg.Go(func() {
@@ -90,7 +86,7 @@ func load(t *testing.T, c *clustertest.Cluster) (w *written, stop func()) {
 	return w, func() { cancel(); wg.Wait() }
 }
 
-func (w *written) count() (n int) {
+func (w *writeLog) count() (n int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, changes := range w.changes {
@@ -99,8 +95,8 @@ func (w *written) count() (n int) {
 	return n
 }
 
-// checkRestored compares a cluster with what was written up to an index.
-func (w *written) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
+// checkRestored checks that n has the state that the recorded changes had reached at index.
+func (w *writeLog) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
 	t.Helper()
 	for k := range w.changes {
 		want := w.at(k, index)
@@ -117,20 +113,6 @@ func (w *written) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
 	}
 }
 
-func backupOf(t *testing.T, n *cluster.Node) (file []byte, index uint64) {
-	t.Helper()
-	b, err := n.OpenBackup(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Close()
-	var w bytes.Buffer
-	if err := b.WriteTo(&w, nil); err != nil {
-		t.Fatal(err)
-	}
-	return w.Bytes(), b.Info().Index
-}
-
 // TestBackupUnderLoad takes a backup while all members write, and restores it
 // into clusters of other sizes and other numbers of groups.
 func TestBackupUnderLoad(t *testing.T) {
@@ -140,7 +122,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	w, stop := load(t, c)
 	clustertest.Eventually(t, "enough is written", func() bool { return w.count() > 300 })
 	known := c.Nodes[2].Status().ClosedIndex
-	file, index := backupOf(t, c.Nodes[1])
+	file, index := clustertest.Backup(t, c.Nodes[1])
 	more := w.count() + 100
 	clustertest.Eventually(t, "more is written", func() bool { return w.count() > more })
 	stop()
@@ -153,32 +135,31 @@ func TestBackupUnderLoad(t *testing.T) {
 			for _, n := range r.Nodes {
 				w.checkRestored(t, n, index)
 			}
-			sameHashes(t, r)
+			clustertest.SameHashes(t, r)
 			checkIndexes(t, r.Nodes[0], index)
 			if r.Nodes[0].ClusterID() == c.Nodes[0].ClusterID() {
 				t.Error("it is the same cluster")
 			}
-			// Nobody who joins may replay the logs from their beginning.
+			// A new member must get a snapshot, because the log lacks the restored keys.
 			joined := r.Join(0)
 			w.checkRestored(t, r.Nodes[joined], index)
 			mustPut(t, r.Nodes[joined], "/joined/after", "v")
-			sameHashes(t, r)
+			clustertest.SameHashes(t, r)
 			if o.Members == 1 {
-				return // of two, none can be spared
+				return // two members have no quorum if one stops
 			}
 			r.Stop(joined)
 			mustPut(t, r.Nodes[0], "/while/it/is/down", "v")
 			r.Restart(joined)
-			sameHashes(t, r)
+			clustertest.SameHashes(t, r)
 		})
 	}
 }
 
-// checkIndexes wants a restored cluster to go on above everything the old one
-// can have told anybody.
+// checkIndexes checks that a restored cluster continues far above the backup's index.
 func checkIndexes(t *testing.T, n *cluster.Node, backup uint64) {
 	t.Helper()
-	first := backup + cluster.DefaultIndexBump
+	first := backup + offline.DefaultIndexBump
 	a := mustPut(t, n, "/after", "v")
 	if a.Index <= first {
 		t.Errorf("the first index is %d, the backup's was %d", a.Index, backup)
@@ -209,112 +190,7 @@ func watchOne(t *testing.T, n *cluster.Node, k store.Key, from uint64) (*store.E
 	return w.Next(t.Context())
 }
 
-// TestRestoreRefuses tries what cannot come to any good. What a failed restore
-// has begun is gone afterwards.
-func TestRestoreRefuses(t *testing.T) {
-	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	mustPut(t, c.Nodes[0], "/k", strings.Repeat("value ", 1000))
-	file, _ := backupOf(t, c.Nodes[0])
-	c.Stop(0)
-	valid := *c.Config(0)
-	for name, tc := range map[string]struct {
-		change func(cfg *cluster.Config)
-		file   []byte
-		bump   uint64
-		want   string
-	}{
-		"not empty":         {func(*cluster.Config) {}, file, 0, "is not empty"},
-		"name missing":      {func(cfg *cluster.Config) { cfg.Name = "other" }, file, 0, "couldn't find local name"},
-		"other peer URLs":   {func(cfg *cluster.Config) { cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:1"} }, file, 0, "must include"},
-		"too many groups":   {func(cfg *cluster.Config) { cfg.Groups = 65 }, file, 0, "must be 1 to 64"},
-		"cut off":           {nil, file[:len(file)-1], 0, "cut off"},
-		"damaged":           {nil, append(slices.Clone(file[:1100]), slices.Repeat([]byte{7}, len(file)-1100)...), 0, "damaged"},
-		"no backup":         {nil, []byte("something else"), 0, "cut off"},
-		"too high an index": {nil, file, 1 << 63, "too high"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			cfg := valid
-			if tc.change == nil {
-				cfg.DataDir = filepath.Join(t.TempDir(), "new")
-			} else {
-				tc.change(&cfg)
-			}
-			_, err := cluster.Restore(t.Context(), cfg, bytes.NewReader(tc.file), tc.bump)
-			if err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Fatalf("%v does not say %q", err, tc.want)
-			}
-			if left, _ := os.ReadDir(cfg.DataDir); tc.change == nil && len(left) > 0 {
-				t.Errorf("%v is left", left)
-			}
-		})
-	}
-	if ok, err := cluster.HasData(valid.DataDir); !ok || err != nil {
-		t.Error("the data of the member is gone", err)
-	}
-}
-
-// TestRestoreInterrupted ends a restore as a power cut does. What is left must
-// not be taken for a member's.
-func TestRestoreInterrupted(t *testing.T) {
-	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	mustPut(t, c.Nodes[0], "/k", "v")
-	file, _ := backupOf(t, c.Nodes[0])
-	c.Stop(0)
-	cfg := *c.Config(0)
-	cfg.DataDir = t.TempDir()
-	ctx, cancel := context.WithCancel(t.Context())
-	left := t.TempDir()
-	r := io.MultiReader(bytes.NewReader(file[:1024]), readerFunc(func([]byte) (int, error) {
-		mustCopy(t, cfg.DataDir, left)
-		cancel()
-		return 0, io.ErrUnexpectedEOF
-	}))
-	if _, err := cluster.Restore(ctx, cfg, r, 0); err == nil {
-		t.Fatal("restored half a backup")
-	}
-	cfg.DataDir = left
-	n, err := cluster.Open(t.Context(), cfg)
-	if err == nil {
-		n.Close()
-		t.Fatal("it started")
-	}
-	if !strings.Contains(err.Error(), "remove the directory") {
-		t.Errorf("%v", err)
-	}
-}
-
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
-
-// TestSeedsDiffer restores members of one cluster from two backups. They must
-// not come together.
-func TestSeedsDiffer(t *testing.T) {
-	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	mustPut(t, c.Nodes[0], "/k", "v")
-	one, _ := backupOf(t, c.Nodes[0])
-	mustPut(t, c.Nodes[0], "/k", "w")
-	other, _ := backupOf(t, c.Nodes[0])
-	ids := map[uint64]bool{c.Nodes[0].ClusterID(): true}
-	for i, file := range [][]byte{one, other, one} {
-		cfg := *c.Config(0)
-		cfg.DataDir = t.TempDir()
-		cfg.Groups = 1 + i/2
-		r, err := cluster.Restore(t.Context(), cfg, bytes.NewReader(file), cluster.DefaultIndexBump)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ids[r.ClusterID] = true
-	}
-	if len(ids) != 4 {
-		t.Errorf("clusters %v", ids)
-	}
-}
-
-// TestBackupWithoutQuorum wants an error and not an old state.
+// Without a quorum, a backup fails instead of showing a stale state.
 func TestBackupWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
@@ -333,7 +209,7 @@ func TestOldMembersStayOut(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	mustPut(t, c.Nodes[0], "/k", "backup")
-	file, _ := backupOf(t, c.Nodes[0])
+	file, _ := clustertest.Backup(t, c.Nodes[0])
 	mustPut(t, c.Nodes[0], "/k", "later")
 	for i := range c.Nodes {
 		c.Stop(i)
@@ -342,7 +218,7 @@ func TestOldMembersStayOut(t *testing.T) {
 	for i := range 2 {
 		cfg := c.Config(i)
 		cfg.DataDir = t.TempDir()
-		if _, err := cluster.Restore(t.Context(), *cfg, bytes.NewReader(file), cluster.DefaultIndexBump); err != nil {
+		if _, err := offline.Restore(t.Context(), cfg.Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -28,7 +28,9 @@ func (n *Node) close() error {
 			return errors.Join(err, n.abandon())
 		}
 	}
-	n.leavePanics()
+	if n.nh != nil {
+		n.nh.AllowPanics()
+	}
 	if n.life.Reached(lifecycle.Serving) {
 		leadership.HandOver(n.raftGroups(), n.peers.OtherIDs(), n.transport)
 	}
@@ -47,7 +49,6 @@ func (n *Node) close() error {
 		errs = append(errs, st.Close())
 	}
 	if n.lock != nil {
-		raftRooms.Delete(raftRoomOf(n.cfg.DataDir))
 		errs = append(errs, n.lock.Close())
 	}
 	return errors.Join(errs...)

@@ -9,14 +9,17 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // Limits of a Config.
 const (
-	MaxGroups          = 64
+	MaxGroups          = keyspace.MaxGroups
 	maxElectionTimeout = 50 * time.Second
 )
 
@@ -139,5 +142,15 @@ func (c *Config) reportWaiting(what string) {
 
 // replicaConfig returns the settings that all replicas of a member share.
 func (c *Config) replicaConfig(self uint64, life *lifecycle.State) replica.Config {
-	return replica.Config{Self: self, Timeout: c.requestTimeout(), Tick: newTiming(c).tick, Stopped: life.Stopped()}
+	return replica.Config{Self: self, Timeout: c.requestTimeout(), Tick: c.timing().Tick, Stopped: life.Stopped()}
+}
+
+func (c *Config) timing() raftlog.Timing { return raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout) }
+
+// Offline returns the settings with which package offline works on this member's data directory.
+func (c *Config) Offline() offline.Config {
+	return offline.Config{
+		DataDir: c.DataDir, EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, Logger: c.Logger,
+		Name: c.Name, Token: c.Token, Groups: c.Groups, InitialCluster: c.InitialCluster, PeerURLs: c.AdvertisePeerURLs,
+	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestForceNewCluster goes on with one of three members (reliability MEM-6).
+// One of three members continues alone, with its ids, keys and history.
 func TestForceNewCluster(t *testing.T) {
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
@@ -25,7 +25,7 @@ func TestForceNewCluster(t *testing.T) {
 		w, stop := load(t, c)
 		clustertest.Eventually(t, "enough is written", func() bool { return w.count() > 200 })
 		stop()
-		// What a member was asked is applied there, and maybe not yet at the others.
+		// Writes through the other members may not have reached the survivor yet.
 		for _, other := range c.Nodes[1:] {
 			last := other.Status().Groups
 			clustertest.Eventually(t, "the survivor has it all", func() bool {
@@ -55,7 +55,7 @@ func TestForceNewCluster(t *testing.T) {
 		c.Config(0).ForceNewCluster = false // not for the new one
 		joined := c.Join(0)
 		c.Config(0).ForceNewCluster = true
-		sameHashes(t, &clustertest.Cluster{Nodes: []*cluster.Node{n, c.Nodes[joined]}})
+		clustertest.SameHashes(t, &clustertest.Cluster{Nodes: []*cluster.Node{n, c.Nodes[joined]}})
 		w.checkRestored(t, c.Nodes[joined], 1<<62)
 		c.Stop(0)
 		c.Restart(0)
@@ -63,7 +63,7 @@ func TestForceNewCluster(t *testing.T) {
 			t.Errorf("the flag has thrown members out: %v", m)
 		}
 
-		// Who comes back is told that it is none of the members any more.
+		// An old member that returns learns that it was removed.
 		_, err := cluster.Open(withDeadline(t), *c.Config(1))
 		if !errors.Is(err, cluster.ErrExpelled) {
 			t.Errorf("an old member comes back: %v", err)
@@ -80,8 +80,8 @@ func withDeadline(t *testing.T) context.Context {
 	return ctx
 }
 
-// checkHistory reads back events of long ago.
-func checkHistory(t *testing.T, n *cluster.Node, w *written) {
+// checkHistory checks that the first event of some key is still in the history.
+func checkHistory(t *testing.T, n *cluster.Node, w *writeLog) {
 	t.Helper()
 	for k, changes := range w.changes {
 		a, err := watchOne(t, n, k, changes[0].index)
@@ -132,9 +132,8 @@ func TestForceNewClusterTwice(t *testing.T) {
 	}
 }
 
-// TestForceNewClusterCutShort kills the member in the middle of going on
-// alone: whoever starts next completes it, with the flag or without.
-func TestForceNewClusterCutShort(t *testing.T) {
+// The next start finishes an interrupted recovery, with or without the flag.
+func TestForceNewClusterInterrupted(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})
 	for _, key := range []string{"/a", "/b", "/c", "/d"} {
@@ -146,7 +145,7 @@ func TestForceNewClusterCutShort(t *testing.T) {
 	original := t.TempDir()
 	mustCopy(t, dir, original)
 
-	// Find out what the identity to come is, by doing it once.
+	// Run the recovery once to get the new identity.
 	c.Config(0).ForceNewCluster = true
 	c.Restart(0)
 	c.Stop(0)
@@ -159,7 +158,7 @@ func TestForceNewClusterCutShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	next = []byte(strings.Replace(string(next), `"started": true`, `"started": false`, 1))
-	next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // of what it was before
+	next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // no longer valid
 
 	for name, left := range map[string]func(){
 		"decided": func() {},
@@ -194,7 +193,7 @@ func TestForceNewClusterCutShort(t *testing.T) {
 	}
 }
 
-// TestForceNewClusterRefuses what would lose data in silence.
+// The flag is refused for a directory with which data would be lost silently.
 func TestForceNewClusterRefuses(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -87,7 +87,7 @@ func TestUnreadableEntries(t *testing.T) {
 		propose(-1, []byte(entry), (*cluster.Node).SkippedMeta)
 	}
 	mustPut(t, c.Nodes[0], "/b", "v")
-	sameHashes(t, c)
+	clustertest.SameHashes(t, c)
 	for i, n := range c.Nodes {
 		if got, want := skipped(n), skipped(c.Nodes[0]); got != want || got < uint64(len(entries)) {
 			t.Errorf("member %d has skipped %d entries, another %d", i, got, want)
@@ -102,5 +102,5 @@ func TestUnreadableEntries(t *testing.T) {
 	}
 	c.Restart(0, 1, 2)
 	mustPut(t, c.Nodes[0], "/c", "v")
-	sameHashes(t, c)
+	clustertest.SameHashes(t, c)
 }

@@ -36,7 +36,7 @@ func TestGrowAndShrink(t *testing.T) {
 			i := c.Join(0)
 			write(c.Nodes[i])
 		}
-		sameHashes(t, c)
+		clustertest.SameHashes(t, c)
 		for _, leaving := range []int{0, 1} {
 			id := c.Nodes[leaving].Status().ID
 			if err := c.Nodes[2].RemoveMember(t.Context(), id); err != nil {
@@ -294,7 +294,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		if got := c.Nodes[0].Members(); len(got) != 3 {
 			t.Errorf("%d members, want 3", len(got))
 		}
-		sameHashes(t, c)
+		clustertest.SameHashes(t, c)
 	})
 }
 

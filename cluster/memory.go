@@ -1,35 +1,27 @@
 package cluster
 
-// amplyBytes is the memory from which on a node takes no more than it is given. With less,
-// what it keeps in memory is smaller, in proportion.
-const amplyBytes = 512 << 20
+import "github.com/witan-kv/witan/cluster/internal/raftlog"
 
-// storeBytes returns how much memory there is for each of so many groups; 0 means
-// as much as is of use.
-func (c *Config) storeBytes(groups int) int64 { return c.MemoryLimit / int64(groups) }
+// ampleMemory is the memory limit from which buffers have their full size. Below it they shrink in
+// proportion.
+const ampleMemory = 512 << 20
 
-// part returns how much of what something takes at most it may take, but never less than
-// least. There are so many things of the kind.
-func (c *Config) part(most, least int64, of int) int64 {
-	if share := c.MemoryLimit / int64(of); c.MemoryLimit != 0 && share < amplyBytes {
-		return max(most/1024*(share/(amplyBytes/1024)), least)
+// scaledBytes returns the size, between least and most, of each of count buffers of one kind.
+func (c *Config) scaledBytes(most, least int64, count int) int64 {
+	if share := c.MemoryLimit / int64(count); c.MemoryLimit != 0 && share < ampleMemory {
+		return max(most/1024*(share/(ampleMemory/1024)), least)
 	}
 	return most
 }
 
-// tailBytes bounds the events that a group, or the merge over groups, keeps in memory for its watchers.
-func (c *Config) tailBytes(groups int) int { return int(c.part(8<<20, 1<<20, groups)) }
+// tailBytes limits the recent events that a group, or the merger, keeps in memory for watchers.
+func (c *Config) tailBytes(groups int) int { return int(c.scaledBytes(8<<20, 1<<20, groups)) }
 
-// What raft has in memory. An entry that is larger than the log in memory may be is refused,
-// and so is a message that is larger than the queue: the least is above the longest value.
-const (
-	raftQueueBytes      = 64 << 20
-	leastRaftQueueBytes = 16 << 20
-)
+// raftQueueBytes limits raft's message queues and its log in memory. Dragonboat refuses an entry or
+// a message above this limit, so the minimum is larger than the longest value.
+func (c *Config) raftQueueBytes() uint64 { return uint64(c.scaledBytes(64<<20, 16<<20, 1)) }
 
-func (c *Config) raftQueueBytes() uint64 {
-	return uint64(c.part(raftQueueBytes, leastRaftQueueBytes, 1))
+// logMemtableBytes is the size of a memtable of the raft log.
+func (c *Config) logMemtableBytes() uint64 {
+	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, 1<<20, 1))
 }
-
-// logBufferBytes is the size of a memtable of the raft log, of which there are up to four.
-func (c *Config) logBufferBytes() uint64 { return uint64(c.part(raftMemtable, 1<<20, 1)) }

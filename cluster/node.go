@@ -38,8 +38,6 @@ type Node struct {
 
 	// Raft. Handlers of the peer port may use these from lifecycle.StartingReplicas on.
 	nh        *raftlog.Host
-	raftLog   *witnessedLog
-	panics    *func(string) // see takePanics
 	metaGroup *replica.Replica
 	keys      *keyspace.Keyspace
 	latency   metrics.Latencies

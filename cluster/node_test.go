@@ -98,26 +98,7 @@ func TestRestartKeepsEverything(t *testing.T) {
 				}
 			}
 		}
-		sameHashes(t, c)
-	})
-}
-
-// sameHashes waits until all replicas have applied the same and compares their running hashes.
-func sameHashes(t *testing.T, c *clustertest.Cluster) {
-	t.Helper()
-	clustertest.Eventually(t, "all replicas have applied the same", func() bool {
-		first := c.Nodes[0].Status()
-		for _, n := range c.Nodes[1:] {
-			for i, g := range n.Status().Groups {
-				if g.RaftIndex != first.Groups[i].RaftIndex {
-					return false
-				}
-				if g.Hash != first.Groups[i].Hash {
-					t.Fatalf("group %d at raft index %d: hash %x and %x", i, g.RaftIndex, g.Hash, first.Groups[i].Hash)
-				}
-			}
-		}
-		return true
+		clustertest.SameHashes(t, c)
 	})
 }
 
@@ -138,7 +119,7 @@ func TestSnapshotInstall(t *testing.T) {
 			t.Fatalf("the returned member shows index %d, want %d", got.Event.Node.ModifiedIndex, want.Index)
 		}
 		mustPut(t, c.Nodes[2], "/after", "y")
-		sameHashes(t, c)
+		clustertest.SameHashes(t, c)
 	})
 }
 

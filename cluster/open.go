@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
@@ -16,8 +17,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/store"
 )
 
 // Open starts a member. With an empty data directory it founds or joins a cluster, as cfg.Join
@@ -89,16 +90,8 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	if err := datadir.CheckNotRestoring(dir); err != nil {
 		return err
 	}
-	if err := n.completeAlone(); err != nil {
+	if n.id, err = offline.PrepareStart(ctx, n.cfg.Offline(), n.lock, n.cfg.ForceNewCluster); err != nil {
 		return err
-	}
-	if n.id, err = datadir.LoadIdentity(dir); err != nil {
-		return err
-	}
-	if n.id != nil || n.cfg.ForceNewCluster {
-		if err := n.goOnAlone(ctx); err != nil {
-			return err
-		}
 	}
 	switch {
 	case n.id == nil:
@@ -149,10 +142,9 @@ func (n *Node) openStores(ctx context.Context) error {
 		return err
 	}
 	n.storeUsage = make([]datadir.Usage, n.id.Groups)
+	peers := groupstore.Peers{Transport: n.transport, URLs: rebuildSources(&n.cfg, n.id)}
 	for i := range n.id.Groups {
-		o := storeOptions(&n.cfg, n.id, i)
-		o.Room = n.space.BeforeWrite
-		st, err := n.openStore(ctx, i, o)
+		st, err := n.storeConfig().OpenOrRebuild(ctx, i, peers)
 		if err != nil {
 			return fmt.Errorf("cluster: group %d: %w", i, err)
 		}
@@ -202,17 +194,4 @@ func (n *Node) startBackground() {
 			n.halt(err)
 		}
 	})
-}
-
-// storeOptions returns how the store of a key group is opened.
-func storeOptions(c *Config, id *datadir.Identity, group int) store.Options {
-	return store.Options{
-		Dir:         datadir.GroupDir(c.DataDir, group),
-		Group:       group,
-		Groups:      id.Groups,
-		FirstIndex:  id.FirstIndex,
-		History:     c.EventHistory,
-		MemoryBytes: c.storeBytes(id.Groups),
-		Logger:      c.Logger.With().Str("component", "store").Int("group", group).Logger(),
-	}
 }

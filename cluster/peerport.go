@@ -19,12 +19,15 @@ func (n *Node) newTransport() *peer.Transport {
 	return peer.New(peer.Config{
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Met: n.peers.Announce, Dialed: n.failedDials.Record,
-		Silence:  silenceTicks * newTiming(&n.cfg).tick,
+		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
 		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: replicas{n},
 		Logger: n.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
 }
+
+// silenceTicks is how long a leader may send no heartbeat before it counts as silent.
+const silenceTicks = 6
 
 // openPeerPort serves the peer port. Raft connections are refused until raft runs.
 func (n *Node) openPeerPort() error {
@@ -79,7 +82,7 @@ func (r replicas) Position(shard uint64) (peer.Position, bool) {
 	if !r.n.life.Reached(lifecycle.StartingReplicas) {
 		return peer.Position{}, false // raft does not run yet
 	}
-	return r.n.raftLog.positions.get(shard)
+	return r.n.nh.Position(shard)
 }
 
 // Log implements peer.Replicas.

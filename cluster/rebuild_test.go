@@ -9,13 +9,14 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
 
-// spoil damages all tables and logs of a member's store.
-func spoil(t *testing.T, c *clustertest.Cluster, member, group int) {
+// corruptTables flips a bit in every table of a member's store.
+func corruptTables(t *testing.T, c *clustertest.Cluster, member, group int) {
 	t.Helper()
-	dir := filepath.Join(c.Config(member).DataDir, fmt.Sprintf("group-%d", group), "db-1")
+	dir := filepath.Join(c.Config(member).DataDir, fmt.Sprintf("group-%d", group), "db-*")
 	files, err := filepath.Glob(filepath.Join(dir, "*.sst"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d tables in %s: %v", len(files), dir, err)
@@ -30,8 +31,18 @@ func spoil(t *testing.T, c *clustertest.Cluster, member, group int) {
 	}
 }
 
-// A damaged store is rebuilt from another member's, also when the cluster has gone on and thrown away the log, and the
-// member that has it takes part under its own id.
+// awaitSnapshot waits until member 0 has a snapshot of a shard. Snapshots are taken in the background.
+func awaitSnapshot(t *testing.T, c *clustertest.Cluster, shard int) {
+	t.Helper()
+	pattern := fmt.Sprintf("*/*/snapshot-%d-*/snapshot-*[0-9A-F]/*.gbsnap", shard)
+	clustertest.Eventually(t, "a snapshot is taken", func() bool {
+		files, _ := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), pattern))
+		return len(files) > 0
+	})
+}
+
+// A damaged store is rebuilt from another member's, even after the log was compacted. The member
+// keeps its id.
 func TestDamagedStoreIsRebuilt(t *testing.T) {
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
@@ -39,12 +50,13 @@ func TestDamagedStoreIsRebuilt(t *testing.T) {
 		for i := range 100 {
 			mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 		}
+		clustertest.SameHashes(t, c)
 		c.Stop(2)
 		for i := range 100 {
 			mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "later")
 		}
 		for g := range groups {
-			spoil(t, c, 2, g)
+			corruptTables(t, c, 2, g)
 		}
 		c.Restart(2)
 		for i := range 100 {
@@ -54,20 +66,20 @@ func TestDamagedStoreIsRebuilt(t *testing.T) {
 			}
 		}
 		mustPut(t, c.Nodes[2], "/k", "its own")
-		sameHashes(t, c)
-		// Its log, which ends where it stopped, catches up with the store; a restart before and after is no rollback.
+		clustertest.SameHashes(t, c)
+		// The rebuilt store was ahead of the log. A restart must not mistake that for a rollback.
 		c.Stop(2)
 		c.Restart(2)
 		mustPut(t, c.Nodes[0], "/k", "last")
-		sameHashes(t, c)
+		clustertest.SameHashes(t, c)
 		if _, err := os.Stat(filepath.Join(c.Config(2).DataDir, "group-0.damaged")); err != nil {
 			t.Errorf("what was damaged is not kept: %v", err)
 		}
 	})
 }
 
-// A member alone has its log, if that goes back to the first entry, and refuses to start otherwise.
-func TestDamagedStoreOfOneAlone(t *testing.T) {
+// A single member rebuilds its store from a complete log, and otherwise refuses to start.
+func TestDamagedStoreOfSingleMember(t *testing.T) {
 	t.Parallel()
 	for name, compacted := range map[string]bool{"the log is complete": false, "the log was cut off": true} {
 		t.Run(name, func(t *testing.T) {
@@ -79,8 +91,11 @@ func TestDamagedStoreOfOneAlone(t *testing.T) {
 			for i := range 100 {
 				mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 			}
+			if compacted {
+				awaitSnapshot(t, c, raftlog.FirstKeyShard)
+			}
 			c.Stop(0)
-			spoil(t, c, 0, 0)
+			corruptTables(t, c, 0, 0)
 			if !compacted {
 				c.Restart(0)
 				for i := range 100 {
@@ -102,7 +117,7 @@ func TestDamagedStoreOfOneAlone(t *testing.T) {
 	}
 }
 
-// A store that is gone is no new one.
+// A missing store is rebuilt, not created empty.
 func TestStoreIsGone(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, SnapshotCount: 20})
@@ -113,10 +128,11 @@ func TestStoreIsGone(t *testing.T) {
 	mustRemove(t, filepath.Join(c.Config(1).DataDir, "group-0"))
 	c.Restart(1)
 	mustGet(t, c.Nodes[1], cluster.Read{Key: store.ParseKey("/k7")})
-	sameHashes(t, c)
+	clustertest.SameHashes(t, c)
 }
 
-// A raft log that has lost its end must not vote: nothing else would notice here, since the store is behind it as well.
+// A member whose log has lost its end must not start. The store is rolled back too, so only the
+// high-water mark shows the loss.
 func TestRaftLogLostItsEnd(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
@@ -150,7 +166,7 @@ func TestRaftLogLostItsEnd(t *testing.T) {
 	}
 }
 
-// A bit of the identity that makes another number of a number must not go unnoticed.
+// A flipped bit in the identity is detected even if the JSON stays valid.
 func TestIdentityHasAChecksum(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
@@ -177,7 +193,8 @@ func TestIdentityHasAChecksum(t *testing.T) {
 	c.Restart(0)
 }
 
-// Whatever of Dragonboat's is damaged, Open says so, what to do, and does not panic. What it needs no more, it does without.
+// Open reports damage in Dragonboat's files with advice, and does not panic. It ignores damage in
+// files that are not needed.
 func TestDamagedRaftFiles(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -199,6 +216,7 @@ func TestDamagedRaftFiles(t *testing.T) {
 				c.Stop(0)
 				c.Restart(0)
 			}
+			awaitSnapshot(t, c, raftlog.MetaShard)
 			c.Stop(0)
 			files, err := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), "*", tc.pattern))
 			if err != nil || len(files) == 0 {

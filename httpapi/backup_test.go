@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/store"
 )
@@ -30,7 +31,7 @@ func TestBackup(t *testing.T) {
 			t.Errorf("%d, %s: %q, want %q", resp.StatusCode, name, got, want)
 		}
 	}
-	r, err := cluster.VerifyBackup(strings.NewReader(body))
+	r, err := offline.VerifyBackup(strings.NewReader(body))
 	if err != nil || r.Nodes != 3 || r.Index != 5 {
 		t.Errorf("%+v %v", r, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
@@ -50,7 +51,7 @@ func Restore(tb testing.TB, o Options, backup []byte) *Cluster {
 	tb.Helper()
 	c := Prepare(tb, o)
 	for _, cfg := range c.configs {
-		if _, err := cluster.Restore(tb.Context(), cfg, bytes.NewReader(backup), cluster.DefaultIndexBump); err != nil {
+		if _, err := offline.Restore(tb.Context(), cfg.Offline(), bytes.NewReader(backup), offline.DefaultIndexBump); err != nil {
 			tb.Fatalf("restore %s: %v", cfg.Name, err)
 		}
 	}
@@ -229,4 +230,39 @@ func (c *Cluster) PutData(i int, from string) {
 	if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
 		c.tb.Fatal(err)
 	}
+}
+
+// Backup takes a backup through n, and returns its bytes and its index.
+func Backup(tb testing.TB, n *cluster.Node) (file []byte, index uint64) {
+	tb.Helper()
+	b, err := n.OpenBackup(tb.Context())
+	if err != nil {
+		tb.Fatal(err)
+	}
+	defer b.Close()
+	var w bytes.Buffer
+	if err := b.WriteTo(&w, nil); err != nil {
+		tb.Fatal(err)
+	}
+	return w.Bytes(), b.Info().Index
+}
+
+// SameHashes waits until all members have applied the same entries, and fails the test if their
+// stores differ. All members must be running.
+func SameHashes(tb testing.TB, c *Cluster) {
+	tb.Helper()
+	Eventually(tb, "all replicas have applied the same", func() bool {
+		first := c.Nodes[0].Status()
+		for _, n := range c.Nodes[1:] {
+			for i, g := range n.Status().Groups {
+				if g.RaftIndex != first.Groups[i].RaftIndex {
+					return false
+				}
+				if g.Hash != first.Groups[i].Hash {
+					tb.Fatalf("group %d at raft index %d: hash %x and %x", i, g.RaftIndex, g.Hash, first.Groups[i].Hash)
+				}
+			}
+		}
+		return true
+	})
 }

@@ -37,7 +37,7 @@ func rooms() map[string]room {
 	)
 	return map[string]room{
 		"cmd/witan": {
-			ours:   []string{"cmd/witan/internal/s3", "cmd/witan/internal/workdir", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
+			ours:   []string{"cluster/offline", "cmd/witan/internal/s3", "cmd/witan/internal/workdir", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "the command opens and closes; what a request does is decided below",
 		},
@@ -83,7 +83,7 @@ func rooms() map[string]room {
 			reason: "it sees members from outside, as clients do; of store it knows Error",
 		},
 		"cluster": {
-			ours:   []string{"cluster/internal/bootstrap", "cluster/internal/authlease", "cluster/internal/membership", "store/backup", "cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
+			ours:   []string{"cluster/offline", "cluster/internal/datadir", "cluster/internal/raftlog", "cluster/internal/groupstore", "cluster/internal/bootstrap", "cluster/internal/authlease", "cluster/internal/membership", "store/backup", "cluster/internal/metrics", "cluster/internal/healthlog", "cluster/internal/leadership", "cluster/internal/keyspace", "cluster/internal/groupclock", "cluster/internal/proposal", "cluster/internal/replica", "cluster/internal/lifecycle", "store", "watch", "cluster/peer", "cluster/auth"},
 			not:    map[string]string{badger: noStore, "net/http": noHTTP, "github.com/go-chi/": noHTTP},
 			reason: "it makes one store many and is used by httpapi, never the other way round",
 		},
@@ -101,6 +101,26 @@ func rooms() map[string]room {
 		"cluster/internal/lifecycle": {
 			not:    map[string]string{badger: noStore, "net/http": noHTTP},
 			reason: "every part of a member may ask for its phase",
+		},
+		"cluster/internal/datadir": {
+			ours:   []string{"cluster/auth"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it opens neither the log nor a store",
+		},
+		"cluster/internal/raftlog": {
+			ours:   []string{"store", "cluster/peer", "cluster/internal/datadir"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it does not know what log entries mean",
+		},
+		"cluster/internal/groupstore": {
+			ours:   []string{"store", "cluster/peer", "cluster/internal/datadir", "cluster/internal/raftlog"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it works before any replica runs",
+		},
+		"cluster/offline": {
+			ours:   []string{"store", "store/backup", "cluster/auth", "cluster/peer", "cluster/internal/bootstrap", "cluster/internal/datadir", "cluster/internal/groupstore", "cluster/internal/keyspace", "cluster/internal/membership", "cluster/internal/proposal", "cluster/internal/raftlog"},
+			not:    map[string]string{badger: noStore, "net/http": noHTTP},
+			reason: "it needs no Node",
 		},
 		"cluster/internal/replica": {
 			ours:   []string{"cluster/internal/raftlog"},
@@ -158,7 +178,7 @@ func rooms() map[string]room {
 			reason: "it finds members before there is a node; of cluster it knows Peer and how ids are made",
 		},
 		"cluster/clustertest": {
-			ours:   []string{"cluster", "store", "watch", "internal/freeport"},
+			ours:   []string{"cluster/offline", "cluster", "store", "watch", "internal/freeport"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "tests drive members through what cluster exports",
 		},

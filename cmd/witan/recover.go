@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
@@ -34,8 +34,7 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	keep := flags.Bool("keep-uncommitted", false, "")
 	err := flags.Parse(args)
 	dirs := flags.Args()
-	cfg := cluster.DefaultConfig()
-	cfg.Logger = newLogger(stderr, "error")
+	cfg := offline.Config{Logger: newLogger(stderr, "error")}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(stdout, recoverHelp)
@@ -57,8 +56,8 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 	return exitOK
 }
 
-func applyRecovery(ctx context.Context, cfg cluster.Config, keepUncommitted bool, stdout io.Writer) error {
-	removed, err := cluster.Recover(ctx, cfg, keepUncommitted)
+func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout io.Writer) error {
+	removed, err := offline.Recover(ctx, cfg, keepUncommitted)
 	if err != nil {
 		return err
 	}
@@ -68,12 +67,12 @@ func applyRecovery(ctx context.Context, cfg cluster.Config, keepUncommitted bool
 }
 
 // planRecovery is the dry run.
-func planRecovery(ctx context.Context, cfg cluster.Config, dirs []string, stdout io.Writer) error {
-	all, err := cluster.Survey(ctx, cfg, dirs)
+func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout io.Writer) error {
+	all, err := offline.Survey(ctx, cfg, dirs)
 	if err != nil {
 		return err
 	}
-	var best *cluster.Survivor
+	var best *offline.Survivor
 	for i := range all {
 		s := &all[i]
 		if s.Err != nil {
@@ -92,7 +91,7 @@ func planRecovery(ctx context.Context, cfg cluster.Config, dirs []string, stdout
 	return nil
 }
 
-func describeSurvivor(w io.Writer, s *cluster.Survivor) {
+func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %d\n", s.Dir, s.Self.Name, s.Self.ID, s.ClusterID, len(s.Members))
 	fmt.Fprintf(w, "  index of each group: %d\n", s.Indexes)
 	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
@@ -102,7 +101,7 @@ func describeSurvivor(w io.Writer, s *cluster.Survivor) {
 	}
 }
 
-func describeChanges(c cluster.Changes) string {
+func describeChanges(c offline.Changes) string {
 	text := fmt.Sprint(c.Count)
 	if c.Estimate {
 		text = "up to " + text
@@ -114,11 +113,11 @@ func describeChanges(c cluster.Changes) string {
 }
 
 // adviseRecovery prints the next steps. best is the directory that lacks the fewest changes.
-func adviseRecovery(w io.Writer, best *cluster.Survivor, all []cluster.Survivor) {
+func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor) {
 	var absent []string
 	present := 0
 	for _, m := range best.Members {
-		if slices.ContainsFunc(all, func(s cluster.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
+		if slices.ContainsFunc(all, func(s offline.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
 			present++
 		} else if m.Name != "" { // a member that has never started does not count for the quorum
 			absent = append(absent, m.Name)

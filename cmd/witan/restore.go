@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
@@ -64,19 +64,19 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 	if !c.IsSet("groups") {
 		cfg.Groups = 0
 	}
-	if err := restoreFrom(ctx, from, bump, cfg, stdout); err != nil {
+	if err := restoreFrom(ctx, from, bump, cfg.Offline(), stdout); err != nil {
 		return reportError(stderr, err)
 	}
 	return exitOK
 }
 
-func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Config, stdout io.Writer) (err error) {
+func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer) (err error) {
 	in, err := backups.Open(ctx, from)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // it was only read
-	r, err := cluster.Restore(ctx, cfg, in, bump)
+	r, err := offline.Restore(ctx, cfg, in, bump)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg cluster.Conf
 }
 
 // otherMembers returns the names of the other members of the new cluster.
-func otherMembers(c *cluster.Config) string {
+func otherMembers(c *offline.Config) string {
 	var names []string
 	for _, p := range c.InitialCluster {
 		if p.Name != c.Name {
@@ -101,7 +101,7 @@ func otherMembers(c *cluster.Config) string {
 
 // restoreFlags separates the flags of `witan restore` from the member's settings in rest.
 func restoreFlags(args []string) (from string, bump uint64, rest []string, err error) {
-	bump = cluster.DefaultIndexBump
+	bump = offline.DefaultIndexBump
 	for len(args) > 0 {
 		name, value, inline := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(args[0], "-"), "-"), "=")
 		own := strings.HasPrefix(args[0], "-") && (name == "from" || name == "index-bump")

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/backups"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
@@ -53,7 +53,7 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
 }
 
 func verifyBackup(r io.Reader, name string, stdout io.Writer) error {
-	found, err := cluster.VerifyBackup(r)
+	found, err := offline.VerifyBackup(r)
 	if found.Groups > 0 {
 		fmt.Fprintf(stdout, "%s: backup of cluster %x at index %d, %s; groups: %d, version: %s\n",
 			name, found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
@@ -63,9 +63,7 @@ func verifyBackup(r io.Reader, name string, stdout io.Writer) error {
 }
 
 func verifyDir(dir string, stdout, stderr io.Writer) error {
-	cfg := cluster.DefaultConfig()
-	cfg.DataDir, cfg.Logger = dir, newLogger(stderr, "error")
-	found, err := cluster.VerifyDir(cfg)
+	found, err := offline.VerifyDir(offline.Config{DataDir: dir, Logger: newLogger(stderr, "error")})
 	if found.ClusterID != 0 {
 		fmt.Fprintf(stdout, "%s: member %x of cluster %x; members: %d, groups: %d\n", dir, found.MemberID, found.ClusterID, found.Members, len(found.Groups))
 	}

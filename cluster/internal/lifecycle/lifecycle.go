@@ -10,7 +10,7 @@ type Phase int
 // The phases, in order.
 const (
 	// Opening locks the data directory and opens the stores. Disk errors are returned to the
-	// caller. A member that is opened offline stays in this phase until it is closed.
+	// caller.
 	Opening Phase = iota
 	// OpeningLog opens the raft log. From here on, a disk error halts the member.
 	OpeningLog

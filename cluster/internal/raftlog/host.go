@@ -11,30 +11,31 @@ import (
 	"github.com/lni/dragonboat/v4/statemachine"
 )
 
-// Host is a dragonboat.NodeHost that may be closed while it is in use.
+// Host is a dragonboat.NodeHost on a member's raft log. It may be closed while it is in use.
 //
-// Dragonboat tests "closed" at the start of a request and uses its engine at the
-// end, and Close sets the engine to nil: a request that overlaps Close can crash
-// the process. So every method that starts a request is wrapped here. After
-// close has begun they return dragonboat.ErrClosed.
+// Dragonboat checks for "closed" at the start of a request and uses its engine at the end, and its
+// Close sets the engine to nil. A request that overlaps Close can therefore crash the process. The
+// request methods that witan uses are wrapped here, and return dragonboat.ErrClosed once Close has
+// begun.
 type Host struct {
 	*dragonboat.NodeHost
 
-	closing context.Context // ends when close begins
+	cfg     Config
+	dir     string // the raft directory, as an absolute path
+	log     *highWaterLog
+	onPanic func(text string) // see HaltOnPanic
+
+	closing context.Context // ends when Close begins
 	cancel  context.CancelFunc
-	calls   sync.RWMutex // read-locked by each call in progress; close locks it for good
+	calls   sync.RWMutex // read-locked by each call in progress; Close never unlocks it
 }
 
-func GuardHost(nh *dragonboat.NodeHost) *Host {
-	closing, cancel := context.WithCancel(context.Background())
-	return &Host{NodeHost: nh, closing: closing, cancel: cancel}
-}
-
-// Close ends the calls in progress and closes the host, once. Dragonboat panics on
-// errors there; what matters is on disk already, so they are returned to be logged.
+// Close ends the calls in progress, stops the replicas and closes the log. It must be called only
+// once. It returns Dragonboat's panics as errors; all acknowledged entries are on disk already.
 func (h *Host) Close() (err error) {
 	h.cancel()
 	h.calls.Lock()
+	defer writeHooks.Delete(h.dir)
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("cluster: close the raft log: %v", p)
@@ -71,25 +72,31 @@ func (h *Host) GetNodeHostInfo(o dragonboat.NodeHostInfoOption) (info *dragonboa
 	return info
 }
 
+// Propose submits an entry and does not wait for the result.
 func (h *Host) Propose(s *client.Session, entry []byte, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
 	err = h.call(func() error { rs, err = h.NodeHost.Propose(s, entry, timeout); return err })
 	return rs, err
 }
 
+// ReadIndex starts a linearizable read and does not wait for the result.
 func (h *Host) ReadIndex(shard uint64, timeout time.Duration) (rs *dragonboat.RequestState, err error) {
 	err = h.call(func() error { rs, err = h.NodeHost.ReadIndex(shard, timeout); return err })
 	return rs, err
 }
 
+// RequestLeaderTransfer asks the leader of a group to hand over to target. It does not wait.
 func (h *Host) RequestLeaderTransfer(shard, target uint64) error {
 	return h.call(func() error { return h.NodeHost.RequestLeaderTransfer(shard, target) })
 }
 
+// SyncPropose submits an entry and waits until it is applied locally. Like all Sync methods, it
+// needs a context with a deadline.
 func (h *Host) SyncPropose(ctx context.Context, s *client.Session, entry []byte) (r statemachine.Result, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error { r, err = h.NodeHost.SyncPropose(ctx, s, entry); return err })
 	return r, err
 }
 
+// SyncRequestSnapshot takes a snapshot of the local replica and returns its raft index.
 func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonboat.SnapshotOption) (index uint64, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error {
 		index, err = h.NodeHost.SyncRequestSnapshot(ctx, shard, o)
@@ -98,23 +105,27 @@ func (h *Host) SyncRequestSnapshot(ctx context.Context, shard uint64, o dragonbo
 	return index, err
 }
 
+// SyncGetShardMembership reads the raft configuration of a group linearizably.
 func (h *Host) SyncGetShardMembership(ctx context.Context, shard uint64) (m *dragonboat.Membership, err error) {
 	err = h.wait(ctx, func(ctx context.Context) error { m, err = h.NodeHost.SyncGetShardMembership(ctx, shard); return err })
 	return m, err
 }
 
+// SyncRequestAddNonVoting adds a learner, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestAddNonVoting(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestAddNonVoting(ctx, shard, member, target, change)
 	})
 }
 
+// SyncRequestAddReplica adds or promotes a voter, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestAddReplica(ctx context.Context, shard, member uint64, target string, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestAddReplica(ctx, shard, member, target, change)
 	})
 }
 
+// SyncRequestDeleteReplica removes a replica, if change is still the group's ConfigChangeID.
 func (h *Host) SyncRequestDeleteReplica(ctx context.Context, shard, member, change uint64) error {
 	return h.wait(ctx, func(ctx context.Context) error {
 		return h.NodeHost.SyncRequestDeleteReplica(ctx, shard, member, change)

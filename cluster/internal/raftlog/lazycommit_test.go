@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"testing"
@@ -10,38 +10,35 @@ import (
 	"github.com/lni/dragonboat/v4/raftpb"
 )
 
-// savedLog is a log store that remembers what it was told to write.
-type savedLog struct {
+// recordingLog is a log store that records its writes.
+type recordingLog struct {
 	raftio.ILogDB
 	saved [][]raftpb.Update
 	snaps int // how many writes came before the last snapshot
 	state raftio.RaftState
 }
 
-func (l *savedLog) SaveRaftState(updates []raftpb.Update, _ uint64) error {
+func (l *recordingLog) SaveRaftState(updates []raftpb.Update, _ uint64) error {
 	l.saved = append(l.saved, append([]raftpb.Update(nil), updates...))
 	return nil
 }
 
-func (l *savedLog) SaveSnapshots([]raftpb.Update) error { l.snaps = len(l.saved); return nil }
-func (l *savedLog) Close() error                        { return nil }
+func (l *recordingLog) SaveSnapshots([]raftpb.Update) error { l.snaps = len(l.saved); return nil }
+func (l *recordingLog) Close() error                        { return nil }
 
-func (l *savedLog) ReadRaftState(uint64, uint64, uint64) (raftio.RaftState, error) {
+func (l *recordingLog) ReadRaftState(uint64, uint64, uint64) (raftio.RaftState, error) {
 	return l.state, nil
 }
 
-func newDurableLog(applied uint64) (*durableLog, *savedLog) {
-	under := &savedLog{}
-	return &durableLog{
-		ILogDB:   under,
-		applied:  func(uint64) uint64 { return applied },
-		halt:     func(err error) { panic(err) },
-		room:     func() {},
-		slow:     &slowDisk{},
-		most:     time.Hour,
-		written:  map[raftio.NodeInfo]raftpb.State{},
-		deferred: map[raftio.NodeInfo]raftpb.State{},
-	}, under
+func newTestLog(applied uint64) (*lazyCommitLog, *recordingLog) {
+	under := &recordingLog{}
+	l := newLazyCommitLog(under, &Config{
+		Applied:     func(int) uint64 { return applied },
+		Halt:        func(err error) { panic(err) },
+		BeforeWrite: func() {},
+	})
+	l.delay = time.Hour
+	return l, under
 }
 
 func update(term, vote, commit uint64, entries ...uint64) raftpb.Update {
@@ -52,8 +49,8 @@ func update(term, vote, commit uint64, entries ...uint64) raftpb.Update {
 	return u
 }
 
-// What must be on the disk is written at once, with the commit index that was put off.
-func TestDurableLogPutsCommitsOff(t *testing.T) {
+// Entries, terms and votes are written at once, together with a deferred commit index.
+func TestCommitIsDeferred(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		updates []raftpb.Update
@@ -84,7 +81,7 @@ func TestDurableLogPutsCommitsOff(t *testing.T) {
 		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			l, under := newDurableLog(0)
+			l, under := newTestLog(0)
 			for _, u := range tc.updates {
 				if err := l.SaveRaftState([]raftpb.Update{u}, logWorker); err != nil {
 					t.Fatal(err)
@@ -101,11 +98,10 @@ func TestDurableLogPutsCommitsOff(t *testing.T) {
 	}
 }
 
-// A commit that was put off is on the disk before a snapshot, after a while,
-// and at the end.
-func TestDurableLogWritesCommitsInTheEnd(t *testing.T) {
-	begin := func(t *testing.T) (*durableLog, *savedLog) {
-		l, under := newDurableLog(0)
+// A deferred commit index is written before a snapshot, after the delay, and at Close.
+func TestDeferredCommitIsWritten(t *testing.T) {
+	begin := func(t *testing.T) (*lazyCommitLog, *recordingLog) {
+		l, under := newTestLog(0)
 		for _, u := range []raftpb.Update{update(1, 1, 0, 1), update(1, 1, 1)} {
 			if err := l.SaveRaftState([]raftpb.Update{u}, logWorker); err != nil {
 				t.Fatal(err)
@@ -113,7 +109,7 @@ func TestDurableLogWritesCommitsInTheEnd(t *testing.T) {
 		}
 		return l, under
 	}
-	check := func(t *testing.T, under *savedLog) {
+	check := func(t *testing.T, under *recordingLog) {
 		t.Helper()
 		last := under.saved[len(under.saved)-1]
 		if diff := cmp.Diff([]raftpb.Update{update(1, 1, 1)}, last, cmpopts.IgnoreUnexported(raftpb.Snapshot{})); diff != "" {
@@ -147,13 +143,12 @@ func TestDurableLogWritesCommitsInTheEnd(t *testing.T) {
 	})
 }
 
-// What was applied was committed, whatever the log says; but a log that ends
-// before it is left as it is.
-func TestDurableLogReadsCommits(t *testing.T) {
+// The commit index is raised to the applied index, unless the log ends before that.
+func TestCommitIsAtLeastApplied(t *testing.T) {
 	for _, tc := range []struct{ commit, applied, want uint64 }{
 		{10, 0, 10}, {10, 10, 10}, {10, 14, 14}, {10, 15, 10},
 	} {
-		l, under := newDurableLog(tc.applied)
+		l, under := newTestLog(tc.applied)
 		under.state = raftio.RaftState{State: raftpb.State{Term: 1, Commit: tc.commit}, FirstIndex: 5, EntryCount: 10}
 		s, err := l.ReadRaftState(2, 1, 0)
 		if err != nil || s.State.Commit != tc.want {

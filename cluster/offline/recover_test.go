@@ -1,4 +1,4 @@
-package cluster_test
+package offline_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -18,7 +19,7 @@ func TestRecoverUndecidedWrites(t *testing.T) {
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
 	var leader int
 	var key store.Key
-	// A slow leader may step down before it takes the write; then all begins again.
+	// A slow leader may step down before it accepts the write. Then the test tries again.
 	clustertest.Eventually(t, "a write is found undecided", func() bool {
 		key = store.ParseKey(fmt.Sprint("/after", mustPut(t, c.Nodes[0], "/before", "v").Index))
 		leader = 1
@@ -32,7 +33,7 @@ func TestRecoverUndecidedWrites(t *testing.T) {
 			t.Fatal("a write was done without a quorum")
 		}
 		c.Stop(leader)
-		found, err := cluster.Survey(t.Context(), *c.Config(leader), []string{c.Config(leader).DataDir, t.TempDir()})
+		found, err := offline.Survey(t.Context(), c.Config(leader).Offline(), []string{c.Config(leader).DataDir, t.TempDir()})
 		if err != nil || found[1].Err == nil {
 			t.Fatalf("%+v, %v", found, err)
 		}
@@ -48,7 +49,7 @@ func TestRecoverUndecidedWrites(t *testing.T) {
 		if keep {
 			c.PutData(leader, saved)
 		}
-		if removed, err := cluster.Recover(t.Context(), *c.Config(leader), keep); err != nil || len(removed) != 1 {
+		if removed, err := offline.Recover(t.Context(), c.Config(leader).Offline(), keep); err != nil || len(removed) != 1 {
 			t.Fatalf("removed %x, %v", removed, err)
 		}
 		c.Restart(leader)

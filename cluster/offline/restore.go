@@ -1,4 +1,4 @@
-package cluster
+package offline
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/durable"
@@ -21,16 +22,15 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 )
 
-// DefaultIndexBump is by how much the indexes of a restored cluster begin
-// above those of the backup. The old cluster has gone on after the backup was
-// taken; an index a client has seen there must not come again with another
-// meaning, and a watch must not wait for one that takes years to come.
+// DefaultIndexBump is the default gap between a backup's index and the first index of the restored
+// cluster. The old cluster kept running after the backup. An index that a client saw there must not
+// be reused, and a watch must not wait for an index that is years away.
 const DefaultIndexBump = 1_000_000_000
 
-// maxFirstIndex leaves room for all indexes to come in every arithmetic.
+// maxFirstIndex keeps later index arithmetic far from overflow.
 const maxFirstIndex = 1 << 62
 
-// Restored says what Restore has made.
+// Restored is the result of Restore.
 type Restored struct {
 	Backup     backup.Info
 	Nodes      uint64
@@ -40,10 +40,12 @@ type Restored struct {
 	FirstIndex uint64 // the first change gets a higher index
 }
 
-// Restore makes the data directory of one first member of a new cluster of
-// the backup read from r. All members of c.InitialCluster are to be made of
-// the same backup with the same settings. Name, DataDir, Token, InitialCluster,
-// AdvertisePeerURLs, Groups (0: those of the backup) and Logger of c count.
+// Restore creates the data directory of one founder of a new cluster from the backup in r. The
+// cluster's indexes start at least bump above the backup's. All members of c.InitialCluster must be
+// restored from the same backup with the same settings.
+//
+// c.DataDir must be empty or missing. After an error it is empty again. After a crash it holds a
+// marker file, and no member starts from it.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
 	in, err := backup.NewReader(r)
 	if err != nil {
@@ -67,21 +69,20 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, emptyDir(c.DataDir))
+			err = errors.Join(err, undoRestore(c.DataDir))
 		}
 		err = errors.Join(err, lock.Close())
 	}()
-	f := filler{groups: c.Groups}
-	seed, err := f.fill(ctx, &c, in, first)
+	lineage, err := loadStores(ctx, &c, in, first)
 	if err != nil {
 		return Restored{}, err
 	}
-	c.Token += "\n" + seed // so that neither the old cluster's members nor those of another restore are of this cluster
+	c.Token += "\n" + lineage // new ids keep out members of the old cluster and of other restores
 	id, err := c.bootstrap().FounderIdentity()
 	if err != nil {
 		return Restored{}, err
 	}
-	id.FirstIndex, id.Seed = first, seed
+	id.FirstIndex, id.Seed = first, lineage
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}
@@ -96,10 +97,14 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}, nil
 }
 
-// validateRestore checks what newIdentity would only find out at the end.
+func (c *Config) bootstrap() *bootstrap.Config {
+	return &bootstrap.Config{Name: c.Name, PeerURLs: c.PeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups}
+}
+
+// validateRestore checks the settings before the long work begins.
 func (c *Config) validateRestore() error {
-	if c.Groups < 1 || c.Groups > MaxGroups {
-		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, MaxGroups)
+	if c.Groups < 1 || c.Groups > keyspace.MaxGroups {
+		return fmt.Errorf("cluster: restore: %d groups: must be 1 to %d", c.Groups, keyspace.MaxGroups)
 	}
 	id, err := c.bootstrap().FounderIdentity()
 	if err != nil {
@@ -111,8 +116,7 @@ func (c *Config) validateRestore() error {
 	return nil
 }
 
-// claimEmpty makes and locks a data directory that holds nothing, and marks it
-// as unfinished, so that it cannot be taken for a member's before it is one.
+// claimEmpty creates and locks an empty data directory, and marks it as an unfinished restore.
 func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
@@ -122,7 +126,7 @@ func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
 	for _, e := range entries {
-		if e.Name() != "lost+found" { // of a file system that is mounted here
+		if e.Name() != "lost+found" { // dir may be a mount point
 			return nil, fmt.Errorf("cluster: restore: the data directory %s is not empty (%s is there); name another one, or remove what is in it", dir, e.Name())
 		}
 	}
@@ -141,13 +145,13 @@ func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 	return lock, durable.Sync(filepath.Dir(dir))
 }
 
-// emptyDir removes what a failed restore has left, the mark last.
-func emptyDir(dir string) error {
+// undoRestore removes the files of a failed restore. It removes the marker last.
+func undoRestore(dir string) error {
 	groups, err := filepath.Glob(filepath.Join(dir, "group-*"))
 	if err != nil {
 		return err
 	}
-	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, "lock")) {
+	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, datadir.LockFile)) {
 		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("cluster: restore: %w", err)
 		}
@@ -162,32 +166,27 @@ func removeSync(dir, name string) error {
 	return durable.Sync(dir)
 }
 
-// filler spreads the nodes of a backup over the stores of the new groups.
-type filler struct {
-	groups  int
-	seeders []*store.BulkLoader
-}
+// cancelCheckNodes is the number of nodes between two checks for cancellation.
+const cancelCheckNodes = 1024
 
-// checkEvery is after how many nodes a restore looks whether it is to stop.
-const checkEvery = 1024
-
-// fill makes all stores and returns the seed they have.
-func (f *filler) fill(ctx context.Context, c *Config, in *backup.Reader, first uint64) (seed string, err error) {
+// loadStores distributes the nodes of a backup over new stores, and returns their lineage.
+func loadStores(ctx context.Context, c *Config, in *backup.Reader, first uint64) (lineage string, err error) {
+	var loaders []*store.BulkLoader // the unfinished ones
 	defer func() {
-		for _, s := range f.seeders {
-			err = errors.Join(err, s.Abort())
+		for _, l := range loaders {
+			err = errors.Join(err, l.Abort())
 		}
 	}()
-	id := datadir.Identity{Groups: f.groups, FirstIndex: first}
-	for g := range f.groups {
-		s, err := store.NewBulkLoader(storeOptions(c, &id, g))
+	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first})
+	for g := range c.Groups {
+		l, err := store.NewBulkLoader(stores.Options(g))
 		if err != nil {
 			return "", fmt.Errorf("cluster: restore: group %d: %w", g, err)
 		}
-		f.seeders = append(f.seeders, s)
+		loaders = append(loaders, l)
 	}
 	for {
-		if in.Nodes()%checkEvery == 0 && ctx.Err() != nil {
+		if in.Nodes()%cancelCheckNodes == 0 && ctx.Err() != nil {
 			return "", fmt.Errorf("cluster: restore: %w", context.Cause(ctx))
 		}
 		n, err := in.Next()
@@ -197,25 +196,25 @@ func (f *filler) fill(ctx context.Context, c *Config, in *backup.Reader, first u
 		if err != nil {
 			return "", err
 		}
-		if err := f.seeders[keyspace.GroupOf(store.ParseKey(n.Key), f.groups)].Add(&n); err != nil {
+		if err := loaders[keyspace.GroupOf(store.ParseKey(n.Key), c.Groups)].Add(&n); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}
-	seed = seedOf(c, in.SHA256(), first)
-	for len(f.seeders) > 0 {
-		s := f.seeders[0]
-		f.seeders = f.seeders[1:]
-		if err := s.Finish(seed); err != nil {
+	lineage = lineageOf(c, in.SHA256(), first)
+	for len(loaders) > 0 {
+		l := loaders[0]
+		loaders = loaders[1:]
+		if err := l.Finish(lineage); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}
-	return seed, nil
+	return lineage, nil
 }
 
-// seedOf names what a cluster is restored from and how. Members that were not
-// restored alike are of different clusters.
-func seedOf(c *Config, backup string, first uint64) string {
-	text := []string{backup, strconv.Itoa(c.Groups), strconv.FormatUint(first, 10), c.Token}
+// lineageOf hashes the backup's checksum and the settings of a restore. Members that were restored
+// differently get different lineages, and so belong to different clusters.
+func lineageOf(c *Config, checksum string, first uint64) string {
+	text := []string{checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first, 10), c.Token}
 	var members []string
 	for _, p := range c.InitialCluster {
 		members = append(members, p.Name+"="+strings.Join(slices.Sorted(slices.Values(p.URLs)), ","))

@@ -1,6 +1,6 @@
-package cluster
+package raftlog
 
 import "golang.org/x/sys/unix"
 
-// allocateLength gives a file so much space and that length: what is not written reads as zeros.
+// allocateLength allocates size bytes for a file and extends it to that length, with zeros.
 func allocateLength(fd uintptr, size int64) error { return unix.Fallocate(int(fd), 0, 0, size) }

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"fmt"
@@ -10,9 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// raftLogger passes Dragonboat's log on, two levels quieter: it warns of what
-// raft recovers from by itself. Its transport calls every member that stops an
-// error, several times over.
+// raftLogger forwards Dragonboat's log at lower levels. Dragonboat warns about things that raft
+// recovers from by itself, and its transport logs several errors for every member that stops.
 type raftLogger struct {
 	log    zerolog.Logger
 	errors zerolog.Level
@@ -29,21 +28,22 @@ func (l raftLogger) Errorf(format string, args ...any) {
 	l.log.WithLevel(l.errors).Msgf(format, args...)
 }
 
-// Panicf must panic: Dragonboat counts on not coming back.
+// Panicf implements logger.ILogger. Dragonboat relies on it not to return.
 func (l raftLogger) Panicf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	l.log.Error().Msg(text)
-	if halt := panics.Load(); halt != nil {
+	if halt := panicHandler.Load(); halt != nil {
 		(*halt)(text)
 	}
 	panic(text)
 }
 
-// loggerOnce is the package's one variable, because Dragonboat's loggers are
-// a process's: with several nodes in one, the first one's logger gets everything.
+// loggerOnce guards the global loggers. With several members in one process, the first one's logger
+// gets all lines.
 var loggerOnce sync.Once
 
-func useRaftLogger(log zerolog.Logger) {
+// installLoggers sends the output of Dragonboat and of the standard logger to log.
+func installLoggers(log zerolog.Logger) {
 	loggerOnce.Do(func() {
 		logger.SetLoggerFactory(func(pkg string) logger.ILogger {
 			l := raftLogger{log: log.With().Str("component", pkg).Logger(), errors: zerolog.WarnLevel}
@@ -57,15 +57,14 @@ func useRaftLogger(log zerolog.Logger) {
 	})
 }
 
-// pebbleLog is where Pebble's lines go, by way of the standard library's
-// logger. Pebble panics in goroutines of its own when its manifest cannot be
-// written, and what it says before that is all there is to hear of it in time.
+// pebbleLog receives Pebble's lines through the standard logger. When Pebble cannot write its
+// manifest, it panics in its own goroutine. The line before that is the only chance to halt first.
 type pebbleLog struct{ log zerolog.Logger }
 
 // Write implements io.Writer for one line.
 func (l pebbleLog) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
-	if halt := panics.Load(); halt != nil && mentionsDiskError(text) {
+	if halt := panicHandler.Load(); halt != nil && mentionsDiskError(text) {
 		l.log.Error().Msg(text)
 		(*halt)(text)
 	}

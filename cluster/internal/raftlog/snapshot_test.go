@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"os"
@@ -8,9 +8,8 @@ import (
 	"github.com/lni/dragonboat/v4/raftpb"
 )
 
-// A snapshot that a process died with before the store had it is no reason to
-// call the store damaged; one that was taken in is.
-func TestHasImage(t *testing.T) {
+// Only a received snapshot that is not installed yet can fill the gap between store and log.
+func TestSnapshotHasStore(t *testing.T) {
 	const header = 1024 + 16
 	dir := t.TempDir()
 	for name, c := range map[string]struct {
@@ -26,11 +25,11 @@ func TestHasImage(t *testing.T) {
 		if err := os.WriteFile(path, []byte(c.content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := hasImage(&raftpb.Snapshot{Filepath: path, Dummy: c.dummy}); got != c.want {
+		if got := (&Log{snapshot: raftpb.Snapshot{Filepath: path, Dummy: c.dummy}}).SnapshotHasStore(); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
-	if hasImage(&raftpb.Snapshot{Filepath: filepath.Join(dir, "none")}) {
+	if (&Log{snapshot: raftpb.Snapshot{Filepath: filepath.Join(dir, "none")}}).SnapshotHasStore() {
 		t.Error("a file that is not there has an image")
 	}
 }

@@ -1,4 +1,4 @@
-package cluster
+package raftlog
 
 import (
 	"errors"
@@ -13,26 +13,26 @@ import (
 
 // failingLog fails as Pebble does.
 type failingLog struct {
-	savedLog
+	recordingLog
 	fail func() error
 }
 
 func (l *failingLog) SaveRaftState([]raftpb.Update, uint64) error { return l.fail() }
 
-// TestLogFailureHalts: whatever way the log fails, also where nobody waits for it, the member is told why.
+// An error or a panic of the log store halts the member, also during a deferred write.
 func TestLogFailureHalts(t *testing.T) {
 	for name, fail := range map[string]func() error{
 		"error": func() error { return unix.EIO },
 		"panic": func() error { panic(error(unix.EIO)) },
 	} {
 		for _, deferred := range []bool{false, true} {
-			l, _ := newDurableLog(0)
+			l, _ := newTestLog(0)
 			l.ILogDB = &failingLog{fail: fail}
 			var why error
 			l.halt = func(err error) { why = err }
 			if deferred {
 				u := update(1, 1, 1)
-				l.written[node(&u)] = update(1, 1, 0).State
+				l.written[replicaOf(&u)] = update(1, 1, 0).State
 				if err := l.SaveRaftState([]raftpb.Update{u}, 1); err != nil || why != nil {
 					t.Fatalf("%s: a commit index was not put off: %v, %v", name, err, why)
 				}
@@ -47,13 +47,13 @@ func TestLogFailureHalts(t *testing.T) {
 	}
 }
 
-// TestPebbleIsHeard: what Pebble logs before it panics halts the member, if it is about the disk.
-func TestPebbleIsHeard(t *testing.T) {
+// A line of Pebble halts the member only if it names a disk error.
+func TestPebbleDiskErrorHalts(t *testing.T) {
 	var heard []string
 	f := func(text string) { heard = append(heard, text) }
-	before := panics.Swap(&f)
-	defer panics.Store(before)
-	useRaftLogger(zerolog.Nop())
+	before := panicHandler.Swap(&f)
+	defer panicHandler.Store(before)
+	installLoggers(zerolog.Nop())
 	stdlog.Print("[JOB 3] flushed")
 	stdlog.Print("MANIFEST sync failed: sync logdb-0/MANIFEST-000001: input/output error")
 	if len(heard) != 1 || !strings.HasPrefix(heard[0], "MANIFEST sync failed") {
@@ -61,14 +61,14 @@ func TestPebbleIsHeard(t *testing.T) {
 	}
 }
 
-// TestMistakesPanic: a mistake in the program is not taken for an error of the disk.
-func TestMistakesPanic(t *testing.T) {
+// A bug is not reported as a disk error.
+func TestRuntimeErrorStillPanics(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("an index out of range was taken for an error of the disk")
 		}
 	}()
-	l, _ := newDurableLog(0)
+	l, _ := newTestLog(0)
 	l.ILogDB = &failingLog{fail: func() error { return []error{}[len(t.Name())] }}
 	l.halt = func(error) {}
 	_ = l.SaveRaftState([]raftpb.Update{update(1, 1, 0, 1)}, 1)

@@ -1,4 +1,4 @@
-package cluster_test
+package offline_test
 
 import (
 	"bytes"
@@ -7,26 +7,28 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/offline"
 )
 
 func TestVerifyDir(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2, SnapshotCount: 20})
 	for _, key := range []string{"/a/1", "/b/2", "/c/3"} {
 		for range 25 {
 			mustPut(t, c.Nodes[0], key, "v")
 		}
 	}
-	if _, err := cluster.VerifyDir(*c.Config(0)); err == nil || !strings.Contains(err.Error(), "stop the member first") {
+	if _, err := offline.VerifyDir(c.Config(0).Offline()); err == nil || !strings.Contains(err.Error(), "stop the member first") {
 		t.Errorf("a running member: %v", err)
 	}
-	before := c.Nodes[0].Status()
+	n := c.Nodes[0]
 	for i := range c.Nodes {
 		c.Stop(i)
 	}
+	before := n.Status() // until the stop, a resent proposal could still raise the raft index
 	for range 2 {
-		r, err := cluster.VerifyDir(*c.Config(0))
+		r, err := offline.VerifyDir(c.Config(0).Offline())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,21 +48,22 @@ func TestVerifyDir(t *testing.T) {
 	}
 	c.Restart(0, 1, 2)
 	mustPut(t, c.Nodes[0], "/a/1", "still works")
-	sameHashes(t, c)
+	clustertest.SameHashes(t, c)
 }
 
 func TestVerifyDirFinds(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		damage func(dir string)
 		want   string
 	}{
-		"nothing there": {func(dir string) { mustRemove(t, dir) }, "holds no member's data"},
-		"no log":        {func(dir string) { mustRemove(t, filepath.Join(dir, "raft")) }, "the raft log"},
+		"nothing there": {func(dir string) { must(t, os.RemoveAll(dir)) }, "holds no member's data"},
+		"no log":        {func(dir string) { must(t, os.RemoveAll(filepath.Join(dir, "raft"))) }, "the raft log"},
 		"an old log": {func(dir string) {
-			mustRemove(t, filepath.Join(dir, "raft"))
-			mustCopy(t, filepath.Join(dir, "..", "old"), filepath.Join(dir, "raft"))
+			must(t, os.RemoveAll(filepath.Join(dir, "raft")))
+			must(t, os.CopyFS(filepath.Join(dir, "raft"), os.DirFS(filepath.Join(dir, "..", "old"))))
 		}, "behind the store"},
-		"no store": {func(dir string) { mustRemove(t, filepath.Join(dir, "group-0")) }, "holds no store"},
+		"no store": {func(dir string) { must(t, os.RemoveAll(filepath.Join(dir, "group-0"))) }, "holds no store"},
 		"a damaged table": {func(dir string) {
 			tables, err := filepath.Glob(filepath.Join(dir, "group-0", "db-*", "*.sst"))
 			if err != nil || len(tables) == 0 {
@@ -72,25 +75,25 @@ func TestVerifyDirFinds(t *testing.T) {
 					t.Fatal(err)
 				}
 				b[5] ^= 0x10
-				mustWrite(t, table, string(b))
+				must(t, os.WriteFile(table, b, 0o600))
 			}
 		}, "checksum"},
-		"an unfinished restore": {func(dir string) { mustWrite(t, filepath.Join(dir, "restore-unfinished"), "") }, "has not finished"},
-		"a half done force":     {func(dir string) { mustWrite(t, filepath.Join(dir, "identity.next.json"), "{}") }, "cut short"},
+		"an unfinished restore": {func(dir string) { must(t, os.WriteFile(filepath.Join(dir, "restore-unfinished"), nil, 0o600)) }, "has not finished"},
+		"a half done force":     {func(dir string) { must(t, os.WriteFile(filepath.Join(dir, "identity.next.json"), []byte("{}"), 0o600)) }, "cut short"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clustertest.Start(t, clustertest.Options{})
 			mustPut(t, c.Nodes[0], "/k", "v")
 			c.Stop(0)
 			dir := c.Config(0).DataDir
-			mustCopy(t, filepath.Join(dir, "raft"), filepath.Join(dir, "..", "old"))
+			must(t, os.CopyFS(filepath.Join(dir, "..", "old"), os.DirFS(filepath.Join(dir, "raft"))))
 			c.Restart(0)
 			for range 20 {
 				mustPut(t, c.Nodes[0], "/k", "w")
 			}
 			c.Stop(0)
 			tc.damage(dir)
-			if _, err := cluster.VerifyDir(*c.Config(0)); err == nil || !strings.Contains(err.Error(), tc.want) {
+			if _, err := offline.VerifyDir(c.Config(0).Offline()); err == nil || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("%v does not say %q", err, tc.want)
 			}
 		})
@@ -98,15 +101,16 @@ func TestVerifyDirFinds(t *testing.T) {
 }
 
 func TestVerifyBackup(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	mustPut(t, c.Nodes[0], "/a/b", "v")
-	file, index := backupOf(t, c.Nodes[0])
-	r, err := cluster.VerifyBackup(bytes.NewReader(file))
+	file, index := clustertest.Backup(t, c.Nodes[0])
+	r, err := offline.VerifyBackup(bytes.NewReader(file))
 	if err != nil || r.Nodes != 2 || r.Index != index || r.ClusterID != c.Nodes[0].ClusterID() || len(r.SHA256) != 64 {
 		t.Errorf("%+v %v", r, err)
 	}
 	file[len(file)/2] ^= 1
-	if _, err := cluster.VerifyBackup(bytes.NewReader(file)); err == nil {
+	if _, err := offline.VerifyBackup(bytes.NewReader(file)); err == nil {
 		t.Error("a damaged backup passes")
 	}
 }

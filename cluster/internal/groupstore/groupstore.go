@@ -1,0 +1,79 @@
+// Package groupstore opens the store of a key group in a member's data directory. It checks that
+// the raft log continues the store, and rebuilds a damaged store from another member.
+package groupstore
+
+import (
+	"fmt"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/store"
+)
+
+// Config describes the stores of one member.
+type Config struct {
+	DataDir      string
+	Identity     *datadir.Identity
+	EventHistory int    // events kept per group
+	MemoryLimit  int64  // bytes for the whole process; 0 means no limit
+	BeforeWrite  func() // see datadir.Space; may be nil
+	Logger       zerolog.Logger
+}
+
+// Options returns the options of a key group's store.
+func (c *Config) Options(group int) store.Options {
+	return store.Options{
+		Dir:         datadir.GroupDir(c.DataDir, group),
+		Group:       group,
+		Groups:      c.Identity.Groups,
+		FirstIndex:  c.Identity.FirstIndex,
+		History:     c.EventHistory,
+		MemoryBytes: c.MemoryLimit / int64(c.Identity.Groups),
+		Room:        c.BeforeWrite,
+		Logger:      c.Logger.With().Str("component", "store").Int("group", group).Logger(),
+	}
+}
+
+// Open opens the store of a key group. It creates the store only before the member's first start.
+// Later, a missing store is store.ErrDamaged.
+func (c *Config) Open(group int) (*store.Store, error) {
+	o := c.Options(group)
+	o.Must = c.Identity.Started
+	return store.Open(o)
+}
+
+// CheckLog returns an error unless the raft log of a key group continues its store. It must pass
+// before an entry is applied. Dragonboat panics if the log starts after the store. If the log ends
+// before the store, it silently skips new entries up to there (engine §0.4).
+//
+// A store that is too old for its log is marked as corrupt, so that the next start rebuilds it.
+func (c *Config) CheckLog(group int, st *store.Store, log *raftlog.Log) error {
+	applied := st.Applied()
+	if !log.Exists {
+		if applied > 0 {
+			return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", group, c.DataDir, datadir.LossAdvice)
+		}
+		return nil
+	}
+	start := log.SnapshotApplied()
+	gap := applied < start && !log.SnapshotHasStore()
+	lacksInitialState := applied == 0 && start == 0 && st.Seed() != c.Identity.Seed
+	if gap || lacksInitialState {
+		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, start)
+		if err := store.MarkCorrupt(datadir.GroupDir(c.DataDir, group), reason); err != nil {
+			return err
+		}
+		return fmt.Errorf("cluster: group %d: %s: what is in between only other members have; "+
+			"start this member when another one runs, which gives it its store, or %s", group, reason, datadir.LossAdvice)
+	}
+	if err := st.ClearCorrupt(); err != nil {
+		return err
+	}
+	if log.Last < applied && c.Identity.Rebuilt[group] != applied {
+		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
+			group, c.DataDir, log.Last, applied, datadir.LossAdvice)
+	}
+	return nil
+}

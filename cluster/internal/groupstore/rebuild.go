@@ -1,0 +1,101 @@
+package groupstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+const (
+	fetchTimeout = 20 * time.Second // for all attempts to fetch one store
+	fetchPause   = 500 * time.Millisecond
+)
+
+// Peers are the members from which a store can be fetched.
+type Peers struct {
+	Transport *peer.Transport
+	URLs      []string // peer URLs, tried in order
+}
+
+// OpenOrRebuild is like Open, but quarantines a damaged store and fetches another member's. If no
+// member supplies one, it returns an empty store, which the raft log can fill if it still has its
+// first entry. It may change and save c.Identity.
+//
+// The raft log is not touched, so the member keeps its votes and entries. The fetched store may be
+// ahead of that log. This is safe because it holds only committed entries: the leader sends them
+// again, and the replica skips them.
+func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*store.Store, error) {
+	st, err := c.Open(group)
+	if !errors.Is(err, store.ErrDamaged) || !c.Identity.Started {
+		return st, err
+	}
+	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, raftlog.KeyShard(group), c.Identity.MemberID) {
+		return nil, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
+			"it is left as it is; look after the disk, or restore a backup (witan restore)", err)
+	}
+	o := c.Options(group)
+	log := c.Logger.With().Str("component", "cluster").Logger()
+	log.Error().Err(err).Int("group", group).Str("kept", o.Dir+".damaged").Msg("the store of a group is damaged; it is set aside and rebuilt")
+	if err := store.Quarantine(o.Dir); err != nil {
+		return nil, err
+	}
+	o.Must, o.Rebuild = true, true
+	if st, err = store.Open(o); err != nil {
+		return nil, err
+	}
+	begin := time.Now()
+	if err = from.fetch(ctx, group, st); err != nil {
+		log.Warn().Err(err).Int("group", group).Msg("no other member gives the store of a group; its log is tried")
+		return st, nil // CheckLog decides whether the log is enough
+	}
+	if c.Identity.Rebuilt == nil {
+		c.Identity.Rebuilt = map[int]uint64{}
+	}
+	c.Identity.Rebuilt[group] = st.Applied()
+	if err := c.Identity.Save(c.DataDir); err != nil {
+		return nil, errors.Join(err, st.Close())
+	}
+	log.Info().Int("group", group).Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
+	return st, nil
+}
+
+// fetch fills st from the first member that supplies its store. It retries until fetchTimeout,
+// except with members that have refused.
+func (p Peers) fetch(ctx context.Context, group int, st *store.Store) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, fetchTimeout, errors.New("cluster: none was ready in time"))
+	defer cancel()
+	urls := slices.Clone(p.URLs)
+	failure := errors.New("cluster: no other member is known")
+	for len(urls) > 0 {
+		for _, u := range slices.Clone(urls) {
+			err := p.fetchFrom(ctx, u, group, st)
+			if err == nil {
+				return nil
+			}
+			if failure = fmt.Errorf("cluster: rebuild by way of %s: %w", u, err); errors.As(err, new(*peer.RefusedError)) {
+				urls = slices.DeleteFunc(urls, func(other string) bool { return other == u })
+			}
+		}
+		select {
+		case <-time.After(fetchPause):
+		case <-ctx.Done():
+			return errors.Join(failure, context.Cause(ctx))
+		}
+	}
+	return failure
+}
+
+func (p Peers) fetchFrom(ctx context.Context, url string, group int, st *store.Store) error {
+	in, err := p.Transport.FetchStore(ctx, url, group)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	return st.Restore(in, ctx.Done())
+}

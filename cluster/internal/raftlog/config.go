@@ -1,0 +1,110 @@
+package raftlog
+
+import (
+	"time"
+
+	"github.com/lni/dragonboat/v4/config"
+	"github.com/lni/dragonboat/v4/raftio"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// Config is the argument of Open. All fields are required unless they say otherwise.
+type Config struct {
+	DataDir   string
+	Identity  *datadir.Identity
+	Transport *peer.Transport
+	Listener  raftio.IRaftEventListener // may be nil
+
+	Timing        Timing
+	SnapshotCount uint64 // log entries between snapshots; 0 means no automatic snapshots
+	MemtableBytes uint64 // size of each of Pebble's up to four memtables; at most MaxMemtableBytes
+	QueueBytes    uint64 // limit of each message queue and each log in memory; 0 means none
+
+	// Applied returns the raft index up to which a key group's store is on disk.
+	Applied func(group int) uint64
+	// BeforeWrite is called before each write to the log, before a file is created, and when the
+	// disk is full. It may free some space.
+	BeforeWrite func()
+	// Halt is called when the log cannot be written. If it returns, Dragonboat gets the error, and
+	// panics if a replica is running.
+	Halt func(error)
+
+	Latency prometheus.Observer // seconds per write, including the fsync; may be nil
+	Logger  zerolog.Logger
+}
+
+// MaxMemtableBytes is the largest value of Config.MemtableBytes.
+const MaxMemtableBytes = 8 << 20
+
+// Timing is the heartbeat interval and the election timeout in Dragonboat's ticks.
+type Timing struct {
+	Tick      time.Duration // a whole number of milliseconds
+	heartbeat uint64        // in ticks
+	election  uint64        // in ticks
+}
+
+// minElectionTimeout replaces shorter timeouts. A vote is synced before it is sent, so members
+// whose fsync takes longer than the timeout would never elect a leader.
+const minElectionTimeout = 100 * time.Millisecond
+
+// NewTiming converts the configured durations into ticks.
+//
+// Dragonboat draws each election timeout in whole ticks, between one and two times the value it is
+// given. A tick of half a heartbeat makes equal draws rare. The value is 0.7 of electionTimeout, so
+// that the first of two followers campaigns after about electionTimeout.
+func NewTiming(heartbeat, electionTimeout time.Duration) Timing {
+	tick := max((heartbeat / 2).Truncate(time.Millisecond), time.Millisecond)
+	election := max(electionTimeout, minElectionTimeout)
+	return Timing{Tick: tick, heartbeat: 2, election: max(uint64(election*7/10/tick), 5)}
+}
+
+// nodeHostConfig returns Dragonboat's settings. The measurements behind them are in engine §5.
+func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
+	logDB := config.GetTinyMemLogDBConfig()
+	logDB.Shards = datadir.LogShards
+	logDB.KVWriteBufferSize = c.MemtableBytes
+	logDB.KVMaxBytesForLevelBase = 64 << 20
+	return config.NodeHostConfig{
+		NodeHostDir:         datadir.RaftDir(c.DataDir),
+		RaftAddress:         peer.Target(c.Identity.MemberID),
+		DeploymentID:        c.Identity.ClusterID,
+		RTTMillisecond:      uint64(c.Timing.Tick / time.Millisecond),
+		MaxSendQueueSize:    c.QueueBytes,
+		MaxReceiveQueueSize: c.QueueBytes,
+		RaftEventListener:   c.Listener,
+		Expert: config.ExpertConfig{
+			TransportFactory: c.Transport,
+			Engine: config.EngineConfig{
+				ExecShards: datadir.ExecShards, CommitShards: 1, ApplyShards: 4, SnapshotShards: 4, CloseShards: 16,
+			},
+			LogDB:        logDB,
+			LogDBFactory: log,
+		},
+	}
+}
+
+// replicaConfig returns the settings of this member's replica of a group.
+func (c *Config) replicaConfig(shard uint64) config.Config {
+	return config.Config{
+		ShardID:             shard,
+		ReplicaID:           c.Identity.MemberID,
+		ElectionRTT:         c.Timing.election,
+		HeartbeatRTT:        c.Timing.heartbeat,
+		CheckQuorum:         true,
+		PreVote:             true,
+		OrderedConfigChange: true,
+		WaitReady:           true,
+		SnapshotEntries:     c.SnapshotCount,
+		CompactionOverhead:  max(min(c.SnapshotCount/2, 5_000), 1),
+		MaxInMemLogSize:     c.QueueBytes,
+		// Pebble compacts by itself. A forced compaction after each snapshot creates a file in a
+		// goroutine of Dragonboat, which panics if the disk has just filled up. Without them, 318
+		// MB of entries take at most 121 MB on disk instead of 102 MB.
+		DisableAutoCompactions: true,
+		IsNonVoting:            c.Identity.Joined, // a later promotion is in the log
+	}
+}

@@ -1,0 +1,14 @@
+// Package raftlog opens Dragonboat on a member's raft log, and holds every workaround that witan
+// needs for Dragonboat and for Pebble, in which Dragonboat stores the log.
+//
+// [Open] returns a [Host], on which the caller starts replicas. [Host.ReadLog] reads the log of a
+// group without a replica. A write to the log passes through these layers:
+//
+//	highWaterLog    records how far the log has grown, to detect lost entries and votes
+//	lazyCommitLog   saves the fsync for a commit index, and halts the member on an error
+//	Dragonboat's log store and Pebble
+//	pebbleFS        preallocates files, and waits for space on a full disk
+//
+// Dragonboat's loggers, the standard logger and Pebble's file system are global variables. The
+// first Open sets them for the whole process.
+package raftlog

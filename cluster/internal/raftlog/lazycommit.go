@@ -1,0 +1,215 @@
+package raftlog
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lni/dragonboat/v4/raftio"
+	"github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+)
+
+// lazyCommitLog is a log store that defers a write if only the commit index has changed. Raft does
+// not need that index to be durable, because a replica learns it again after a restart. Dragonboat
+// syncs it anyway. With three members and one client, deferring it takes 2.9 fsyncs per write
+// instead of 5.9.
+//
+// A deferred index is written with the next entries, before a snapshot, at Close, or after
+// maxCommitDelay.
+type lazyCommitLog struct {
+	raftio.ILogDB
+	applied     func(group int) uint64
+	halt        func(error)
+	beforeWrite func()
+	slow        *slowDisk
+	delay       time.Duration // maxCommitDelay, except in tests
+
+	// mu is held during writes, because the wrapped store allows only one writer.
+	// Lock order: mu, then the lock that beforeWrite takes or slowDisk.mu.
+	mu       sync.Mutex
+	written  map[raftio.NodeInfo]raftpb.State
+	deferred map[raftio.NodeInfo]raftpb.State // newer than written
+	timer    *time.Timer                      // set while something is deferred
+	closed   bool
+}
+
+// maxCommitDelay is the longest that a commit index is deferred. It limits the loss of a recovery
+// from one survivor, which keeps only the entries that this member knows to be committed.
+const maxCommitDelay = 250 * time.Millisecond
+
+// logWorker is the number of Dragonboat's one goroutine that writes to the log.
+const logWorker = datadir.ExecShards
+
+func newLazyCommitLog(db raftio.ILogDB, c *Config) *lazyCommitLog {
+	return &lazyCommitLog{
+		ILogDB:      db,
+		applied:     c.Applied,
+		halt:        c.Halt,
+		beforeWrite: c.BeforeWrite,
+		slow:        &slowDisk{log: c.Logger.With().Str("component", "cluster").Logger(), latency: c.Latency},
+		delay:       maxCommitDelay,
+		written:     map[raftio.NodeInfo]raftpb.State{},
+		deferred:    map[raftio.NodeInfo]raftpb.State{},
+	}
+}
+
+// SaveRaftState implements raftio.ILogDB.
+func (l *lazyCommitLog) SaveRaftState(updates []raftpb.Update, worker uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	due := updates[:0:0]
+	for i := range updates {
+		u := &updates[i]
+		switch {
+		case !l.canDefer(u):
+			due = append(due, *u)
+		case !raftpb.IsEmptyState(u.State):
+			l.deferLocked(replicaOf(u), u.State)
+		}
+	}
+	return l.saveLocked(due, worker)
+}
+
+// canDefer reports whether u has no entries, no snapshot, and no new term or vote.
+func (l *lazyCommitLog) canDefer(u *raftpb.Update) bool {
+	if len(u.EntriesToSave) > 0 || !raftpb.IsEmptySnapshot(u.Snapshot) {
+		return false
+	}
+	last := l.written[replicaOf(u)]
+	return raftpb.IsEmptyState(u.State) || u.State.Term == last.Term && u.State.Vote == last.Vote
+}
+
+func replicaOf(u *raftpb.Update) raftio.NodeInfo { return raftio.GetNodeInfo(u.ShardID, u.ReplicaID) }
+
+func (l *lazyCommitLog) deferLocked(n raftio.NodeInfo, s raftpb.State) {
+	l.deferred[n] = s
+	if l.timer == nil {
+		l.timer = time.AfterFunc(l.delay, l.writeDeferred)
+	}
+}
+
+// saveLocked writes updates together with the deferred states of their replicas.
+func (l *lazyCommitLog) saveLocked(updates []raftpb.Update, worker uint64) error {
+	if len(updates) == 0 {
+		return nil
+	}
+	for i := range updates {
+		n := replicaOf(&updates[i])
+		if s, ok := l.deferred[n]; ok && raftpb.IsEmptyState(updates[i].State) {
+			updates[i].State = s
+		}
+	}
+	if err := l.guard(func() error { return l.ILogDB.SaveRaftState(updates, worker) }); err != nil {
+		return err
+	}
+	for i := range updates {
+		if s := updates[i].State; !raftpb.IsEmptyState(s) {
+			l.written[replicaOf(&updates[i])] = s
+			delete(l.deferred, replicaOf(&updates[i]))
+		}
+	}
+	return nil
+}
+
+// writeDeferred writes all deferred states. An error reaches the member through halt.
+func (l *lazyCommitLog) writeDeferred() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.timer = nil
+	if l.closed {
+		return
+	}
+	_ = l.writeDeferredLocked(slices.Collect(maps.Keys(l.deferred))...)
+}
+
+func (l *lazyCommitLog) writeDeferredLocked(replicas ...raftio.NodeInfo) error {
+	var updates []raftpb.Update
+	for _, n := range replicas {
+		if s, ok := l.deferred[n]; ok {
+			updates = append(updates, raftpb.Update{ShardID: n.ShardID, ReplicaID: n.ReplicaID, State: s})
+		}
+	}
+	return l.saveLocked(updates, logWorker)
+}
+
+// SaveSnapshots implements raftio.ILogDB. It writes the commit index first, because Dragonboat does
+// not restart with a snapshot beyond that index.
+func (l *lazyCommitLog) SaveSnapshots(updates []raftpb.Update) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range updates {
+		if err := l.writeDeferredLocked(replicaOf(&updates[i])); err != nil {
+			return err
+		}
+	}
+	return l.guard(func() error { return l.ILogDB.SaveSnapshots(updates) })
+}
+
+// guard runs and times a write, and halts the member if it fails. Pebble cannot recover from a
+// failed write, and may panic with its locks held.
+func (l *lazyCommitLog) guard(write func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = panicError(p)
+		}
+		if err != nil {
+			l.halt(datadir.DiskError("write the raft log", err))
+		}
+	}()
+	l.beforeWrite()
+	begun := time.Now()
+	defer func() { now := time.Now(); l.slow.observe(now, now.Sub(begun)) }()
+	return write()
+}
+
+// SaveBootstrapInfo implements raftio.ILogDB.
+func (l *lazyCommitLog) SaveBootstrapInfo(shard, replica uint64, b raftpb.Bootstrap) error {
+	return l.guard(func() error { return l.ILogDB.SaveBootstrapInfo(shard, replica, b) })
+}
+
+// RemoveEntriesTo implements raftio.ILogDB.
+func (l *lazyCommitLog) RemoveEntriesTo(shard, replica, index uint64) error {
+	return l.guard(func() error { return l.ILogDB.RemoveEntriesTo(shard, replica, index) })
+}
+
+// ReadRaftState implements raftio.ILogDB. A crash may have lost a deferred commit index, so it
+// raises the index to that of the group's store: applied entries are committed.
+func (l *lazyCommitLog) ReadRaftState(shard, replica, lastIndex uint64) (raftio.RaftState, error) {
+	s, err := l.ILogDB.ReadRaftState(shard, replica, lastIndex)
+	if err != nil || shard == MetaShard || raftpb.IsEmptyState(s.State) {
+		return s, err
+	}
+	// A log that ends before the store is left alone here; groupstore.CheckLog handles it.
+	if applied := l.applied(int(shard - FirstKeyShard)); applied > s.State.Commit && applied < s.FirstIndex+s.EntryCount {
+		s.State.Commit = applied
+	}
+	return s, nil
+}
+
+// RemoveNodeData implements raftio.ILogDB.
+func (l *lazyCommitLog) RemoveNodeData(shard, replica uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	n := raftio.GetNodeInfo(shard, replica)
+	delete(l.written, n)
+	delete(l.deferred, n)
+	return l.guard(func() error { return l.ILogDB.RemoveNodeData(shard, replica) })
+}
+
+// Close implements raftio.ILogDB.
+func (l *lazyCommitLog) Close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closed = true
+	if l.timer != nil {
+		l.timer.Stop()
+	}
+	err := l.writeDeferredLocked(slices.Collect(maps.Keys(l.deferred))...)
+	if closeErr := l.ILogDB.Close(); err == nil {
+		err = closeErr
+	}
+	return err
+}

@@ -1,0 +1,33 @@
+package raftlog
+
+import (
+	"sync"
+	_ "unsafe" // for go:linkname
+
+	"github.com/lni/dragonboat/v4/config"
+	"github.com/lni/dragonboat/v4/raftio"
+)
+
+// This file links to internals of Dragonboat that have no public API. Check each of them when
+// Dragonboat is upgraded.
+
+// newLogDB opens Dragonboat's default log store.
+//
+//go:linkname newLogDB github.com/lni/dragonboat/v4/internal/logdb.NewDefaultLogDB
+func newLogDB(config.NodeHostConfig, config.LogDBCallback, []string, []string) (raftio.ILogDB, error)
+
+// entrySliceSize is the capacity of the slice that Dragonboat allocates whenever all entries in
+// memory are applied. With a single client that is after every write. The default is 512 entries,
+// or 40 KB. minEntrySliceSize is how much of the capacity must be free.
+//
+// With 64, such a write allocates 9 KB instead of 46 KB, and costs a sixth less without HTTP
+// (BenchmarkPut). The only public way to set them is a file in the working directory.
+//
+//go:linkname entrySliceSize github.com/lni/dragonboat/v4/internal/raft.entrySliceSize
+var entrySliceSize uint64
+
+//go:linkname minEntrySliceSize github.com/lni/dragonboat/v4/internal/raft.minEntrySliceSize
+var minEntrySliceSize uint64
+
+// shrinkEntrySlices must run before the first replica starts, because replicas read the variables.
+var shrinkEntrySlices = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize = 64, 16 })

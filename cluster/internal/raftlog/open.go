@@ -1,0 +1,130 @@
+package raftlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/lni/dragonboat/v4"
+	"github.com/lni/dragonboat/v4/config"
+	"github.com/lni/dragonboat/v4/raftio"
+	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/durable"
+)
+
+// Open opens or creates the raft log in a locked data directory. It starts no replica. The caller
+// must call Verify before it starts one, and must close the Host.
+func Open(c Config) (*Host, error) {
+	installLoggers(c.Logger)
+	installPebbleFS()
+	shrinkEntrySlices()
+	dir, err := filepath.Abs(datadir.RaftDir(c.DataDir))
+	if err != nil {
+		return nil, fmt.Errorf("cluster: %w", err)
+	}
+	if err := adoptHostName(dir); err != nil {
+		return nil, err
+	}
+	h := &Host{cfg: c, dir: dir}
+	writeHooks.Store(dir, c.BeforeWrite)
+	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
+	if err == nil && h.NodeHost == nil { // after a panic inside (engine §0.11)
+		err = errors.New("it failed without saying why; the log above may tell")
+	}
+	if err != nil {
+		writeHooks.Delete(dir)
+		return nil, h.openError(err)
+	}
+	h.closing, h.cancel = context.WithCancel(context.Background())
+	return h, nil
+}
+
+// openError reports an existing log that cannot be opened as damaged, unless the disk or the
+// process's limits and permissions are the cause.
+func (h *Host) openError(err error) error {
+	err = fmt.Errorf("cluster: open the raft log: %w", err)
+	for _, cause := range []error{unix.ENOSPC, unix.EIO, unix.EROFS, unix.EACCES, unix.EMFILE} {
+		if errors.Is(err, cause) {
+			return err
+		}
+	}
+	if !h.cfg.Identity.Started {
+		return err
+	}
+	return h.damaged("the raft log", err)
+}
+
+// logFactory opens Dragonboat's default log store, wraps it, and keeps the result in h.log.
+type logFactory struct{ h *Host }
+
+// Name implements config.LogDBFactory. It is the name of the default store, and is written to disk.
+func (logFactory) Name() string { return "sharded-pebble" }
+
+// Create implements config.LogDBFactory.
+func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, dirs, walDirs []string) (_ raftio.ILogDB, err error) {
+	// If a panic reached Dragonboat, it would close a Pebble that still holds its locks.
+	defer recoverDamage(&err)
+	db, err := newLogDB(c, call, dirs, walDirs)
+	if err != nil {
+		return nil, err
+	}
+	// Dragonboat skips this check for a wrapped store.
+	if checker, ok := db.(interface{ SelfCheckFailed() (bool, error) }); ok {
+		if failed, err := checker.SelfCheckFailed(); err != nil || failed {
+			return nil, errors.Join(err, errors.New("the raft log is of another format"), db.Close())
+		}
+	}
+	db = newLazyCommitLog(db, &f.h.cfg)
+	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Groups); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return f.h.log, nil
+}
+
+// settingsFile is where Dragonboat stores the host name, and settings that the identity also has.
+const settingsFile = "dragonboat.ds"
+
+// hostIDFile holds a random id that witan does not use. Dragonboat does not start if it is damaged.
+const hostIDFile = "NODEHOST.ID"
+
+// adoptHostName makes a raft directory usable that was written under another host name. Dragonboat
+// names a subdirectory after the host and refuses to start on any other, but a container gets a new
+// name at every start. The identity has already established whose data this is.
+func adoptHostName(dir string) error {
+	host, err := os.Hostname()
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	var other string
+	known := false
+	for _, e := range entries {
+		if e.Name() == host {
+			known = true
+		} else if e.IsDir() {
+			other = e.Name()
+		}
+	}
+	if !known && other != "" {
+		if err := os.Rename(filepath.Join(dir, other), filepath.Join(dir, host)); err != nil {
+			return fmt.Errorf("cluster: %w", err)
+		}
+	}
+	for _, name := range []string{settingsFile, hostIDFile} {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("cluster: %w", err)
+		}
+	}
+	return durable.Sync(dir)
+}

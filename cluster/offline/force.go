@@ -1,0 +1,75 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// PrepareStart returns the identity with which a member starts, or nil if its directory has none.
+// It is for cluster.Open, which holds the lock. It first finishes an interrupted recovery.
+//
+// force is --force-new-cluster, and recovers the member as Recover does. It takes effect once, and
+// again only after a start without it. A flag that was left in a unit file must not remove the
+// members that were added since.
+func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool) (*datadir.Identity, error) {
+	if err := finishRecovery(&c); err != nil {
+		return nil, err
+	}
+	id, err := datadir.LoadIdentity(c.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	if !force {
+		if id != nil {
+			id.Forced = false // the caller saves this with the boot count
+		}
+		return id, nil
+	}
+	log := c.log()
+	if id != nil && id.Forced {
+		log.Warn().Msg("--force-new-cluster was done at an earlier start and is not done again; remove the flag (a start without it makes it count again)")
+		return id, nil
+	}
+	log.Warn().Msg("--force-new-cluster: this member goes on alone; all other members are removed for good")
+	next, err := forcedIdentity(ctx, &c, id, lock)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: --force-new-cluster: %w", err)
+	}
+	if err := next.SaveNext(c.DataDir); err != nil {
+		return nil, err
+	}
+	var removed []string
+	for _, other := range next.Removed {
+		removed = append(removed, peer.Target(other))
+	}
+	log.Warn().Strs("removed", removed).Msg("--force-new-cluster: these members never come back")
+	return next, finishRecovery(&c)
+}
+
+// forcedIdentity does step 1 of a recovery, and returns the identity for step 2. id may be nil.
+func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (*datadir.Identity, error) {
+	if id == nil || !id.Started {
+		return nil, fmt.Errorf("%s holds no member that has been in a cluster; there is nothing to go on with", c.DataDir)
+	}
+	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("the raft log in %s is gone, and nobody knows what of the data was agreed on; "+
+			"go on with another member's directory, or restore a backup", c.DataDir)
+	}
+	m, err := openMember(c, id, lock)
+	if err == nil {
+		err = errors.Join(m.applyCommitted(ctx), m.close())
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("this directory cannot be gone on with: %w; choose another survivor, or restore a backup", err)
+	}
+	return m.soleIdentity()
+}

@@ -1,0 +1,163 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	sm "github.com/lni/dragonboat/v4/statemachine"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupstore"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+// member is the open data of a stopped member.
+type member struct {
+	id       *datadir.Identity
+	storeCfg *groupstore.Config
+	stores   []*store.Store // by key group
+	logs     []*raftlog.Log // by key group
+	host     *raftlog.Host
+
+	meta      *membership.State // with all committed entries applied
+	metaIndex uint64            // raft index of the last command or snapshot in meta
+}
+
+// openMember opens the stores and the raft log in a locked directory, and loads the member table.
+// It applies nothing to the stores. The member must have run before.
+func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member, err error) {
+	noHalt := func(error) {} // without replicas, every error is returned to the caller
+	space := datadir.NewSpace(lock, id.Groups, noHalt, c.log())
+	if err := space.Check(); err != nil {
+		return nil, err
+	}
+	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id, c.log())}
+	m.storeCfg.BeforeWrite = space.BeforeWrite
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, m.close())
+		}
+	}()
+	for g := range id.Groups {
+		st, err := m.storeCfg.Open(g)
+		if err != nil {
+			return nil, fmt.Errorf("cluster: group %d: %w", g, err)
+		}
+		m.stores = append(m.stores, st)
+	}
+	m.host, err = raftlog.Open(raftlog.Config{
+		DataDir:       c.DataDir,
+		Identity:      id,
+		MemtableBytes: raftlog.MaxMemtableBytes,
+		Applied:       func(group int) uint64 { return m.stores[group].Applied() },
+		BeforeWrite:   space.BeforeWrite,
+		Halt:          noHalt,
+		Logger:        c.Logger,
+		// Dragonboat requires these two, but only replicas use them.
+		Transport: peer.New(peer.Config{Cluster: id.ClusterID, Self: id.MemberID, Logger: c.log()}),
+		Timing:    raftlog.Timing{Tick: time.Second},
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := m.host.Verify(); err != nil {
+		return nil, err
+	}
+	for g := range id.Groups {
+		log, err := m.host.ReadLog(raftlog.KeyShard(g))
+		if err != nil {
+			return nil, err
+		}
+		m.logs = append(m.logs, log)
+	}
+	if err := m.loadMeta(); err != nil {
+		return nil, fmt.Errorf("cluster: group meta: %w", err)
+	}
+	return m, nil
+}
+
+// close closes the log and the stores. The directory stays locked.
+func (m *member) close() (err error) {
+	if m.host != nil {
+		err = m.host.Close()
+	}
+	for _, st := range m.stores {
+		err = errors.Join(err, st.Close())
+	}
+	return err
+}
+
+// loadMeta fills m.meta from the meta group's snapshot and committed entries.
+func (m *member) loadMeta() error {
+	log, err := m.host.ReadLog(raftlog.MetaShard)
+	if err != nil {
+		return err
+	}
+	machine := m.meta.NewStateMachine(raftlog.MetaShard, m.id.MemberID)
+	if log.HasSnapshot() {
+		if err := log.ReadSnapshot(func(r io.Reader) error { return machine.RecoverFromSnapshot(r, nil, nil) }); err != nil {
+			return err
+		}
+		m.metaIndex = log.First - 1
+	}
+	return log.Scan(log.First, log.Commit, func(index uint64, data []byte) error {
+		m.metaIndex = index
+		_, err := machine.Update(sm.Entry{Index: index, Cmd: data})
+		return err
+	})
+}
+
+// applyCommitted brings every store up to the commit index of its log, durably.
+func (m *member) applyCommitted(ctx context.Context) error {
+	for g, st := range m.stores {
+		if err := m.storeCfg.CheckLog(g, st, m.logs[g]); err != nil {
+			return err
+		}
+		if err := m.applyUpTo(ctx, g, m.logs[g].Commit); err != nil {
+			return fmt.Errorf("group %d: %w", g, err)
+		}
+	}
+	return nil
+}
+
+// applyUpTo applies a key group's log up to the raft index last, and flushes the store.
+func (m *member) applyUpTo(ctx context.Context, group int, last uint64) error {
+	st, log := m.stores[group], m.logs[group]
+	if st.Applied() < log.SnapshotApplied() { // the member stopped while it installed a snapshot
+		if err := log.ReadSnapshot(func(r io.Reader) error { return st.Restore(r, ctx.Done()) }); err != nil {
+			return err
+		}
+	}
+	err := log.Scan(st.Applied()+1, last, func(index uint64, data []byte) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if st.Seed() != m.id.Seed {
+			return keyspace.ErrOtherLineage
+		}
+		_, err := st.ApplyEntry(index, decodeEntry(data), nil)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return st.Flush()
+}
+
+// decodeEntry returns the commands of a key group's log entry. As on a running replica, a malformed
+// entry only advances the raft index.
+func decodeEntry(data []byte) []store.Command {
+	commands, err := proposal.DecodeEntry(data, nil)
+	if err != nil {
+		return []store.Command{{Op: store.OpTick}}
+	}
+	return commands
+}

@@ -1,0 +1,73 @@
+// Package offline works on the data directory of a member that is not running.
+//
+// [Restore] creates a directory from a backup, and [VerifyDir] checks one. When a cluster has lost
+// its quorum permanently, [Survey] compares the remaining directories, and [Recover] makes one of
+// them a cluster of one member.
+//
+// Nothing here starts a raft replica or contacts another member. Raft logs are read directly.
+package offline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupstore"
+)
+
+// Config names a data directory and says how to open it. Only Restore needs more than DataDir.
+type Config struct {
+	DataDir      string
+	EventHistory int   // events kept per group; 0 keeps all that the stores have
+	MemoryLimit  int64 // bytes for the whole process; 0 means no limit
+	Logger       zerolog.Logger
+
+	// The member and the cluster that Restore creates.
+	Name           string
+	PeerURLs       []string         // as advertised by this member
+	InitialCluster []bootstrap.Peer // the type is cluster.Peer
+	Token          string
+	Groups         int // 0 means as many as the backup's cluster had
+}
+
+// stores describes the stores of the member id.
+func (c *Config) stores(id *datadir.Identity) *groupstore.Config {
+	return &groupstore.Config{
+		DataDir: c.DataDir, Identity: id, EventHistory: cmp.Or(c.EventHistory, math.MaxInt32),
+		MemoryLimit: c.MemoryLimit, Logger: c.Logger,
+	}
+}
+
+func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", "cluster").Logger() }
+
+// lockStopped locks the directory of a stopped member and loads its identity. It refuses a
+// directory with an unfinished restore or recovery.
+func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
+	if ok, err := datadir.HasIdentity(dir); err != nil || !ok {
+		return nil, nil, errors.Join(err, datadir.CheckNotRestoring(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
+	}
+	lock, err := datadir.LockDir(dir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w; stop the member first", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, lock.Close())
+		}
+	}()
+	if err := datadir.CheckNotRestoring(dir); err != nil {
+		return nil, nil, err
+	}
+	if _, err := os.Stat(filepath.Join(dir, datadir.NextIdentityFile)); err == nil {
+		return nil, nil, fmt.Errorf("cluster: --force-new-cluster was cut short in %s; start the member, which completes it", dir)
+	}
+	id, err = datadir.LoadIdentity(dir)
+	return id, lock, err
+}

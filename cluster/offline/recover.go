@@ -1,0 +1,157 @@
+package offline
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store"
+)
+
+// A recovery makes one survivor the only member of its cluster (contract §5.7). The member keeps its
+// id, the cluster id, all keys, their indexes and the history. There are three steps:
+//
+//  1. Apply the entries that the member knows to be committed.
+//  2. Write the new identity beside the old one. This is the point of no return.
+//  3. Make the stores the initial state of new, empty logs, and switch to the new identity.
+//
+// Step 3 is idempotent. If it is interrupted, the next start repeats it, whatever its flags are.
+
+// Recover makes the stopped member in c.DataDir the only member of its cluster, and returns the ids
+// that are banned from now on. If it is interrupted, the member either still belongs to the old
+// cluster, or its next start finishes the recovery.
+//
+// With keepUncommitted, the entries that are not known to be committed are applied too. Otherwise,
+// or after a crash, they are dropped.
+func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uint64, err error) {
+	id, lock, err := lockStopped(c.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	m, next, err := openForRecovery(ctx, &c, id, lock)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: recover: %w", err)
+	}
+	if keepUncommitted {
+		err = m.saveWithUncommitted(ctx, next)
+	} else {
+		err = next.SaveNext(c.DataDir)
+	}
+	if err := errors.Join(err, m.close()); err != nil {
+		return nil, fmt.Errorf("cluster: recover: %w", err)
+	}
+	return next.Removed, finishRecovery(&c)
+}
+
+// openForRecovery verifies a locked directory and does step 1. It returns the open member and the
+// identity for step 2.
+func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock *datadir.Lock) (m *member, next *datadir.Identity, err error) {
+	if !id.Started {
+		return nil, nil, errors.New("the member has not run since this directory was made, restored or recovered; start it")
+	}
+	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
+		return nil, nil, errors.New("the raft log is gone; use another member's directory, or restore a backup")
+	}
+	if _, err := verifyStores(c, id); err != nil {
+		return nil, nil, err
+	}
+	if m, err = openMember(c, id, lock); err != nil {
+		return nil, nil, err
+	}
+	if err = m.applyCommitted(ctx); err == nil {
+		next, err = m.soleIdentity()
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, m.close())
+	}
+	return m, next, nil
+}
+
+// saveWithUncommitted does step 2 and then applies the rest of each log. The order matters: a store
+// with uncommitted entries must never rejoin the old cluster.
+func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity) error {
+	for g, log := range m.logs {
+		if err := checkReadable(log, m.stores[g].Applied()+1); err != nil {
+			return fmt.Errorf("group %d: %w", g, err)
+		}
+	}
+	if err := next.SaveNext(m.storeCfg.DataDir); err != nil {
+		return err
+	}
+	for g, log := range m.logs {
+		if err := m.applyUpTo(context.WithoutCancel(ctx), g, log.Last); err != nil {
+			return fmt.Errorf("group %d: %w", g, err)
+		}
+	}
+	return nil
+}
+
+// soleIdentity returns the identity of m as the only member of its cluster, with a new lineage.
+func (m *member) soleIdentity() (*datadir.Identity, error) {
+	id, t := m.id, m.meta.Table()
+	self, known := t.Members[id.MemberID]
+	if !known || !self.Started() {
+		return nil, errors.New("this member had not caught up with its cluster and does not have its data; choose another survivor")
+	}
+	if self.Leaving {
+		return nil, errors.New("this member was being removed from its cluster; choose another survivor")
+	}
+	random := make([]byte, 16)
+	if _, err := rand.Read(random); err != nil {
+		return nil, err
+	}
+	removed := slices.Clone(t.Removed)
+	for _, other := range slices.Sorted(maps.Keys(t.Members)) {
+		if other != id.MemberID {
+			removed = append(removed, other)
+		}
+	}
+	next := *id
+	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
+	next.Removed, next.Seed = removed, hex.EncodeToString(random)
+	next.Auth = t.Auth
+	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
+	return &next, nil
+}
+
+// finishRecovery does step 3 if step 2 has been done, and otherwise nothing.
+func finishRecovery(c *Config) error {
+	dir := c.DataDir
+	next, err := datadir.LoadNextIdentity(dir)
+	if err != nil || next == nil {
+		return err
+	}
+	for g := range next.Groups {
+		if err := startLineage(c.stores(next).Options(g), next.Seed); err != nil {
+			return fmt.Errorf("cluster: --force-new-cluster: group %d: %w", g, err)
+		}
+	}
+	if err := os.RemoveAll(datadir.RaftDir(dir)); err != nil {
+		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
+	}
+	if err := durable.Sync(dir); err != nil {
+		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
+	}
+	if err := durable.Rename(filepath.Join(dir, datadir.NextIdentityFile), filepath.Join(dir, datadir.IdentityFile)); err != nil {
+		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
+	}
+	return nil
+}
+
+// startLineage makes the content of a closed store the initial state of a new log.
+func startLineage(o store.Options, lineage string) error {
+	st, err := store.Open(o)
+	if err != nil {
+		return err
+	}
+	return errors.Join(st.Reseed(lineage), st.Close())
+}

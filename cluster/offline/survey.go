@@ -1,0 +1,209 @@
+package offline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/store"
+)
+
+// Survivor describes one of the data directories given to Survey.
+type Survivor struct {
+	Dir string
+	Err error // why the directory cannot be recovered; the fields below are not set then
+
+	ClusterID uint64
+	Self      membership.Member
+	Members   []membership.Member // from its member table, including Self
+	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
+
+	// Missing are the changes that another of the directories has and this one lacks.
+	Missing Changes
+	// Undecided are the writes in its log that none of the directories knows to be
+	// committed. Clients may have been told that they were done.
+	Undecided Changes
+	// MetaBehind says that another directory has newer changes of members or users.
+	MetaBehind bool
+
+	// The temporary copy, while Survey runs.
+	open *member
+	lock *datadir.Lock
+}
+
+// Changes counts changes of keys.
+type Changes struct {
+	Count    uint64
+	Estimate bool     // the history does not reach back far enough; Count is an upper bound
+	Keys     []string // the first few different keys
+}
+
+const shownKeys = 10
+
+func (c *Changes) add(k store.Key) {
+	c.Count++
+	if len(c.Keys) < shownKeys && !slices.Contains(c.Keys, k.String()) {
+		c.Keys = append(c.Keys, k.String())
+	}
+}
+
+// Survey compares the data directories of stopped members of one cluster, and reports for each what
+// Recover would lose. It has to apply their logs, so it works on temporary copies and does not
+// change the originals. The result is in the order of dirs. c.DataDir is ignored.
+func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err error) {
+	scratch, err := os.MkdirTemp("", "witan-recover-")
+	if err != nil {
+		return nil, fmt.Errorf("cluster: %w: %w", errNoCopy, err)
+	}
+	all := make([]Survivor, len(dirs))
+	defer func() {
+		for i := range all {
+			if all[i].open != nil {
+				err = errors.Join(err, all[i].open.close(), all[i].lock.Close())
+			}
+		}
+		err = errors.Join(err, os.RemoveAll(scratch))
+	}()
+	var usable []*Survivor
+	for i, dir := range dirs {
+		s := &all[i]
+		s.Dir, c.DataDir = dir, filepath.Join(scratch, strconv.Itoa(i))
+		switch s.Err = s.load(ctx, c); {
+		case errors.Is(s.Err, errNoCopy), ctx.Err() != nil:
+			return nil, fmt.Errorf("cluster: %s: %w", dir, cmp.Or(context.Cause(ctx), s.Err))
+		case s.Err != nil:
+		case len(usable) > 0 && (s.ClusterID != usable[0].ClusterID || s.open.id.Seed != usable[0].open.id.Seed):
+			return nil, fmt.Errorf("cluster: %s and %s are of different clusters, or one was recovered already; leave one out", usable[0].Dir, dir)
+		default:
+			usable = append(usable, s)
+		}
+	}
+	for _, s := range usable {
+		if err := s.compare(usable); err != nil {
+			return nil, fmt.Errorf("cluster: %s: %w", s.Dir, err)
+		}
+	}
+	return all, nil
+}
+
+// load copies the directory to c.DataDir, opens the copy, and applies its committed entries.
+func (s *Survivor) load(ctx context.Context, c Config) error {
+	id, err := copyStopped(s.Dir, c.DataDir)
+	if err != nil {
+		return err
+	}
+	if s.lock, err = datadir.LockDir(c.DataDir); err != nil {
+		return fmt.Errorf("%w: %w", errNoCopy, err)
+	}
+	if s.open, _, err = openForRecovery(ctx, &c, id, s.lock); err != nil {
+		return errors.Join(err, s.lock.Close())
+	}
+	self, _ := s.open.meta.Record(id.MemberID)
+	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
+	for _, st := range s.open.stores {
+		s.Indexes = append(s.Indexes, st.Frontier())
+	}
+	return nil
+}
+
+// applied returns the raft index of a key group's store.
+func (s *Survivor) applied(group int) uint64 { return s.open.stores[group].Applied() }
+
+// compare compares each group of s with the directory that is furthest ahead in that group.
+func (s *Survivor) compare(all []*Survivor) error {
+	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return other.open.metaIndex > s.open.metaIndex })
+	for g := range s.Indexes {
+		best := slices.MaxFunc(all, func(a, b *Survivor) int { return cmp.Compare(a.applied(g), b.applied(g)) })
+		if err := errors.Join(s.findMissing(g, best), s.findUndecided(g, best.applied(g)+1)); err != nil {
+			return fmt.Errorf("group %d: %w", g, err)
+		}
+	}
+	return nil
+}
+
+// findMissing counts the events of a group that best has and s lacks.
+func (s *Survivor) findMissing(group int, best *Survivor) error {
+	q := store.HistoryQuery{
+		From: s.Indexes[group] + 1, To: best.Indexes[group],
+		Scope: store.Scope{Recursive: true, Hidden: true}, Events: 1024, Bytes: 1 << 20,
+	}
+	for q.From <= q.To {
+		events, next, err := best.open.stores[group].ReadHistory(q)
+		if cleared := new(store.Error); errors.As(err, &cleared) && cleared.Code == store.CodeEventIndexCleared {
+			s.Missing.Count += (q.To-q.From)/uint64(len(s.Indexes)) + 1
+			s.Missing.Estimate = true
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for _, e := range events {
+			s.Missing.add(e.Node.Key)
+		}
+		q.From = next
+	}
+	return nil
+}
+
+// findUndecided counts the writes in a group's log from the given raft index on.
+func (s *Survivor) findUndecided(group int, from uint64) error {
+	seen := map[[3]uint64]bool{} // a proposal that was sent again is in the log twice
+	log := s.open.logs[group]
+	return log.Scan(from, log.Last, func(_ uint64, data []byte) error {
+		for _, c := range decodeEntry(data) {
+			if id := [3]uint64{c.Origin, c.Boot, c.Seq}; !seen[id] {
+				seen[id] = true
+				s.Undecided.addCommand(&c)
+			}
+		}
+		return nil
+	})
+}
+
+func (c *Changes) addCommand(cmd *store.Command) {
+	switch cmd.Op {
+	case store.OpAdvance, store.OpTick, store.OpCheck:
+	case store.OpBatch:
+		for i := range cmd.Batch {
+			c.addCommand(&cmd.Batch[i])
+		}
+	default:
+		c.add(cmd.Key)
+	}
+}
+
+// copyStopped copies the identity, the raft log and the stores of a stopped member, and returns the
+// identity.
+func copyStopped(from, to string) (_ *datadir.Identity, err error) {
+	id, lock, err := lockStopped(from)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	if err := datadir.Create(to); err != nil {
+		return nil, err
+	}
+	names := []string{datadir.RaftDir("")}
+	for g := range id.Groups {
+		names = append(names, datadir.GroupDir("", g))
+	}
+	for _, name := range names {
+		if _, err := os.Stat(filepath.Join(from, name)); errors.Is(err, os.ErrNotExist) {
+			continue // openForRecovery reports it
+		}
+		if err := os.CopyFS(filepath.Join(to, name), os.DirFS(filepath.Join(from, name))); err != nil {
+			return nil, fmt.Errorf("%w: %w", errNoCopy, err)
+		}
+	}
+	return id, id.Save(to)
+}
+
+// errNoCopy means that a directory could not be examined. Its data may be intact.
+var errNoCopy = errors.New("cannot make a temporary copy (if space is short, set TMPDIR)")

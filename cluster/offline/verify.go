@@ -1,0 +1,125 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/backup"
+)
+
+// DirReport is the result of VerifyDir.
+type DirReport struct {
+	ClusterID, MemberID uint64
+	Seed                string
+	Members             int // in the table of members
+	Groups              []GroupReport
+}
+
+// GroupReport describes the store and the raft log of one key group.
+type GroupReport struct {
+	store.Report
+	LogFirst, LogLast, Committed uint64 // of the raft log
+}
+
+// VerifyDir checks the identity, the stores and the raft logs of a stopped member. The error joins
+// the faults of all groups, and the report is filled as far as the check got. No key or log entry
+// changes, but opening the databases may rewrite their files.
+func VerifyDir(c Config) (r DirReport, err error) {
+	id, lock, err := lockStopped(c.DataDir)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	r.ClusterID, r.MemberID, r.Seed = id.ClusterID, id.MemberID, id.Seed
+	if r.Groups, err = verifyStores(&c, id); err != nil {
+		return r, err
+	}
+	if !id.Started {
+		r.Members = len(id.Members)
+		return r, nil // no raft log yet
+	}
+	err = r.verifyLogs(&c, id, lock)
+	return r, err
+}
+
+// verifyStores verifies the store of every key group, and its lineage.
+func verifyStores(c *Config, id *datadir.Identity) (groups []GroupReport, _ error) {
+	var faults []error
+	for g := range id.Groups {
+		found, err := store.Verify(c.stores(id).Options(g))
+		groups = append(groups, GroupReport{Report: found})
+		if err != nil {
+			faults = append(faults, err)
+		}
+		if err == nil && found.Seed != id.Seed && found.RaftIndex > 0 {
+			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Seed, id.Seed))
+		}
+	}
+	return groups, errors.Join(faults...)
+}
+
+// verifyLogs checks the raft log of every group, and counts the members.
+func (r *DirReport) verifyLogs(c *Config, id *datadir.Identity, lock *datadir.Lock) error {
+	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
+		return fmt.Errorf("cluster: the raft log in %s is gone; %s", c.DataDir, datadir.LossAdvice)
+	}
+	m, err := openMember(c, id, lock)
+	if err != nil {
+		return err
+	}
+	r.Members = len(m.meta.Members())
+	var faults []error
+	for g, log := range m.logs {
+		if err := r.Groups[g].verifyLog(log); err != nil {
+			faults = append(faults, fmt.Errorf("cluster: group %d: %w", g, err))
+		}
+	}
+	return errors.Join(append(faults, m.close())...)
+}
+
+// verifyLog checks that log continues the store of the report, and that it is readable.
+func (r *GroupReport) verifyLog(log *raftlog.Log) error {
+	r.LogFirst, r.LogLast, r.Committed = log.First, log.Last, log.Commit
+	switch {
+	case r.LogLast < r.RaftIndex:
+		return fmt.Errorf("the raft log ends at %d, behind the store at %d: the directory was rolled back or damaged; %s", r.LogLast, r.RaftIndex, datadir.LossAdvice)
+	case r.LogFirst > r.RaftIndex+1:
+		return fmt.Errorf("the raft log begins at %d, after the store ends at %d: entries are missing; %s", r.LogFirst, r.RaftIndex, datadir.LossAdvice)
+	}
+	return checkReadable(log, log.First)
+}
+
+// checkReadable reads a log from the given index to its end.
+func checkReadable(log *raftlog.Log, from uint64) error {
+	return log.Scan(from, log.Last, func(uint64, []byte) error { return nil })
+}
+
+// BackupReport is the result of VerifyBackup.
+type BackupReport struct {
+	backup.Info
+	Nodes  uint64
+	SHA256 string
+}
+
+// VerifyBackup reads a backup to its end, and checks its structure and its checksums.
+func VerifyBackup(r io.Reader) (BackupReport, error) {
+	in, err := backup.NewReader(r)
+	if err != nil {
+		return BackupReport{}, err
+	}
+	defer in.Close()
+	for {
+		_, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return BackupReport{Info: in.Info(), Nodes: in.Nodes(), SHA256: in.SHA256()}, nil
+		}
+		if err != nil {
+			return BackupReport{Info: in.Info(), Nodes: in.Nodes()}, err
+		}
+	}
+}
