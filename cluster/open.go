@@ -152,7 +152,7 @@ func (n *Node) openStores(ctx context.Context) error {
 			Replica:   replica.New(raftlog.KeyShard(i), n.metaGroup.Config),
 			Store:     st,
 			BootCount: n.id.Boots,
-			Lineage:   n.id.Seed,
+			Lineage:   n.id.Lineage,
 			TailBytes: n.cfg.tailBytes(n.id.Groups),
 			LogBytes:  keyspace.LogBytes(n.id.Groups, size),
 			Halt:      func(err error) error { return n.haltGroup(i, err) },

@@ -117,7 +117,7 @@ func (m *member) soleIdentity() (*datadir.Identity, error) {
 	}
 	next := *id
 	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
-	next.Removed, next.Seed = removed, hex.EncodeToString(random)
+	next.Removed, next.Lineage = removed, hex.EncodeToString(random)
 	next.Auth = t.Auth
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	return &next, nil
@@ -131,7 +131,7 @@ func finishRecovery(c *Config) error {
 		return err
 	}
 	for g := range next.Groups {
-		if err := startLineage(c.stores(next).Options(g), next.Seed); err != nil {
+		if err := startLineage(c.stores(next).Options(g), next.Lineage); err != nil {
 			return fmt.Errorf("cluster: --force-new-cluster: group %d: %w", g, err)
 		}
 	}

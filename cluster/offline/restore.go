@@ -82,7 +82,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if err != nil {
 		return Restored{}, err
 	}
-	id.FirstIndex, id.Seed = first, lineage
+	id.FirstIndex, id.Lineage = first, lineage
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}

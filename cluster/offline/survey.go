@@ -79,7 +79,7 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 		case errors.Is(s.Err, errNoCopy), ctx.Err() != nil:
 			return nil, fmt.Errorf("cluster: %s: %w", dir, cmp.Or(context.Cause(ctx), s.Err))
 		case s.Err != nil:
-		case len(usable) > 0 && (s.ClusterID != usable[0].ClusterID || s.open.id.Seed != usable[0].open.id.Seed):
+		case len(usable) > 0 && (s.ClusterID != usable[0].ClusterID || s.open.id.Lineage != usable[0].open.id.Lineage):
 			return nil, fmt.Errorf("cluster: %s and %s are of different clusters, or one was recovered already; leave one out", usable[0].Dir, dir)
 		default:
 			usable = append(usable, s)

@@ -15,7 +15,7 @@ import (
 // DirReport is the result of VerifyDir.
 type DirReport struct {
 	ClusterID, MemberID uint64
-	Seed                string
+	Lineage             string
 	Members             int // in the table of members
 	Groups              []GroupReport
 }
@@ -35,7 +35,7 @@ func VerifyDir(c Config) (r DirReport, err error) {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	r.ClusterID, r.MemberID, r.Seed = id.ClusterID, id.MemberID, id.Seed
+	r.ClusterID, r.MemberID, r.Lineage = id.ClusterID, id.MemberID, id.Lineage
 	if r.Groups, err = verifyStores(&c, id); err != nil {
 		return r, err
 	}
@@ -56,8 +56,8 @@ func verifyStores(c *Config, id *datadir.Identity) (groups []GroupReport, _ erro
 		if err != nil {
 			faults = append(faults, err)
 		}
-		if err == nil && found.Seed != id.Seed && found.RaftIndex > 0 {
-			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Seed, id.Seed))
+		if err == nil && found.Seed != id.Lineage && found.RaftIndex > 0 {
+			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Seed, id.Lineage))
 		}
 	}
 	return groups, errors.Join(faults...)

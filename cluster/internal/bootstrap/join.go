@@ -74,7 +74,7 @@ func joinedIdentity(r *peer.JoinAnswer, instance uint64) *datadir.Identity {
 	c := &r.Cluster
 	id := datadir.NewIdentity(instance)
 	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true
-	id.Groups, id.FirstIndex, id.Seed, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
+	id.Groups, id.FirstIndex, id.Lineage, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
 	for _, f := range c.Founders {
 		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
 		if f.ID == r.Member {

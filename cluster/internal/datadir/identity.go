@@ -55,9 +55,9 @@ type Identity struct {
 	// PeerURLs are those of the last start. They help to detect a copy of a running member.
 	PeerURLs []string `json:"peerURLs,omitempty"`
 
-	// Seed names the backup or the survivor that the cluster's initial state came from. It is empty
+	// Lineage names the backup or the survivor that the cluster's initial state came from. It is empty
 	// if the cluster began empty. A key group's log is only valid on top of that state.
-	Seed string `json:"seed,omitempty"`
+	Lineage string `json:"seed,omitempty"`
 	// Auth holds the users and roles of that initial state, until they are in the log.
 	Auth *auth.Table `json:"auth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.

@@ -97,7 +97,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 // clusterInfo returns the parts of the identity that all members share.
 func (m *Manager) clusterInfo() peer.Cluster {
 	c := peer.Cluster{
-		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Seed, Removed: m.Identity.Removed,
+		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Lineage, Removed: m.Identity.Removed,
 	}
 	for _, member := range m.Identity.Members {
 		c.Founders = append(c.Founders, peer.Founder{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})
