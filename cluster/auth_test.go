@@ -30,15 +30,15 @@ func expectAuth(t *testing.T, n *cluster.Node, want *auth.Table) {
 func TestAuthChangesHoldEverywhere(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	var rivals sync.WaitGroup
+	var writers sync.WaitGroup
 	for i, n := range c.Nodes {
-		rivals.Go(func() {
+		writers.Go(func() {
 			if _, _, err := n.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	rivals.Wait()
+	writers.Wait()
 	changeAuth(t, c.Nodes[0], auth.OpCreateUser, auth.Root)
 	enabled := changeAuth(t, c.Nodes[1], auth.OpEnable, "")
 	if len(enabled.Roles) != 4 {
@@ -48,19 +48,19 @@ func TestAuthChangesHoldEverywhere(t *testing.T) {
 		expectAuth(t, n, enabled)
 	}
 
-	// A member that does not hear of a change has stopped granting when it is answered.
-	deaf, other := c.Nodes[0], c.Nodes[1]
-	if s := deaf.Status(); s.Meta.Leader == s.ID {
-		deaf, other = other, deaf
+	// When a change is acknowledged, a member that has not applied it no longer trusts its table.
+	lagging, other := c.Nodes[0], c.Nodes[1]
+	if s := lagging.Status(); s.Meta.Leader == s.ID {
+		lagging, other = other, lagging
 	}
-	thaw := deaf.FreezeMeta()
+	thaw := lagging.FreezeMeta()
 	_, revoked, err := other.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "role0"})
-	_, current := deaf.LocalAuth()
+	_, current := lagging.LocalAuth()
 	thaw()
 	if err != nil || current {
 		t.Fatalf("the change: %v; the member without it trusts its table: %v", err, current)
 	}
-	expectAuth(t, deaf, revoked)
+	expectAuth(t, lagging, revoked)
 
 	// Neither a proposal that comes late nor a second seed brings the role back.
 	for _, entry := range []string{

@@ -10,7 +10,7 @@ import (
 // Op is what a Command does. The values are part of the log format.
 type Op string
 
-// The operations, with the fields of Command that they use beside Name.
+// The operations. The comments list the fields of Command that each uses in addition to Name.
 const (
 	OpEnable     Op = "enable" // Grant: what Guest gets if that role does not exist
 	OpDisable    Op = "disable"
@@ -37,7 +37,7 @@ type Command struct {
 	Revoke      Permissions `json:"revoke,omitzero"`
 }
 
-// Apply returns the table that c makes of t, or an *Error.
+// Apply returns a new table with c applied, or an *Error. It does not modify t.
 func (t *Table) Apply(c *Command) (*Table, error) {
 	next := &Table{Version: t.Version + 1, Enabled: t.Enabled, Users: map[string]User{}, Roles: map[string]Permissions{}}
 	maps.Copy(next.Users, t.Users)
@@ -48,8 +48,8 @@ func (t *Table) Apply(c *Command) (*Table, error) {
 	return next, nil
 }
 
-// change carries out c on a table that is not shared yet. Its lists are shared,
-// so they are replaced and never changed.
+// change applies c to a new table. Its slices are shared with the previous table, so they must be
+// replaced and not modified.
 func (t *Table) change(c *Command) error {
 	switch c.Op {
 	case OpEnable:

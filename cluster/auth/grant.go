@@ -7,8 +7,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Caller is who made a request, after the credentials were verified. The zero
-// Caller has presented none.
+// Caller is the verified identity of a request. The zero Caller has presented no credentials.
 type Caller struct {
 	User string
 	// Hash is the hash that the password matched, or "" after a client
@@ -93,15 +92,15 @@ func (c *Coverage) add(patterns []string, k store.Key) {
 			c.Node, c.Below = true, true
 			return
 		case wildcard:
-			c.Below = c.Below || spells(prefix, k)
+			c.Below = c.Below || namesKey(prefix, k)
 		default:
-			c.Node = c.Node || spells(pattern, k)
+			c.Node = c.Node || namesKey(pattern, k)
 		}
 	}
 }
 
-// spells reports whether text is k, with or without a slash at its end.
-func spells(text string, k store.Key) bool {
+// namesKey reports whether text is k, with or without a trailing slash.
+func namesKey(text string, k store.Key) bool {
 	if k.IsRoot() {
 		return text == "/"
 	}

@@ -9,9 +9,8 @@ import (
 
 const (
 	firstPause = 2 * time.Second
-	// longestPause bounds the pauses and not the number of attempts: whoever
-	// repairs the network should not have to wait for minutes afterwards, or to
-	// start every member again. (etcd goes up to 256 s.)
+	// longestPause limits the pause; the number of attempts is unlimited. So members continue soon
+	// after the network is repaired, without a restart. etcd goes up to 256 s.
 	longestPause = 32 * time.Second
 )
 
@@ -22,8 +21,7 @@ type backoff struct {
 	next  time.Duration // 0 = first
 }
 
-// wait reports why an attempt failed and returns when it is time for the next.
-// It fails when ctx ends.
+// wait logs a failed attempt and sleeps until the next one. It returns an error if ctx ends.
 func (b *backoff) wait(ctx context.Context, failure error) error {
 	if b.next == 0 {
 		b.next = b.first
@@ -36,10 +34,10 @@ func (b *backoff) wait(ctx context.Context, failure error) error {
 	return nil
 }
 
-// reset is for an attempt that succeeded.
+// reset goes back to the shortest pause, after a successful attempt.
 func (b *backoff) reset() { b.next = 0 }
 
-// sleep fails when ctx ends.
+// sleep waits for d. It returns an error if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// DNS says where SRV records of members are.
+// DNS configures the lookup of members in SRV records.
 type DNS struct {
 	Domain   string        // --discovery-srv
 	Service  string        // --discovery-srv-name, a suffix of the service's name
@@ -33,21 +33,22 @@ const (
 	plainService  = "etcd-server"
 )
 
-// LookUp returns the members that SRV records name (contract §5.6). One of them
-// has to be self, by the text of its peer URLs or by what their hosts resolve
-// to; it gets self's name and the others "0", "1" and so on, until they say
-// their own. A self without a name is none of them.
+// LookUp returns the members listed in SRV records (contract §5.6). It retries temporary DNS
+// failures until ctx ends.
 //
-// The peer URLs are those of the records, also for self: ids are made of them
-// and must be the same on all members. A target that does not resolve is a
-// member nevertheless; leaving it out, as etcd does, would give a cluster of
-// another size than the others see.
+// Exactly one record must match self, by host name or by resolved address. That member gets self's
+// name. The others are named "0", "1" and so on, until they publish their own names. A self without
+// a name, such as a gateway, needs no record.
+//
+// All peer URLs come from the records, including those of self, because all members must compute
+// the same ids from them. A target that does not resolve still counts as a member. etcd leaves it
+// out, and its members can then disagree about the size of the cluster.
 func LookUp(ctx context.Context, d DNS, self cluster.Peer) ([]cluster.Peer, error) {
 	l := &lookup{DNS: d, retries: backoff{log: d.Logger, first: cmp.Or(d.pause, firstPause)}}
 	if l.Resolver == nil {
 		l.Resolver = net.DefaultResolver
 	}
-	l.Resolver = promptly(l.Resolver)
+	l.Resolver = cancellable(l.Resolver)
 	for {
 		peers, err := l.peers(ctx, self)
 		switch {
@@ -64,9 +65,9 @@ func LookUp(ctx context.Context, d DNS, self cluster.Peer) ([]cluster.Peer, erro
 	}
 }
 
-// promptly returns a resolver that gives up when its context ends. Go's waits
-// for an answer to SRV questions as long as /etc/resolv.conf lets it.
-func promptly(r *net.Resolver) *net.Resolver {
+// cancellable returns a resolver that gives up when its context ends. Go's own resolver waits for
+// an SRV response for as long as /etc/resolv.conf allows.
+func cancellable(r *net.Resolver) *net.Resolver {
 	dial := r.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -103,7 +104,7 @@ func (l *lookup) peers(ctx context.Context, self cluster.Peer) ([]cluster.Peer, 
 	targets = append(secure, slices.DeleteFunc(targets, func(t target) bool { return slices.Contains(secure, t) })...)
 	l.secure = len(secure)
 	if len(targets) == 0 {
-		return nil, fmt.Errorf("--discovery-srv: neither %s nor %s has SRV records; add one for each member", l.question(secureService), l.question(plainService))
+		return nil, fmt.Errorf("--discovery-srv: neither %s nor %s has SRV records; add one for each member", l.recordName(secureService), l.recordName(plainService))
 	}
 	own := -1
 	if self.Name != "" {
@@ -114,17 +115,17 @@ func (l *lookup) peers(ctx context.Context, self cluster.Peer) ([]cluster.Peer, 
 	return l.nameTargets(targets, own, self.Name), nil
 }
 
-// question is the name that the records of a service are asked for by.
-func (l *lookup) question(service string) string {
+// recordName returns the DNS name of a service's SRV records.
+func (l *lookup) recordName(service string) string {
 	return "_" + l.service(service) + "._tcp." + l.Domain
 }
 
-// asked names the records that the targets come from, for messages.
-func (l *lookup) asked() string {
+// sources names the records from which the targets come, for messages.
+func (l *lookup) sources() string {
 	if l.secure > 0 {
-		return l.question(secureService) + " and " + l.question(plainService)
+		return l.recordName(secureService) + " and " + l.recordName(plainService)
 	}
-	return l.question(plainService)
+	return l.recordName(plainService)
 }
 
 func (l *lookup) service(service string) string {
@@ -150,8 +151,8 @@ func describeTargets(targets []target) string {
 	return strings.Join(texts, ", ")
 }
 
-// targets returns the records of a service in an order that does not depend on
-// the priorities and dice of DNS, without repetitions.
+// targets returns the targets of a service, sorted and without duplicates. The resolver's own order
+// depends on priorities and on chance.
 func (l *lookup) targets(ctx context.Context, service string) ([]target, error) {
 	_, records, err := l.Resolver.LookupSRV(ctx, l.service(service), "tcp", l.Domain)
 	if err != nil {
@@ -168,9 +169,8 @@ func (l *lookup) targets(ctx context.Context, service string) ([]target, error) 
 	return slices.Compact(targets), nil
 }
 
-// find returns which of the targets is the member with these peer URLs: the one
-// that has the same text, which needs no answer from DNS, or else the one that
-// has the same address.
+// find returns the index of the target that matches one of the peer URLs. It compares host names
+// first, which needs no DNS, and then addresses.
 func (l *lookup) find(ctx context.Context, targets []target, urls []string) (int, error) {
 	own := make([]target, len(urls))
 	for i, raw := range urls {
@@ -192,20 +192,20 @@ func (l *lookup) find(ctx context.Context, targets []target, urls []string) (int
 	}
 	switch len(found) {
 	case 0:
-		return 0, l.notAmong(targets, urls, failures)
+		return 0, l.noMatchError(targets, urls, failures)
 	case 1:
 		return found[0], nil
 	}
 	return 0, fmt.Errorf("--discovery-srv: %s and %s of %s are both this member (%s); leave one SRV record for each member",
-		targets[found[0]], targets[found[1]], l.asked(), strings.Join(urls, ","))
+		targets[found[0]], targets[found[1]], l.sources(), strings.Join(urls, ","))
 }
 
-// notAmong is the error for a member that is none of the targets, as far as
-// could be found out.
-func (l *lookup) notAmong(targets []target, urls []string, failures []error) error {
+// noMatchError returns the error for a member that matches no target. The error is temporary if one
+// of the failed lookups was.
+func (l *lookup) noMatchError(targets []target, urls []string, failures []error) error {
 	err := fmt.Errorf("--discovery-srv: cannot find this member (%s) among %s of %s; "+
 		"add an SRV record for it, or set --initial-advertise-peer-urls to what its record says",
-		strings.Join(urls, ","), describeTargets(targets), l.asked())
+		strings.Join(urls, ","), describeTargets(targets), l.sources())
 	if len(failures) == 0 {
 		return err
 	}
@@ -216,8 +216,8 @@ func (l *lookup) notAmong(targets []target, urls []string, failures []error) err
 	return err
 }
 
-// resolve returns the targets that share a port and an address with one of own,
-// and what could not be resolved.
+// resolve returns the targets that share a port and an address with one of own, and the errors of
+// failed lookups.
 func (l *lookup) resolve(ctx context.Context, targets, own []target) (found []int, failures []error) {
 	for i, t := range targets {
 		for _, o := range own {
@@ -254,7 +254,7 @@ func notFound(err error) bool {
 	return errors.As(err, &failure) && failure.IsNotFound
 }
 
-// lookupError tells a server of DNS that does not answer from one that says no.
+// lookupError marks a DNS error as temporary, unless it says that the name does not exist.
 func lookupError(err error) error {
 	var failure *net.DNSError
 	if errors.As(err, &failure) && !failure.IsNotFound {
@@ -263,7 +263,8 @@ func lookupError(err error) error {
 	return fmt.Errorf("--discovery-srv: %w", err)
 }
 
-// nameTargets makes members of targets.
+// nameTargets converts targets to members. The one at index own gets name, and the others get
+// numbers.
 func (l *lookup) nameTargets(targets []target, own int, name string) []cluster.Peer {
 	peers := make([]cluster.Peer, len(targets))
 	next := 0

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -96,8 +97,8 @@ func (s *nameServer) answer(query []byte) ([]byte, error) {
 
 const plainQuestion = "_etcd-server._tcp.example.com"
 
-// three are the members most of these tests are about.
-func three() *nameServer {
+// threeMembers returns a name server with the records of three members.
+func threeMembers() *nameServer {
 	return &nameServer{
 		srv: map[string][]string{plainQuestion: {"c.example.com:2380", "a.example.com:2380", "b.example.com:7001"}},
 		hosts: map[string]string{
@@ -111,8 +112,7 @@ func lookUp(t *testing.T, s *nameServer, self cluster.Peer) ([]cluster.Peer, err
 	return LookUp(t.Context(), DNS{Domain: "example.com", Resolver: s.resolver(t), Logger: zerolog.Nop(), pause: time.Millisecond}, self)
 }
 
-// TestLookUp finds the same URLs for every member, with its own name at its
-// own place.
+// Every member gets the same URLs, with its own name on its own record.
 func TestLookUp(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -128,7 +128,7 @@ func TestLookUp(t *testing.T) {
 		{"a gateway", cluster.Peer{}, [3]string{"0", "1", "2"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, err := lookUp(t, three(), tt.self)
+			got, err := lookUp(t, threeMembers(), tt.self)
 			want := []cluster.Peer{
 				{Name: tt.want[0], URLs: []string{"http://a.example.com:2380"}},
 				{Name: tt.want[1], URLs: []string{"http://b.example.com:7001"}},
@@ -141,7 +141,7 @@ func TestLookUp(t *testing.T) {
 	}
 }
 
-// TestLookUpMistakes reads records that no cluster can be made of.
+// Missing or ambiguous records are refused with advice.
 func TestLookUpMistakes(t *testing.T) {
 	a := cluster.Peer{Name: "x", URLs: []string{"http://a.example.com:2380"}}
 	for _, tt := range []struct {
@@ -163,7 +163,7 @@ func TestLookUpMistakes(t *testing.T) {
 			"alias.example.com:7001 and b.example.com:7001 of _etcd-server._tcp.example.com are both this member (http://10.0.0.2:7001); leave one SRV record for each member"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			s := three()
+			s := threeMembers()
 			tt.change(s)
 			got, err := lookUp(t, s, tt.self)
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
@@ -176,7 +176,7 @@ func TestLookUpMistakes(t *testing.T) {
 // TestLookUpUnresolved counts a member whose host is not known yet: its pod may
 // not have started.
 func TestLookUpUnresolved(t *testing.T) {
-	s := three()
+	s := threeMembers()
 	delete(s.hosts, "b.example.com")
 	got, err := lookUp(t, s, cluster.Peer{Name: "x", URLs: []string{"http://10.0.0.3:2380"}})
 	if err != nil || len(got) != 3 || got[2].Name != "x" {
@@ -195,14 +195,16 @@ func TestLookUpService(t *testing.T) {
 	want := []string{"_etcd-server-ssl-blue._tcp.example.com", "_etcd-server-blue._tcp.example.com"}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if diff := cmp.Diff(want, s.asked); diff != "" {
+	// The resolver may repeat a question, and also tries the search domains of the machine.
+	asked := slices.DeleteFunc(slices.Clone(s.asked), func(name string) bool { return !strings.HasSuffix(name, "._tcp.example.com") })
+	if diff := cmp.Diff(want, slices.Compact(asked)); diff != "" {
 		t.Errorf("asked (-want +got):\n%s", diff)
 	}
 }
 
-// TestLookUpTriesAgain waits for a DNS server that does not know yet.
+// Temporary DNS failures are retried.
 func TestLookUpTriesAgain(t *testing.T) {
-	s := three()
+	s := threeMembers()
 	s.failing = 20
 	got, err := lookUp(t, s, cluster.Peer{Name: "x", URLs: []string{"http://10.0.0.1:2380"}})
 	s.mu.Lock()
@@ -212,10 +214,10 @@ func TestLookUpTriesAgain(t *testing.T) {
 	}
 }
 
-// patientConn waits for as long as it is open.
-type patientConn struct{ net.Conn }
+// noDeadlineConn ignores deadlines.
+type noDeadlineConn struct{ net.Conn }
 
-func (patientConn) SetDeadline(time.Time) error { return nil }
+func (noDeadlineConn) SetDeadline(time.Time) error { return nil }
 
 // TestLookUpEndsWithContext stops a member whose DNS server says nothing.
 func TestLookUpEndsWithContext(t *testing.T) {
@@ -227,7 +229,7 @@ func TestLookUpEndsWithContext(t *testing.T) {
 	r := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		var d net.Dialer
 		c, err := d.DialContext(ctx, "udp", conn.LocalAddr().String())
-		return patientConn{c}, err
+		return noDeadlineConn{c}, err
 	}}
 	stopped := errors.New("stopped")
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -243,7 +245,7 @@ func TestLookUpEndsWithContext(t *testing.T) {
 }
 
 func TestLookUpHTTPS(t *testing.T) {
-	s := three()
+	s := threeMembers()
 	s.srv["_etcd-server-ssl._tcp.example.com"] = []string{"c.example.com:2380"}
 	peers, err := lookUp(t, s, cluster.Peer{Name: "x", URLs: []string{"https://c.example.com:2380"}})
 	const want = "[{x [https://c.example.com:2380]} {0 [http://a.example.com:2380]} {1 [http://b.example.com:7001]}]"

@@ -9,9 +9,9 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// describe is what a member registers: NAME=URL for each of its peer URLs, in
-// the order and with the separators of etcd, so that both can share a service.
-func describe(p cluster.Peer) string {
+// formatPeer returns the value that a member registers: NAME=URL for each peer URL. The order and
+// the separators are etcd's, so that both programs can use the same service.
+func formatPeer(p cluster.Peer) string {
 	pairs := make([]string, len(p.URLs))
 	for i, u := range p.URLs {
 		pairs[i] = p.Name + "=" + u
@@ -20,9 +20,8 @@ func describe(p cluster.Peer) string {
 	return strings.Join(pairs, ",")
 }
 
-// parsePeers reads what members have registered, one value each. A cluster can
-// be made of the result: names and URLs are all different, and the URLs are
-// such that they can be spoken to.
+// parsePeers parses one registration per member, and checks that names and URLs are valid and
+// unique.
 func parsePeers(values []string) ([]cluster.Peer, error) {
 	var peers []cluster.Peer
 	owner := map[string]string{} // of a URL
@@ -47,7 +46,7 @@ func parsePeers(values []string) ([]cluster.Peer, error) {
 	return peers, nil
 }
 
-// parsePeer reads what describe has written.
+// parsePeer is the inverse of formatPeer.
 func parsePeer(value string) (cluster.Peer, error) {
 	var p cluster.Peer
 	for pair := range strings.SplitSeq(value, ",") {

@@ -14,26 +14,22 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// ErrFull says that the cluster of a discovery URL has all its members and the
-// caller is none of them.
+// ErrFull means that all members of the cluster have registered, and the caller is not one of them.
 var ErrFull = errors.New("discovery: cluster is full")
 
-// maxSize is the largest cluster that can be asked for; more is a mistake.
+// maxSize is the largest cluster size that is accepted.
 const maxSize = 100
 
-// calm is the least time between two looks at a service that wakes its
-// watchers for nothing.
-const calm = time.Second
+// idlePause follows a watch that ended without a new registration. It prevents a busy loop.
+const idlePause = time.Second
 
-// Join registers a member with a discovery service and waits until the service
-// knows as many members as the cluster is to have. It returns them in the order
-// of their registration. The URL of the service is the cluster's token.
+// Join registers a member with a discovery service, and waits until all members have registered or
+// ctx ends. It returns them in the order of registration, or ErrFull. The service's URL is the
+// cluster token.
 //
-// A member that has registered before and comes back, the same in name and peer
-// URLs, goes on where it was: it may have crashed, or lost the answer. (etcd
-// ends with "duplicate id", and the token can be thrown away.) Whether it has
-// been a running member since and lost its data is not for this package to tell:
-// the others know, and refuse it (design §7).
+// A member may register again with the same name and peer URLs, for example after a crash or a lost
+// response. etcd fails with "duplicate id" then, which makes the token useless. If the member has
+// run since and has lost its data, the other members refuse it later (design §7).
 func Join(ctx context.Context, s Service, self cluster.Peer) ([]cluster.Peer, error) {
 	c, err := newClient(s)
 	if err != nil {
@@ -41,123 +37,122 @@ func Join(ctx context.Context, s Service, self cluster.Peer) ([]cluster.Peer, er
 	}
 	defer c.close()
 	id := strconv.FormatUint(cluster.MemberID(self.URLs, s.URL), 16)
-	if _, err := c.survey(ctx, id); err != nil { // full: do not even register
+	if _, err := c.readRegistry(ctx, id); err != nil { // full: do not even register
 		return nil, err
 	}
-	if err := c.register(ctx, id, describe(self)); err != nil {
+	if err := c.register(ctx, id, formatPeer(self)); err != nil {
 		return nil, err
 	}
-	return c.gather(ctx, id)
+	return c.awaitMembers(ctx, id)
 }
 
-// Registered returns the members of a cluster as a discovery service knows
-// them, without becoming one. It waits until they are all known.
+// Registered waits until all members have registered, and returns them. It does not register the
+// caller.
 func Registered(ctx context.Context, s Service) ([]cluster.Peer, error) {
 	c, err := newClient(s)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
-	return c.gather(ctx, "")
+	return c.awaitMembers(ctx, "")
 }
 
-// roll is what the service knows of a cluster.
-type roll struct {
-	size  int    // members that the cluster is to have
-	index uint64 // as of which this is so
+// registry is the state of a cluster's directory on the service.
+type registry struct {
+	size  int    // expected number of members
+	index uint64 // X-Etcd-Index of the listing
 	nodes []node // the registrations that count, at most size, in their order
 }
 
-// survey reads the roll. It fails with ErrFull if there is no place for the
-// member with this id; the id "" wants none.
-func (c *client) survey(ctx context.Context, id string) (roll, error) {
+// readRegistry lists the registrations. It returns ErrFull if they are complete without the given
+// id, unless that id is empty.
+func (c *client) readRegistry(ctx context.Context, id string) (registry, error) {
 	size, err := c.size(ctx)
 	if err != nil {
-		return roll{}, err
+		return registry{}, err
 	}
-	a, err := c.ask(ctx, request{method: http.MethodGet})
+	resp, err := c.do(ctx, request{method: http.MethodGet})
 	if err != nil {
-		return roll{}, err
+		return registry{}, err
 	}
-	if a.node == nil {
-		return roll{}, fmt.Errorf("discovery: token not found: %s says %d %s; ask for a new discovery URL", c.base.Redacted(), a.code, a.text)
+	if resp.node == nil {
+		return registry{}, fmt.Errorf("discovery: token not found: %s says %d %s; ask for a new discovery URL", c.base.Redacted(), resp.code, resp.text)
 	}
-	nodes := slices.DeleteFunc(a.node.Nodes, func(n node) bool { return path.Base(n.Key) == "_config" })
+	nodes := slices.DeleteFunc(resp.node.Nodes, func(n node) bool { return path.Base(n.Key) == "_config" })
 	slices.SortFunc(nodes, func(a, b node) int { return cmp.Compare(a.CreatedIndex, b.CreatedIndex) })
 	nodes = nodes[:min(size, len(nodes))]
 	known := slices.ContainsFunc(nodes, func(n node) bool { return path.Base(n.Key) == id })
 	if id != "" && !known && len(nodes) == size {
-		return roll{}, fmt.Errorf("%w: the %d members of %s are known and this one is not among them; "+
+		return registry{}, fmt.Errorf("%w: the %d members of %s are known and this one is not among them; "+
 			"use a new discovery URL, or add it to the running cluster and start it with --initial-cluster-state=existing", ErrFull, size, c.base.Redacted())
 	}
-	return roll{size: size, index: a.index, nodes: nodes}, nil
+	return registry{size: size, index: resp.index, nodes: nodes}, nil
 }
 
-// size returns how many members the cluster is to have.
+// size returns the expected number of members.
 func (c *client) size(ctx context.Context) (int, error) {
-	a, err := c.ask(ctx, request{method: http.MethodGet, key: "_config/size"})
+	resp, err := c.do(ctx, request{method: http.MethodGet, key: "_config/size"})
 	if err != nil {
 		return 0, err
 	}
-	if a.code == codeKeyNotFound {
+	if resp.code == codeKeyNotFound {
 		return 0, fmt.Errorf("discovery: size key not found: %s does not know how many members there will be; "+
 			"set %s/_config/size, or ask for a new discovery URL", c.base.Host, c.base.Redacted())
 	}
-	if a.node == nil {
-		return 0, c.refused("reading the size", a)
+	if resp.node == nil {
+		return 0, c.refused("reading the size", resp)
 	}
-	size, err := strconv.Atoi(a.node.Value)
+	size, err := strconv.Atoi(resp.node.Value)
 	if err != nil || size < 1 || size > maxSize {
-		return 0, fmt.Errorf("discovery: size key is bad: %s/_config/size is %.100q and not a number from 1 to %d", c.base.Redacted(), a.node.Value, maxSize)
+		return 0, fmt.Errorf("discovery: size key is bad: %s/_config/size is %.100q and not a number from 1 to %d", c.base.Redacted(), resp.node.Value, maxSize)
 	}
 	return size, nil
 }
 
-// register makes the member known, and sure that the service shows it.
+// register creates the member's registration, and waits until the service shows it.
 func (c *client) register(ctx context.Context, id, value string) error {
-	a, err := c.ask(ctx, request{method: http.MethodPut, key: id, query: "prevExist=false", value: value})
+	resp, err := c.do(ctx, request{method: http.MethodPut, key: id, query: "prevExist=false", value: value})
 	switch {
 	case err != nil:
 		return err
-	case a.code == codeNodeExist:
-		return c.recognize(ctx, id, value)
-	case a.node == nil:
-		return c.refused("registering", a)
+	case resp.code == codeNodeExist:
+		return c.checkExisting(ctx, id, value)
+	case resp.node == nil:
+		return c.refused("registering", resp)
 	}
 	c.log.Info().Str("id", id).Str("as", value).Msg("discovery: registered")
-	// Another server of the service may be behind. If the event is too old to
-	// be seen by now, it is known, too.
-	_, err = c.ask(ctx, request{
+	// Another server of the service may lag, so wait for our own event. A response that the event
+	// is too old also proves that it was applied.
+	_, err = c.do(ctx, request{
 		method: http.MethodGet, key: id, watch: true,
-		query: "wait=true&waitIndex=" + strconv.FormatUint(a.node.CreatedIndex, 10),
+		query: "wait=true&waitIndex=" + strconv.FormatUint(resp.node.CreatedIndex, 10),
 	})
 	return err
 }
 
-// recognize decides whether the registration that exists under a member's id
-// is its own.
-func (c *client) recognize(ctx context.Context, id, value string) error {
-	a, err := c.ask(ctx, request{method: http.MethodGet, key: id})
+// checkExisting checks that the registration under a member's id is its own.
+func (c *client) checkExisting(ctx context.Context, id, value string) error {
+	resp, err := c.do(ctx, request{method: http.MethodGet, key: id})
 	if err != nil {
 		return err
 	}
-	if a.node == nil {
-		return c.refused("reading the registration", a)
+	if resp.node == nil {
+		return c.refused("reading the registration", resp)
 	}
-	if a.node.Value != value {
+	if resp.node.Value != value {
 		return fmt.Errorf("discovery: found duplicate id: %s is registered as %.200q, this member is %q; "+
-			"give it --initial-advertise-peer-urls of its own, or use a new discovery URL", id, a.node.Value, value)
+			"give it --initial-advertise-peer-urls of its own, or use a new discovery URL", id, resp.node.Value, value)
 	}
 	c.log.Warn().Str("id", id).Str("as", value).
 		Msg("discovery: this member is registered already and goes on; if another process has its name and peer URLs, give one of them others")
 	return nil
 }
 
-// gather waits until all members are known and returns them.
-func (c *client) gather(ctx context.Context, id string) ([]cluster.Peer, error) {
+// awaitMembers waits until all members have registered, and returns them.
+func (c *client) awaitMembers(ctx context.Context, id string) ([]cluster.Peer, error) {
 	seen := -1
 	for {
-		r, err := c.survey(ctx, id)
+		r, err := c.readRegistry(ctx, id)
 		if err != nil {
 			return nil, err
 		}
@@ -167,18 +162,18 @@ func (c *client) gather(ctx context.Context, id string) ([]cluster.Peer, error) 
 		}
 		c.log.Info().Msgf("discovery: found %d peer(s), waiting for %d more", len(r.nodes), r.size-len(r.nodes))
 		if len(r.nodes) == seen {
-			if err := sleep(ctx, calm); err != nil {
+			if err := sleep(ctx, idlePause); err != nil {
 				return nil, err
 			}
 		}
 		seen = len(r.nodes)
-		// Whatever the watch says, or that it says nothing, or that it comes too
-		// late: the roll has it.
+		// The watch only wakes this loop. Its result does not matter, because the registry is read
+		// again.
 		query := "wait=true&recursive=true"
 		if r.index > 0 {
 			query += "&waitIndex=" + strconv.FormatUint(r.index+1, 10)
 		}
-		if _, err := c.ask(ctx, request{method: http.MethodGet, query: query, watch: true}); err != nil {
+		if _, err := c.do(ctx, request{method: http.MethodGet, query: query, watch: true}); err != nil {
 			return nil, err
 		}
 	}
@@ -192,6 +187,6 @@ func values(nodes []node) []string {
 	return values
 }
 
-func (c *client) refused(doing string, a answer) error {
-	return fmt.Errorf("discovery: %s: %s says %d %s", doing, c.base.Host, a.code, a.text)
+func (c *client) refused(doing string, resp response) error {
+	return fmt.Errorf("discovery: %s: %s says %d %s", doing, c.base.Host, resp.code, resp.text)
 }

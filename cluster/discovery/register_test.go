@@ -14,13 +14,12 @@ import (
 	"github.com/witan-kv/witan/cluster"
 )
 
-// TestJoin lets members come at once, with one group and with several. All
-// see the same members in the same order; one more finds the cluster full.
+// Members that register concurrently all get the same list. One more finds the cluster full.
 func TestJoin(t *testing.T) {
 	for _, groups := range []int{1, 4} {
 		t.Run(strconv.Itoa(groups), func(t *testing.T) {
-			f := &front{service: startService(t, groups)}
-			u := strings.Replace(token(t, f.service, "3"), f.service, startFront(t, f), 1)
+			f := &recordingProxy{service: startService(t, groups)}
+			u := strings.Replace(token(t, f.service, "3"), f.service, startProxy(t, f), 1)
 			var done []<-chan joined
 			for i := range 3 {
 				done = append(done, join(t, at(u), member(i)))
@@ -59,9 +58,9 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// TestLateRegistration finds the place taken between looking and registering.
+// Another member takes the last place between the listing and the registration.
 func TestLateRegistration(t *testing.T) {
-	f := &front{service: startService(t, 1)}
+	f := &recordingProxy{service: startService(t, 1)}
 	u := token(t, f.service, "1")
 	f.before = func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodPut {
@@ -69,7 +68,7 @@ func TestLateRegistration(t *testing.T) {
 		}
 		return false
 	}
-	got := wait(t, join(t, at(strings.Replace(u, f.service, startFront(t, f), 1)), member(1)))
+	got := wait(t, join(t, at(strings.Replace(u, f.service, startProxy(t, f), 1)), member(1)))
 	if !errors.Is(got.err, ErrFull) {
 		t.Errorf("%v, %v", got.peers, got.err)
 	}
@@ -92,9 +91,8 @@ func TestRegisteredWaits(t *testing.T) {
 	}
 }
 
-// TestBlindWatches joins although the service's watches see nothing: they end
-// at once, empty or with an error.
-func TestBlindWatches(t *testing.T) {
+// Join works even if the service's watches end at once, empty or with an error.
+func TestWatchesWithoutEvents(t *testing.T) {
 	service := startService(t, 1)
 	for name, answer := range map[string]func(http.ResponseWriter){
 		"empty": func(w http.ResponseWriter) { w.WriteHeader(http.StatusOK) },
@@ -103,14 +101,14 @@ func TestBlindWatches(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := &front{service: service, before: func(w http.ResponseWriter, r *http.Request) bool {
+			f := &recordingProxy{service: service, before: func(w http.ResponseWriter, r *http.Request) bool {
 				if r.URL.Query().Get("wait") == "" {
 					return false
 				}
 				answer(w)
 				return true
 			}}
-			u := strings.Replace(token(t, service, "2"), service, startFront(t, f), 1)
+			u := strings.Replace(token(t, service, "2"), service, startProxy(t, f), 1)
 			done := join(t, at(u), member(1))
 			set(t, service, name+"/2", "m2=http://10.0.0.2:2380")
 			if got := wait(t, done); got.err != nil || len(got.peers) != 2 {
@@ -123,8 +121,8 @@ func TestBlindWatches(t *testing.T) {
 	}
 }
 
-// TestMistakes starts members with tokens that nothing can come of.
-func TestMistakes(t *testing.T) {
+// An invalid size or registration is refused with its reason.
+func TestInvalidRegistry(t *testing.T) {
 	service := startService(t, 1)
 	for _, tt := range []struct {
 		name, size string
@@ -158,14 +156,14 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// TestDuplicateID registers two members that others could not tell apart.
+// Two members with the same peer URLs have the same id, and the second is refused.
 func TestDuplicateID(t *testing.T) {
 	service := startService(t, 1)
 	u := token(t, service, "2")
 	first, second := member(1), member(1)
 	second.Name = "other"
 	done := join(t, at(u), first)
-	for end := time.Now().Add(patience); len(rollOf(t, u)) == 0; {
+	for end := time.Now().Add(testTimeout); len(registrations(t, u)) == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the first does not register")
 		}
@@ -181,22 +179,21 @@ func TestDuplicateID(t *testing.T) {
 	}
 }
 
-func rollOf(t *testing.T, u string) []node {
+func registrations(t *testing.T, u string) []node {
 	t.Helper()
 	c, err := newClient(at(u))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.close()
-	r, err := c.survey(t.Context(), "")
+	r, err := c.readRegistry(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return r.nodes
 }
 
-// FuzzParsePeers reads what anybody may have registered. What is accepted can
-// be written again.
+// FuzzParsePeers checks that every accepted registration survives formatting and parsing again.
 func FuzzParsePeers(f *testing.F) {
 	f.Add("a=http://h:1,a=http://[::1]:2")
 	f.Add("a=http://h:1")
@@ -206,7 +203,7 @@ func FuzzParsePeers(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := parsePeers([]string{describe(peers[0])})
+		again, err := parsePeers([]string{formatPeer(peers[0])})
 		if err != nil || again[0].Name != peers[0].Name || len(again[0].URLs) != len(peers[0].URLs) {
 			t.Errorf("%q became %v, then %v, %v", value, peers, again, err)
 		}

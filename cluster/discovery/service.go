@@ -18,7 +18,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Service says where a discovery service is.
+// Service configures the access to a discovery service.
 type Service struct {
 	URL    string      // --discovery, the token included: http://HOST:PORT/v2/keys/DIRECTORY/TOKEN
 	Proxy  string      // --discovery-proxy: HOST:PORT or the URL of an HTTP proxy, "" = none
@@ -31,20 +31,20 @@ type Service struct {
 
 const (
 	requestTimeout = 5 * time.Second
-	// watchTimeout is how long one watch may be silent. A service that went
-	// away without a word is noticed by the request that follows.
+	// watchTimeout limits one watch. If the service has disappeared silently, the next request
+	// notices it.
 	watchTimeout = time.Minute
-	maxAnswer    = 1 << 20
+	maxResponse  = 1 << 20
 	maxRedirects = 10
 )
 
-// Error codes of the v2 API that mean something here.
+// Error codes of the v2 API that this package handles.
 const (
 	codeKeyNotFound = 100
 	codeNodeExist   = 105
 )
 
-// client asks a discovery service.
+// client is an HTTP client for one token of a discovery service.
 type client struct {
 	base    *url.URL // of the token's directory
 	http    *http.Client
@@ -105,17 +105,17 @@ func withoutUser(raw string) string {
 
 func (c *client) close() { c.http.CloseIdleConnections() }
 
-// request is one thing to ask of the service.
+// request is one request to the service.
 type request struct {
 	method string
 	key    string // below the token's directory, "" is the directory
 	query  string
 	value  string // to be set
-	watch  bool   // may be silent for long; no answer is an answer
+	watch  bool   // a long poll, for which a timeout is not an error
 }
 
-// answer is what the service says.
-type answer struct {
+// response is a decoded response of the service.
+type response struct {
 	index uint64 // X-Etcd-Index
 	node  *node  // nil if there is an error, or a watch saw nothing
 	code  int    // of the API's error, 0 if there is none
@@ -136,29 +136,29 @@ type unavailableError struct{ err error }
 func (e *unavailableError) Error() string { return e.err.Error() }
 func (e *unavailableError) Unwrap() error { return e.err }
 
-// ask sends a request until the service answers it or ctx ends. All requests
-// of this package can be repeated.
-func (c *client) ask(ctx context.Context, r request) (answer, error) {
+// do repeats a request until the service answers it or ctx ends. All requests of this package are
+// safe to repeat.
+func (c *client) do(ctx context.Context, r request) (response, error) {
 	for {
-		a, err := c.once(ctx, r)
+		resp, err := c.doOnce(ctx, r)
 		switch {
 		case err == nil:
 			c.retries.reset()
-			return a, nil
+			return resp, nil
 		case ctx.Err() != nil:
-			return answer{}, context.Cause(ctx)
+			return response{}, context.Cause(ctx)
 		case r.watch && errors.Is(err, context.DeadlineExceeded):
-			return answer{}, nil
+			return response{}, nil
 		case !errors.As(err, new(*unavailableError)):
-			return answer{}, err
+			return response{}, err
 		}
 		if err := c.retries.wait(ctx, err); err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 	}
 }
 
-func (c *client) once(ctx context.Context, r request) (answer, error) {
+func (c *client) doOnce(ctx context.Context, r request) (response, error) {
 	limit := c.timeout
 	if r.watch {
 		limit = watchTimeout
@@ -167,21 +167,21 @@ func (c *client) once(ctx context.Context, r request) (answer, error) {
 	defer cancel()
 	resp, err := c.send(ctx, r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
 	if err != nil {
-		return answer{}, &unavailableError{fmt.Errorf("discovery: the answer of %s breaks off: %w", c.base.Host, err)}
+		return response{}, &unavailableError{fmt.Errorf("discovery: the answer of %s breaks off: %w", c.base.Host, err)}
 	}
 	if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
-		return answer{}, &unavailableError{fmt.Errorf("discovery: %s says %s: %.200q", c.base.Host, resp.Status, body)}
+		return response{}, &unavailableError{fmt.Errorf("discovery: %s says %s: %.200q", c.base.Host, resp.Status, body)}
 	}
 	return c.parse(r, resp, body)
 }
 
-// send follows redirects with the method and the body kept, as a front-end
-// before the service expects it.
+// send follows redirects without changing the method or the body, as a front end of the service
+// expects.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	u := c.base.JoinPath(r.key)
 	u.RawQuery = r.query
@@ -212,22 +212,22 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	return nil, c.badEndpoint("redirects without end")
 }
 
-// parse reads an answer that is the service's own and not that of something
-// before it.
-func (c *client) parse(r request, resp *http.Response, body []byte) (answer, error) {
+// parse decodes a response of the v2 API. It refuses anything else, such as the error page of a
+// proxy.
+func (c *client) parse(r request, resp *http.Response, body []byte) (response, error) {
 	var wire struct {
 		Node           *node
 		ErrorCode      int
 		Message, Cause string
 	}
 	if r.watch && len(body) == 0 {
-		return answer{}, nil // ended without an event
+		return response{}, nil // ended without an event
 	}
 	if err := json.Unmarshal(body, &wire); err != nil || wire.Node == nil && wire.ErrorCode == 0 {
-		return answer{}, c.badEndpoint(fmt.Sprintf("answers %s %s with %s: %.100q", r.method, c.base.JoinPath(r.key).Path, resp.Status, body))
+		return response{}, c.badEndpoint(fmt.Sprintf("answers %s %s with %s: %.100q", r.method, c.base.JoinPath(r.key).Path, resp.Status, body))
 	}
 	index, _ := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64) // 0: a watch from now on
-	return answer{
+	return response{
 		index: index, node: wire.Node,
 		code: wire.ErrorCode, text: strings.TrimSpace(wire.Message + " " + wire.Cause),
 	}, nil

@@ -26,8 +26,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
-// patience is how long anything may take before a test gives up.
-const patience = 30 * time.Second
+// testTimeout is how long anything may take before a test gives up.
+const testTimeout = 30 * time.Second
 
 const directory = "/v2/keys/_etcd/registry/"
 
@@ -47,7 +47,7 @@ func startService(t *testing.T, groups int) string {
 		}
 	})
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		if err := s.Close(ctx); err != nil {
 			t.Errorf("close: %v", err)
@@ -84,12 +84,14 @@ func token(t *testing.T, service, size string) string {
 	return service + directory + name
 }
 
-// member is the i-th of some members.
+// member returns the i-th test member.
 func member(i int) cluster.Peer {
 	return cluster.Peer{Name: fmt.Sprintf("m%d", i), URLs: []string{fmt.Sprintf("http://10.0.0.%d:2380", i)}}
 }
 
-func at(u string) Service { return Service{URL: u, Logger: zerolog.Nop(), pause: time.Millisecond} }
+func at(u string) Service {
+	return Service{URL: u, Logger: zerolog.Nop(), pause: time.Millisecond, timeout: testTimeout}
+}
 
 // joined is how a Join ended.
 type joined struct {
@@ -97,7 +99,7 @@ type joined struct {
 	err   error
 }
 
-// join runs Join beside the test.
+// join runs Join in the background.
 func join(t *testing.T, s Service, self cluster.Peer) <-chan joined {
 	done := make(chan joined, 1)
 	go func() {
@@ -112,14 +114,14 @@ func wait(t *testing.T, done <-chan joined) joined {
 	select {
 	case j := <-done:
 		return j
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("it does not end")
 		return joined{}
 	}
 }
 
-// front forwards to a service and sees what passes.
-type front struct {
+// recordingProxy forwards requests to a service and records them.
+type recordingProxy struct {
 	service string
 	// before may answer instead; it returns whether it has.
 	before func(http.ResponseWriter, *http.Request) bool
@@ -128,14 +130,14 @@ type front struct {
 	seen []string // guarded by mu
 }
 
-func startFront(t *testing.T, f *front) string {
+func startProxy(t *testing.T, f *recordingProxy) string {
 	t.Helper()
 	server := httptest.NewServer(f)
 	t.Cleanup(server.Close)
 	return server.URL
 }
 
-func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *recordingProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -165,7 +167,7 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(w, resp.Body) // the client may have gone
 }
 
-func (f *front) requests() []string {
+func (f *recordingProxy) requests() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.seen)
@@ -173,8 +175,8 @@ func (f *front) requests() []string {
 
 // TestRequests compares what is sent with what etcd 3.4 sends.
 func TestRequests(t *testing.T) {
-	f := &front{service: startService(t, 1)}
-	service := startFront(t, f)
+	f := &recordingProxy{service: startService(t, 1)}
+	service := startProxy(t, f)
 	u := token(t, f.service, "2")
 	u = strings.Replace(u, f.service, service, 1)
 	self := cluster.Peer{Name: "a", URLs: []string{"http://10.0.0.1:7001", "http://10.0.0.1:2380"}}
@@ -191,7 +193,7 @@ func TestRequests(t *testing.T) {
 		"GET " + first,
 		"GET " + first + "?wait=true&recursive=true&waitIndex=6",
 	}
-	for end := time.Now().Add(patience); len(f.requests()) < len(want) && time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(testTimeout); len(f.requests()) < len(want) && time.Now().Before(end); time.Sleep(time.Millisecond) {
 	}
 	set(t, f.service, "TestRequests/bb", "b=http://10.0.0.2:2380")
 	want = append(want, "GET "+first+"/_config/size", "GET "+first)
@@ -211,8 +213,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// TestFailures lets the service fail in every way that may pass, at every
-// request once, and expects the member to join all the same.
+// Join succeeds although every request first fails with a temporary error.
 func TestFailures(t *testing.T) {
 	failures := map[string]func(http.ResponseWriter, *http.Request){
 		"500": func(w http.ResponseWriter, _ *http.Request) {
@@ -231,7 +232,7 @@ func TestFailures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			turns := map[string]int{}
 			var mu sync.Mutex
-			f := &front{service: service, before: func(w http.ResponseWriter, r *http.Request) bool {
+			f := &recordingProxy{service: service, before: func(w http.ResponseWriter, r *http.Request) bool {
 				mu.Lock()
 				defer mu.Unlock()
 				turn := turns[r.Method+r.URL.Path]
@@ -241,7 +242,7 @@ func TestFailures(t *testing.T) {
 				}
 				return turn%2 == 0
 			}}
-			u := strings.Replace(token(t, service, "2"), service, startFront(t, f), 1)
+			u := strings.Replace(token(t, service, "2"), service, startProxy(t, f), 1)
 			done := join(t, at(u), member(1))
 			set(t, service, name+"/2", "m2=http://10.0.0.2:2380")
 			if got := wait(t, done); got.err != nil || len(got.peers) != 2 {
@@ -262,7 +263,7 @@ func hangUp(w http.ResponseWriter, _ *http.Request) {
 // answered.
 func TestLostAnswer(t *testing.T) {
 	var lost sync.Once
-	f := &front{service: startService(t, 1)}
+	f := &recordingProxy{service: startService(t, 1)}
 	u := token(t, f.service, "1")
 	f.before = func(w http.ResponseWriter, r *http.Request) bool {
 		isLost := false
@@ -276,13 +277,13 @@ func TestLostAnswer(t *testing.T) {
 		}
 		return isLost
 	}
-	got := wait(t, join(t, at(strings.Replace(u, f.service, startFront(t, f), 1)), member(1)))
+	got := wait(t, join(t, at(strings.Replace(u, f.service, startProxy(t, f), 1)), member(1)))
 	if diff := cmp.Diff([]cluster.Peer{member(1)}, got.peers); got.err != nil || diff != "" {
 		t.Errorf("%v\n%s", got.err, diff)
 	}
 }
 
-// TestNotAService asks servers that are something else.
+// A server that does not speak the v2 API is reported, not retried.
 func TestNotAService(t *testing.T) {
 	var own string
 	for _, tt := range []struct {
@@ -294,7 +295,7 @@ func TestNotAService(t *testing.T) {
 		{"other JSON", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"node":null}`)) }, "bad discovery endpoint"},
 		{"not found", http.NotFound, `answers GET /v2/keys/_etcd/registry/x/_config/size with 404 Not Found: "404 page not found\n"`},
 		{"too long", func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = w.Write([]byte(`{"node":{"value":"` + strings.Repeat("1", 2*maxAnswer) + `"}}`))
+			_, _ = w.Write([]byte(`{"node":{"value":"` + strings.Repeat("1", 2*maxResponse) + `"}}`))
 		}, "bad discovery endpoint"},
 		{"circle", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, own, http.StatusFound) }, "redirects without end"},
 		{"nowhere", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusFound) }, "redirects to nowhere"},
@@ -317,7 +318,7 @@ func TestNotAService(t *testing.T) {
 	}
 }
 
-// TestRedirect joins through a front-end that sends everybody elsewhere.
+// Join follows redirects, also for its PUT.
 func TestRedirect(t *testing.T) {
 	service := startService(t, 1)
 	for _, status := range []int{http.StatusMovedPermanently, http.StatusFound, http.StatusTemporaryRedirect} {
@@ -338,8 +339,8 @@ func TestRedirect(t *testing.T) {
 // TestProxy joins through an HTTP proxy, which sees whole URLs.
 func TestProxy(t *testing.T) {
 	service := startService(t, 1)
-	f := &front{service: service}
-	proxy := startFront(t, f)
+	f := &recordingProxy{service: service}
+	proxy := startProxy(t, f)
 	for _, address := range []string{proxy, strings.TrimPrefix(proxy, "http://")} {
 		s := at("http://discovery.invalid" + directory + "TestProxy")
 		token(t, service, "1")
@@ -354,7 +355,7 @@ func TestProxy(t *testing.T) {
 	}
 }
 
-// TestSettings refuses what cannot be a service or a proxy.
+// Invalid URLs of the service or the proxy are refused.
 func TestSettings(t *testing.T) {
 	for _, tt := range []struct{ url, proxy, want string }{
 		{"discovery.example.com/x", "", "--discovery: discovery.example.com/x is not the URL of a token"},

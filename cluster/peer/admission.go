@@ -8,28 +8,27 @@ import (
 	"strings"
 )
 
-// Why a member, or what it sends, is refused. The text beside says what to do.
+// Reasons for which a member or one of its messages is refused. Compare with errors.Is.
 var (
-	// ErrExpelled says the member was removed from the cluster.
+	// ErrExpelled means that the member was removed from the cluster.
 	ErrExpelled = errors.New("the member was removed from the cluster")
-	// ErrForeignData says the member's data directory is not the one the
-	// cluster knows it by.
+	// ErrForeignData means that the member's data directory was replaced or rolled back.
 	ErrForeignData = errors.New("the data directory is not the one this member is known by")
-	// ErrRelayed says that a member passes on what another one has proposed. It did when it took itself or a third one for
-	// the leader, and whoever proposed it sends it again.
+	// ErrRelayed means that a member has forwarded another member's proposal. This is normal after
+	// a leader change, and the proposer sends it again.
 	ErrRelayed = errors.New("another member proposes it")
-	// ErrOtherCluster says the member is of another cluster than the one it reached.
+	// ErrOtherCluster means that the two members have different cluster ids.
 	ErrOtherCluster = errors.New("another cluster")
 )
 
-// refusals are the statuses that say why a member is refused.
+// refusals maps the HTTP status of a refused raft connection to its reason.
 var refusals = map[int]error{
 	http.StatusGone:               ErrExpelled,
 	http.StatusConflict:           ErrForeignData,
 	http.StatusMisdirectedRequest: ErrOtherCluster,
 }
 
-// refuse answers a raft connection that is not taken.
+// refuse answers an upgrade request with the status for err.
 func refuse(w http.ResponseWriter, err error) {
 	status := http.StatusPreconditionFailed
 	for s, reason := range refusals {
@@ -40,9 +39,9 @@ func refuse(w http.ResponseWriter, err error) {
 	http.Error(w, err.Error(), status)
 }
 
-// refusal is the error of a raft connection that was not taken.
+// refusal converts a response written by refuse back to an error.
 func refusal(resp *http.Response) error {
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // a reason for the log, nothing more
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // only for the error message
 	reason := strings.TrimSpace(string(text))
 	if err, ok := refusals[resp.StatusCode]; ok {
 		return fmt.Errorf("%w: %s", err, strings.TrimPrefix(reason, err.Error()+": "))

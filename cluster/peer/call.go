@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// call is a request to another member, with its answer. Whoever gets it closes the connection.
+// call is an authenticated request to another member, with its response. The caller closes conn.
 type call struct {
-	conn net.Conn
-	resp *http.Response
-	s    statement // what the answer's proofs are about
+	conn       net.Conn
+	resp       *http.Response
+	transcript transcript // covered by the proofs in the response
 }
 
-// call connects to a URL and asks for something there, showing who this member is. to is the member meant, 0 if
-// any will do.
+// call connects to a URL and sends an authenticated request. to is the member expected there, or 0
+// for any member.
 func (t *Transport) call(ctx context.Context, raw string, to uint64, method, request string, h http.Header) (*call, error) {
 	u, err := url.Parse(raw)
 	if err != nil {
@@ -29,9 +29,9 @@ func (t *Transport) call(ctx context.Context, raw string, to uint64, method, req
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}
-	c := &call{conn: conn, s: statement{cluster: t.cfg.Cluster, from: t.cfg.Self, to: to, request: request}}
+	c := &call{conn: conn, transcript: transcript{cluster: t.cfg.Cluster, from: t.cfg.Self, to: to, request: request}}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	err = t.ask(c, method, u.Host, h)
+	err = t.handshake(c, method, u.Host, h)
 	if !stop() {
 		err = context.Cause(ctx)
 	}
@@ -42,15 +42,16 @@ func (t *Transport) call(ctx context.Context, raw string, to uint64, method, req
 	return c, nil
 }
 
-// ask sends the request, gets the other side's nonce for an answer, and sends it again with the proofs.
-func (t *Transport) ask(c *call, method, host string, h http.Header) error {
+// handshake sends the request, receives the server's nonce, and sends the request again with the
+// proofs.
+func (t *Transport) handshake(c *call, method, host string, h http.Header) error {
 	h.Set("Upgrade", raftProtocol)
 	h.Set(headerCluster, Target(t.cfg.Cluster))
 	h.Set(headerFrom, Target(t.cfg.Self))
-	h.Set(headerTo, Target(c.s.to))
+	h.Set(headerTo, Target(c.transcript.to))
 	r := bufio.NewReader(c.conn)
 	if err := c.exchange(r, method, host, h); err != nil || c.resp.StatusCode != http.StatusUnauthorized {
-		return err // a refusal, which the caller looks at
+		return err // without an error, the caller finds the refusal in c.resp
 	}
 	theirs, err := nonceOf(c.resp.Header)
 	if err != nil {
@@ -62,19 +63,19 @@ func (t *Transport) ask(c *call, method, host string, h http.Header) error {
 	}
 	mine := newNonce()
 	h.Set(headerNonce, mine)
-	c.s.nonces = mine + theirs
-	c.s.sign(h, t.cfg.Origin, t.instance(c.s.to))
+	c.transcript.nonces = mine + theirs
+	c.transcript.sign(h, t.cfg.Origin, t.instance(c.transcript.to))
 	err = c.exchange(r, method, host, h)
-	c.s.answer = true
+	c.transcript.response = true
 	return err
 }
 
-// exchange sends the request once and reads the head of the answer.
+// exchange sends the request once and reads the response header.
 func (c *call) exchange(r *bufio.Reader, method, host string, h http.Header) error {
 	if err := c.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return err
 	}
-	req, err := http.NewRequest(method, "http://"+host+c.s.request, nil)
+	req, err := http.NewRequest(method, "http://"+host+c.transcript.request, nil)
 	if err != nil {
 		return err
 	}
@@ -82,6 +83,6 @@ func (c *call) exchange(r *bufio.Reader, method, host string, h http.Header) err
 	if err := req.Write(c.conn); err != nil {
 		return err
 	}
-	c.resp, err = http.ReadResponse(r, req) //nolint:bodyclose // whoever makes the call closes it
+	c.resp, err = http.ReadResponse(r, req) //nolint:bodyclose // the caller of call closes it
 	return err
 }

@@ -9,20 +9,21 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// maxChunk is above the largest part of a snapshot that Dragonboat sends: 2 MiB with a header, a checksum and the members of the group.
+// maxChunk is above the largest snapshot chunk that Dragonboat sends: 2 MiB plus a header, a
+// checksum and the group's membership.
 const maxChunk = 3 << 20
 
-// stream is the snapshot that comes over a connection: one, part by part.
-type stream struct {
-	next  uint64 // part; 0 before the first
+// snapshotStream is the progress of the one snapshot that a connection may carry.
+type snapshotStream struct {
+	next  uint64 // number of the next chunk
 	first pb.Chunk
 }
 
-// checkChunk returns why a part of a snapshot must not be given to Dragonboat, which writes it
-// to the file it names and panics when that fails.
-func (t *Transport) checkChunk(g *greeting, s *stream, c *pb.Chunk) error {
-	if c.DeploymentId != t.cfg.Cluster || c.BinVer != raftio.TransportBinVersion || c.From != g.from || c.ReplicaID != t.cfg.Self {
-		return fmt.Errorf("peer: a snapshot from %x to %x came from %x", c.From, c.ReplicaID, g.from)
+// checkChunk validates a snapshot chunk. Dragonboat writes a chunk to the file that the chunk
+// names, and panics if that fails.
+func (t *Transport) checkChunk(sender *caller, s *snapshotStream, c *pb.Chunk) error {
+	if c.DeploymentId != t.cfg.Cluster || c.BinVer != raftio.TransportBinVersion || c.From != sender.from || c.ReplicaID != t.cfg.Self {
+		return fmt.Errorf("peer: a snapshot from %x to %x came from %x", c.From, c.ReplicaID, sender.from)
 	}
 	p, here := t.cfg.Replicas.Position(c.ShardID)
 	if !here {
@@ -42,19 +43,19 @@ func (t *Transport) checkChunk(g *greeting, s *stream, c *pb.Chunk) error {
 	case c.ChunkId != s.next || c.FileChunkId != s.next || c.ChunkSize != uint64(len(c.Data)):
 		return fmt.Errorf("peer: part %d of a snapshot came as number %d", c.ChunkId, s.next)
 	case c.HasFileInfo || c.Witness || c.IsPoisonChunk():
-		return errCargo
+		return errPayload
 	}
 	s.next++
 	return nil
 }
 
-// checkFirst checks what a snapshot says of itself.
+// checkFirst validates the snapshot's metadata in its first chunk.
 func (t *Transport) checkFirst(c *pb.Chunk, p Position) error {
 	switch name := fmt.Sprintf("snapshot-%016X.gbsnap", c.Index); {
 	case c.Index == 0 || c.Index >= maxIndex || c.OnDiskIndex > c.Index:
 		return errIndex
 	case c.Term == 0 || c.Term > p.Term:
-		return errTerm // whoever sends a snapshot has been heard in its term
+		return errTerm // a leader's heartbeats raise our term before its snapshot arrives
 	case path.Base(c.Filepath) != name:
 		return fmt.Errorf("peer: a snapshot comes as %.40q instead of %s", c.Filepath, name)
 	}

@@ -7,24 +7,24 @@ import (
 	"sync"
 )
 
-// Whoever reaches the peer port may open connections and say nothing on them. Each costs a file, of which a
-// member needs some to go on. So only so many are open that are not raft's, and a new one takes the place of the oldest: a member
-// that connects is through in a moment, and is never kept out by those who wait.
+// maxHTTPConns limits the connections that have not been upgraded to raft. Anybody can open them,
+// and each costs a file descriptor. At the limit a new connection evicts the oldest one. A member
+// needs only a moment for its handshake, so idle connections cannot lock it out.
 const maxHTTPConns = 128
 
-// connLimiter keeps the number of connections low that have not become raft's.
+// connLimiter enforces maxHTTPConns.
 type connLimiter struct {
 	mu    sync.Mutex
 	conns map[net.Conn]*httpConn
 	next  uint64
 }
 
-// httpConn is one of them.
+// httpConn is a connection that has not been upgraded.
 type httpConn struct {
 	l      *connLimiter
 	number uint64 // ascending
 	nonce  string // for the handshake on this connection
-	busy   bool   // something is done for it that is bounded otherwise
+	busy   bool   // its request holds a semaphore, so it is not evicted
 }
 
 func newConnLimiter() *connLimiter { return &connLimiter{conns: map[net.Conn]*httpConn{}} }
@@ -44,7 +44,7 @@ func (l *connLimiter) opened(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, httpConnKey{}, v)
 }
 
-// closeOldestLocked closes the oldest connection for which nothing is being done.
+// closeOldestLocked closes the oldest connection that is not busy.
 func (l *connLimiter) closeOldestLocked() {
 	var oldest net.Conn
 	for c, v := range l.conns {
@@ -67,7 +67,7 @@ func (l *connLimiter) stateChanged(c net.Conn, s http.ConnState) {
 	}
 }
 
-// setBusy says whether the connection of a request must stay.
+// setBusy sets whether the connection of a request is protected from eviction.
 func setBusy(r *http.Request, busy bool) {
 	if v, ok := r.Context().Value(httpConnKey{}).(*httpConn); ok {
 		v.l.mu.Lock()
@@ -81,5 +81,5 @@ func connNonce(r *http.Request) string {
 	if v, ok := r.Context().Value(httpConnKey{}).(*httpConn); ok {
 		return v.nonce
 	}
-	return newNonce() // nobody can have answered it
+	return newNonce() // no proof can match a new nonce
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Connections on which nothing comes do not keep anybody out.
-func TestSilentConnectionsMakeRoom(t *testing.T) {
+// Idle connections are evicted, so they cannot lock others out.
+func TestIdleConnectionsAreEvicted(t *testing.T) {
 	_, b := pair(t)
 	var idle []net.Conn
 	for range maxHTTPConns + 10 {
@@ -22,7 +22,7 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 		}
 		defer c.Close()
 		idle = append(idle, c)
-		resp, err := http.Get("http://" + b.addr + "/version") // after it has been taken notice of
+		resp, err := http.Get("http://" + b.addr + "/version") // by then the server has accepted c
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,17 +34,17 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 	}
 }
 
-// Only so many requests are worked on at once, and the others hear so.
-func TestJoinsAtOnce(t *testing.T) {
+// Requests above maxConcurrent are told to retry.
+func TestConcurrentJoinsAreLimited(t *testing.T) {
 	entered, leave := make(chan struct{}), make(chan struct{})
-	srv := httptest.NewServer(serveJoin(func(context.Context, JoinRequest) (JoinAnswer, error) {
+	srv := httptest.NewServer(serveJoin(func(context.Context, JoinRequest) (JoinResponse, error) {
 		entered <- struct{}{}
 		<-leave
-		return JoinAnswer{Member: 7}, nil
+		return JoinResponse{Member: 7}, nil
 	}))
 	defer srv.Close()
-	answers := make(chan error, maxAtOnce)
-	for range maxAtOnce {
+	answers := make(chan error, maxConcurrent)
+	for range maxConcurrent {
 		go func() {
 			_, err := new(Dialer).Join(context.Background(), srv.URL, JoinRequest{})
 			answers <- err
@@ -55,7 +55,7 @@ func TestJoinsAtOnce(t *testing.T) {
 		t.Errorf("one more: %v", err)
 	}
 	close(leave)
-	for range maxAtOnce {
+	for range maxConcurrent {
 		if err := <-answers; err != nil {
 			t.Error(err)
 		}

@@ -1,10 +1,8 @@
-// Package peer carries raft between members over HTTP connections that are
-// upgraded on the peer port, where /members, /version, /join and /store are served as well.
+// Package peer carries raft messages between members, over upgraded HTTP connections on the peer
+// port. That port also serves /members, /version, /join and /store.
 //
-// It takes the place of Dragonboat's own TCP transport, which a 20-byte packet
-// crashes and whose handshakes block its accept loop (reliability §0). Here no
-// byte of raft is read before the caller has proved that it is a member of this
-// cluster and means this one (handshake.go), frames are capped and checksummed, and every
-// connection is handled in a goroutine of its own with deadlines. Messages are
-// checked before Dragonboat believes them (messages.go).
+// It replaces Dragonboat's TCP transport, which crashes on a malformed 20-byte packet and whose
+// handshakes block its accept loop. Here each connection has its own goroutine and deadlines. No
+// raft data is read before the sender is authenticated (handshake.go). Frames have a size limit and
+// a checksum (frame.go), and messages are validated before Dragonboat sees them (messages.go).
 package peer

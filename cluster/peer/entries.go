@@ -3,17 +3,19 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// What entries look like that Dragonboat can apply. It panics for all others, on every member that has them and at every start.
+// This file validates log entries. An entry that Dragonboat cannot apply makes it panic, on every
+// member that has the entry and at every start.
 
-// plainCommand is the first byte of a command in an entry: not compressed, of the first version.
+// plainCommand is Dragonboat's header byte for an uncompressed command of version 0.
 const plainCommand = 0
 
-// checkReplicate checks the entries that a leader sends. What their commands say is for the state machines: a
-// member must take all that its group has agreed on.
+// checkReplicate validates the entries that a leader sends. It does not decode their commands,
+// because a replica must accept every command that is already in the group's log.
 func (t *Transport) checkReplicate(m *pb.Message, p Position) error {
 	if (m.LogTerm == 0) != (m.LogIndex == 0) || m.LogTerm > m.Term {
 		return errEntries
@@ -36,7 +38,7 @@ func (t *Transport) checkReplicate(m *pb.Message, p Position) error {
 }
 
 // checkPropose checks the commands that a member proposes.
-func (t *Transport) checkPropose(g *greeting, m *pb.Message) error {
+func (t *Transport) checkPropose(sender *caller, m *pb.Message) error {
 	if len(m.Entries) == 0 {
 		return errEntries
 	}
@@ -49,9 +51,9 @@ func (t *Transport) checkPropose(g *greeting, m *pb.Message) error {
 			continue
 		}
 		if len(e.Cmd) == 0 {
-			return errCargo // only leaders make empty entries
+			return errPayload // only leaders make empty entries
 		}
-		if err := t.cfg.Replicas.CheckProposal(m.ShardID, g.from, g.claim, e.Cmd[1:]); err != nil {
+		if err := t.cfg.Replicas.CheckProposal(m.ShardID, sender.from, sender.claim, e.Cmd[1:]); err != nil {
 			return err
 		}
 	}
@@ -85,6 +87,46 @@ func checkChange(b []byte) error {
 	added := c.Type == pb.AddNode || c.Type == pb.AddNonVoting
 	if c.ReplicaID == 0 || !added && c.Type != pb.RemoveNode || added && c.Address != Target(c.ReplicaID) {
 		return errors.New("a membership change is not as members make them")
+	}
+	return nil
+}
+
+// configChanges remembers, for each group, the configuration change in the log that is not known to
+// be committed. A correct leader makes one at a time. Dragonboat panics if a replica with two of
+// them is elected.
+type configChanges struct {
+	mu   sync.Mutex
+	open map[uint64]uint64 // log index, by shard
+}
+
+var errTwoChanges = errors.New("it brings a second membership change before the first is committed")
+
+// check returns an error if an append would add a second uncommitted change.
+func (c *configChanges) check(m *pb.Message) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	open := c.open[m.ShardID]
+	if open <= m.Commit {
+		open = 0
+	}
+	for i := range m.Entries {
+		e := &m.Entries[i]
+		switch change := e.Type == pb.ConfigChangeEntry; {
+		case change && e.Index > m.Commit && open != 0 && open != e.Index:
+			return errTwoChanges
+		case change && e.Index > m.Commit:
+			open = e.Index
+		case e.Index == open:
+			open = 0 // another leader's entry takes its place
+		}
+	}
+	switch {
+	case open != 0 && c.open == nil:
+		c.open = map[uint64]uint64{m.ShardID: open}
+	case open != 0:
+		c.open[m.ShardID] = open
+	default:
+		delete(c.open, m.ShardID)
 	}
 	return nil
 }

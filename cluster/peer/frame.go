@@ -21,9 +21,9 @@ const (
 	// messages and one entry more, where an entry is a command of a few MiB.
 	maxFrame = 128 << 20
 
-	// smallFrame is what a frame may have without taking from the room for large ones.
+	// smallFrame is the largest frame that is not charged to the frameBudget.
 	smallFrame = 1 << 20
-	// largeFrames is how much the large frames that are being received may have together.
+	// largeFrames is the total size of the large frames that may be received at the same time.
 	largeFrames = 2 * maxFrame
 )
 
@@ -32,7 +32,7 @@ var (
 
 	errFrameTooBig  = errors.New("peer: a frame is larger than any this cluster sends")
 	errFrameCorrupt = errors.New("peer: a frame's checksum is wrong")
-	errFrameCrowded = errors.New("peer: unfinished frames take all the room there is")
+	errFrameBudget  = errors.New("peer: unfinished frames take all the room there is")
 )
 
 // putFrameHeader fills the first frameHeader bytes of b, whose payload follows.
@@ -43,9 +43,9 @@ func putFrameHeader(b []byte, kind byte) {
 	binary.BigEndian.PutUint32(b[5:], crc32.Checksum(payload, castagnoli))
 }
 
-// readFrame reads one frame. Memory grows with what arrives, not with what a header announces, and what all
-// unfinished frames may grow to is bounded by room.
-func readFrame(r io.Reader, room *room) (kind byte, payload []byte, err error) {
+// readFrame reads one frame. It allocates memory as the bytes arrive, so a header alone costs
+// little. A large frame is charged to budget until it is complete.
+func readFrame(r io.Reader, budget *frameBudget) (kind byte, payload []byte, err error) {
 	var h [frameHeader]byte
 	if _, err := io.ReadFull(r, h[:]); err != nil {
 		return 0, nil, err
@@ -55,10 +55,10 @@ func readFrame(r io.Reader, room *room) (kind byte, payload []byte, err error) {
 		return 0, nil, errFrameTooBig
 	}
 	if size > smallFrame {
-		if !room.take(size) {
-			return 0, nil, errFrameCrowded
+		if !budget.reserve(size) {
+			return 0, nil, errFrameBudget
 		}
-		defer room.give(size)
+		defer budget.release(size)
 	}
 	if payload, err = readPayload(r, size); err != nil {
 		return 0, nil, fmt.Errorf("peer: read a frame of %d bytes: %w", size, err)
@@ -69,7 +69,8 @@ func readFrame(r io.Reader, room *room) (kind byte, payload []byte, err error) {
 	return h[0], payload, nil
 }
 
-// readPayload reads size bytes into memory of their own: messages keep references to what they are decoded from.
+// readPayload reads size bytes into a new buffer. Buffers cannot be reused, because decoded
+// messages point into them.
 func readPayload(r io.Reader, size int) ([]byte, error) {
 	payload := make([]byte, 0, min(size, smallFrame))
 	for {
@@ -82,24 +83,24 @@ func readPayload(r io.Reader, size int) ([]byte, error) {
 	}
 }
 
-// room is memory that is given away in advance.
-type room struct {
+// frameBudget limits the memory of incomplete frames, in bytes.
+type frameBudget struct {
 	mu   sync.Mutex
 	left int
 }
 
-func (r *room) take(n int) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if n > r.left {
+func (b *frameBudget) reserve(n int) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if n > b.left {
 		return false
 	}
-	r.left -= n
+	b.left -= n
 	return true
 }
 
-func (r *room) give(n int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.left += n
+func (b *frameBudget) release(n int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.left += n
 }

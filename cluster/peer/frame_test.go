@@ -16,9 +16,9 @@ func framed(size int) []byte {
 	return b
 }
 
-// What large frames take that never end is bounded together, and given back.
+// Incomplete large frames share one budget, and release it when they fail.
 func TestUnfinishedFrames(t *testing.T) {
-	r := &room{left: 5 << 20}
+	r := &frameBudget{left: 5 << 20}
 	begun := make(chan struct{})
 	src, dst := io.Pipe()
 	ended := make(chan error, 1)
@@ -31,7 +31,7 @@ func TestUnfinishedFrames(t *testing.T) {
 		close(begun)
 	}()
 	<-begun
-	if _, _, err := readFrame(bytes.NewReader(framed(2<<20)), r); !errors.Is(err, errFrameCrowded) {
+	if _, _, err := readFrame(bytes.NewReader(framed(2<<20)), r); !errors.Is(err, errFrameBudget) {
 		t.Errorf("one more: %v", err)
 	}
 	if _, _, err := readFrame(bytes.NewReader(framed(1<<20)), r); err != nil {
@@ -48,11 +48,11 @@ func TestUnfinishedFrames(t *testing.T) {
 
 // Messages of two bytes take hundreds when they are decoded.
 func TestManySmallMessages(t *testing.T) {
-	if err := checkWeight([]byte(strings.Repeat("\x0a\x00", 1<<20))); !errors.Is(err, errWeight) {
+	if err := checkDecodedSize([]byte(strings.Repeat("\x0a\x00", 1<<20))); !errors.Is(err, errDecodedSize) {
 		t.Errorf("a million messages: %v", err)
 	}
 	entries := make([]pb.Entry, 400_000) // as many as Dragonboat puts into a message
-	if err := checkWeight(pb.MustMarshal(&pb.MessageBatch{Requests: []pb.Message{{Entries: entries}}})); err != nil {
+	if err := checkDecodedSize(pb.MustMarshal(&pb.MessageBatch{Requests: []pb.Message{{Entries: entries}}})); err != nil {
 		t.Errorf("a full message: %v", err)
 	}
 }

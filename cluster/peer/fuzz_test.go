@@ -11,8 +11,8 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// FuzzConnection sends anything to a member, as a stranger and as a member: before the handshake, as frames, and as what
-// is in sound frames. The member goes on, and gives its raft only what a replica may send.
+// FuzzConnection sends arbitrary bytes to a member: before the handshake, after it, and inside
+// valid frames. The member must keep running, and pass only valid messages to raft.
 func FuzzConnection(f *testing.F) {
 	batch := batchFrom(alice, bob, 3)
 	batch.Requests = append(batch.Requests, pb.Message{Type: pb.Heartbeat, From: alice, To: bob, ShardID: 1, Term: 3, Commit: 7})
@@ -24,7 +24,7 @@ func FuzzConnection(f *testing.F) {
 	f.Add(byte(3), pb.MustMarshal(&chunk))
 	f.Fuzz(func(t *testing.T, how byte, data []byte) {
 		_, b := pair(t)
-		c := visit(t, b, testCluster, alice, bob, Origin{instanceOf(alice), 1})
+		c := upgradeAs(t, b, testCluster, alice, bob, Origin{instanceOf(alice), 1})
 		conn := c.conn
 		switch how % 4 {
 		case 0:
@@ -47,7 +47,7 @@ func FuzzConnection(f *testing.F) {
 		}
 		for len(b.messages) > 0 {
 			for _, m := range (<-b.messages).Requests {
-				if err := checkHead(&m, Position{Term: 100}); err != nil || m.From != alice || m.To != bob {
+				if err := checkHeader(&m, Position{Term: 100}); err != nil || m.From != alice || m.To != bob {
 					t.Errorf("%+v came through: %v", m, err)
 				}
 			}

@@ -14,7 +14,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// Whatever a connection carries, the member goes on and takes no message of it.
+// Garbage closes its connection. The member keeps running and delivers none of it.
 func TestGarbageEndsOnlyItsConnection(t *testing.T) {
 	frame := func(kind byte, payload []byte) []byte {
 		b := append(make([]byte, frameHeader), payload...)
@@ -28,7 +28,7 @@ func TestGarbageEndsOnlyItsConnection(t *testing.T) {
 		}
 		return data
 	}
-	// The packet that crashes Dragonboat's own transport (reliability §0.1).
+	// The packet that crashes Dragonboat's own transport: its header announces 2^62 bytes.
 	crash := []byte{0xAE, 0x7D}
 	header := make([]byte, 18)
 	binary.BigEndian.PutUint16(header, 100)
@@ -59,7 +59,7 @@ func TestGarbageEndsOnlyItsConnection(t *testing.T) {
 			}
 			defer conn.Close()
 			if data[0] <= frameChunk || data[0] == 9 {
-				conn = visit(t, b, testCluster, alice, bob, Origin{instanceOf(alice), 1}).conn
+				conn = upgradeAs(t, b, testCluster, alice, bob, Origin{instanceOf(alice), 1}).conn
 			}
 			if _, err := conn.Write(data); err != nil {
 				t.Fatal(err)

@@ -12,16 +12,17 @@ import (
 	"strconv"
 )
 
-// The members of a cluster know each other by the instance numbers of their data directories: random
-// numbers that nobody else has seen. In a handshake neither side sends one. Each sends a nonce, and then what only
-// somebody can reckon from both nonces who knows its own number, and, if it knows it, that of the other side.
+// Members authenticate each other by the instance numbers of their data directories: random numbers
+// that only the members know. The handshake never sends such a number. Each side sends a nonce, and
+// then an HMAC over both nonces that is keyed with its own number. If it knows the other side's
+// number, it adds a second HMAC keyed with that one.
 //
-// Whoever connects asks twice on the same connection: the first answer is 401 and a nonce, whatever was asked.
+// The client sends its request twice on one connection. The first response is a 401 with the
+// server's nonce.
 
-// Origin is the data directory a member runs from: a random number made with
-// it, and how often the member has started from it. Members compare both with
-// what they know before they exchange raft messages: one that lost its data, or
-// came back with an older copy, would break promises it no longer remembers.
+// Origin identifies the data directory from which a member runs, by its random instance number and
+// its count of starts. Members check both before they exchange raft messages, because a member with
+// a wiped or older directory has forgotten votes and entries that raft relies on.
 type Origin struct {
 	Instance uint64 // secret among members
 	Boots    uint64
@@ -37,42 +38,42 @@ const (
 	headerOther   = "X-Witan-Proof-Other" // that it knows the receiver's; may be missing
 )
 
-// Claim is what the other side of a connection says of itself, with its proofs.
+// Claim holds the boot count and the proofs that the other side of a connection has sent.
 type Claim struct {
 	Boots uint64 // how often it was started from its data directory
 
-	s          statement
+	transcript transcript
 	own, other string
 }
 
-// RunsFrom reports whether the member runs from the data directory with that instance number.
-func (c *Claim) RunsFrom(instance uint64) bool { return c.s.proves(c.own, instance, "own") }
+// RunsFrom reports whether the other side has proved that instance is its own number.
+func (c *Claim) RunsFrom(instance uint64) bool { return c.transcript.proves(c.own, instance, "own") }
 
-// Knows reports whether the member knows the instance number of the one that it talks to.
-func (c *Claim) Knows(instance uint64) bool { return c.s.proves(c.other, instance, "other") }
+// Knows reports whether the other side has proved that it knows instance, this member's number.
+func (c *Claim) Knows(instance uint64) bool { return c.transcript.proves(c.other, instance, "other") }
 
-// statement is what a proof is about. Both sides know all of it.
-type statement struct {
-	answer            bool   // made by the side that was connected to
-	nonces            string // of the side that connects, then of the other
+// transcript is the data that a proof covers. Both sides know all of it.
+type transcript struct {
+	response          bool   // the server makes the proof
+	nonces            string // the client's, then the server's
 	cluster, from, to uint64 // as in the request
-	boots             uint64 // of who makes it
-	request           string // the path and what is behind it
+	boots             uint64 // of the side that makes the proof
+	request           string // path and query
 }
 
-func (s *statement) prove(instance uint64, whose string) string {
+func (s *transcript) prove(instance uint64, whose string) string {
 	h := hmac.New(sha256.New, binary.BigEndian.AppendUint64(nil, instance))
-	fmt.Fprintf(h, "%s %t %s %s %x %x %x %d %s", raftProtocol, s.answer, whose, s.nonces, s.cluster, s.from, s.to, s.boots, s.request)
+	fmt.Fprintf(h, "%s %t %s %s %x %x %x %d %s", raftProtocol, s.response, whose, s.nonces, s.cluster, s.from, s.to, s.boots, s.request)
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-func (s *statement) proves(proof string, instance uint64, whose string) bool {
+func (s *transcript) proves(proof string, instance uint64, whose string) bool {
 	return instance != 0 && hmac.Equal([]byte(proof), []byte(s.prove(instance, whose)))
 }
 
-// sign adds the proofs of a member that runs from o to a request or an answer. other is the instance number of the
-// other side, 0 if it is not known.
-func (s *statement) sign(h http.Header, o Origin, other uint64) {
+// sign adds the proofs of the member with origin o to a header. other is the instance number of the
+// other side, or 0 if it is unknown.
+func (s *transcript) sign(h http.Header, o Origin, other uint64) {
 	s.boots = o.Boots
 	h.Set(headerBoots, strconv.FormatUint(o.Boots, 10))
 	h.Set(headerOwn, s.prove(o.Instance, "own"))
@@ -81,17 +82,17 @@ func (s *statement) sign(h http.Header, o Origin, other uint64) {
 	}
 }
 
-// claim reads what the other side has signed.
-func (s statement) claim(h http.Header) (*Claim, error) {
+// claim reads the other side's proofs from a header, without verifying them.
+func (s transcript) claim(h http.Header) (*Claim, error) {
 	boots, err := strconv.ParseUint(h.Get(headerBoots), 10, 64)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", headerBoots, err)
 	}
 	s.boots = boots
-	return &Claim{Boots: boots, s: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
+	return &Claim{Boots: boots, transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
 }
 
-// newNonce returns a number that nobody can know beforehand.
+// newNonce returns 128 random bits in hexadecimal.
 func newNonce() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -108,15 +109,16 @@ func nonceOf(h http.Header) (string, error) {
 	return nonce, nil
 }
 
-// greeting is a request as the one who is asked sees it.
-type greeting struct {
-	from, to uint64
-	claim    *Claim
-	s        statement
+// caller is the client of a handshake, as the server sees it.
+type caller struct {
+	from, to   uint64
+	claim      *Claim
+	transcript transcript
 }
 
-// greeted reads who sends a request. If it has shown nothing yet it is answered, with what it needs for that, and there is none.
-func (t *Transport) greeted(w http.ResponseWriter, r *http.Request) (*greeting, error) {
+// challenge returns the caller of a request, with its claim not yet verified. If the request has no
+// proof, it responds with 401 and a nonce, and returns nil without an error.
+func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, error) {
 	mine := connNonce(r)
 	if r.Header.Get(headerOwn) == "" {
 		w.Header().Set(headerNonce, mine)
@@ -131,22 +133,22 @@ func (t *Transport) greeted(w http.ResponseWriter, r *http.Request) (*greeting, 
 	if err != nil {
 		return nil, err
 	}
-	g := &greeting{s: statement{nonces: nonce + mine, cluster: cluster, request: r.URL.RequestURI()}}
-	if g.from, err = parseTarget(r.Header.Get(headerFrom)); err != nil {
+	sender := &caller{transcript: transcript{nonces: nonce + mine, cluster: cluster, request: r.URL.RequestURI()}}
+	if sender.from, err = parseTarget(r.Header.Get(headerFrom)); err != nil {
 		return nil, fmt.Errorf("%s: %w", headerFrom, err)
 	}
-	if g.to, err = parseTarget(r.Header.Get(headerTo)); err != nil {
+	if sender.to, err = parseTarget(r.Header.Get(headerTo)); err != nil {
 		return nil, fmt.Errorf("%s: %w", headerTo, err)
 	}
-	g.s.from, g.s.to = g.from, g.to
-	g.claim, err = g.s.claim(r.Header)
-	return g, err
+	sender.transcript.from, sender.transcript.to = sender.from, sender.to
+	sender.claim, err = sender.transcript.claim(r.Header)
+	return sender, err
 }
 
-// answer signs the answer to a greeting.
-func (t *Transport) answer(g *greeting, h http.Header) {
-	g.s.answer = true
-	g.s.sign(h, t.cfg.Origin, t.instance(g.from))
+// signResponse adds this member's proofs to the header of a response.
+func (t *Transport) signResponse(sender *caller, h http.Header) {
+	sender.transcript.response = true
+	sender.transcript.sign(h, t.cfg.Origin, t.instance(sender.from))
 }
 
 // instance returns the instance number of a member, 0 if it is not known.

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Cluster is what a member has to know of a cluster to take part in it.
+// Cluster holds the founding parameters of a cluster, which a joining member needs.
 type Cluster struct {
 	ID         uint64    `json:"id,string"`
 	Groups     int       `json:"groups"`
@@ -33,71 +33,70 @@ type Founder struct {
 // with the given peer URLs.
 type JoinRequest struct {
 	PeerURLs []string `json:"peerURLs"`
-	Instance uint64   `json:"instance,string"` // of its data directory
-	Add      bool     `json:"add,omitempty"`   // add the member if there is none
-	Replace  bool     `json:"replace,omitempty"`
+	Instance uint64   `json:"instance,string"`   // of its data directory
+	Add      bool     `json:"add,omitempty"`     // add the member if there is none
+	Replace  bool     `json:"replace,omitempty"` // replace the member if it has lost its data
 }
 
-// JoinAnswer says which member the process is now.
-type JoinAnswer struct {
+// JoinResponse tells an accepted process its member id and its cluster.
+type JoinResponse struct {
 	Member  uint64   `json:"member,string"`
 	Cluster Cluster  `json:"cluster"`
 	Members []Member `json:"members"`
 }
 
-// RefusedError says that a cluster does not take a process in, and why.
+// RefusedError is a final refusal of a request to join or for a store. Retrying does not help.
 type RefusedError struct{ Reason string }
 
 func (e *RefusedError) Error() string { return e.Reason }
 
-// joinTimeout is how long a request to join may take: a removal and an
-// addition in all groups, each within its own time.
+// joinTimeout limits a join, which may need a removal and then an addition in all groups.
 const joinTimeout = 30 * time.Second
 
-// Join asks the member at a URL to take this process in. The error is a
-// *RefusedError when asking again would not help.
-func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinAnswer, error) {
+// Join asks the member at a URL to accept this process as a member. The error is a *RefusedError if
+// retrying would not help.
+func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	body, err := json.Marshal(j)
 	if err != nil {
-		return JoinAnswer{}, fmt.Errorf("peer: %w", err)
+		return JoinResponse{}, fmt.Errorf("peer: %w", err)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, peerURL+"/join", bytes.NewReader(body))
 	if err != nil {
-		return JoinAnswer{}, fmt.Errorf("peer: %w", err)
+		return JoinResponse{}, fmt.Errorf("peer: %w", err)
 	}
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := d.do(req)
 	if err != nil {
-		return JoinAnswer{}, fmt.Errorf("peer: %w", err)
+		return JoinResponse{}, fmt.Errorf("peer: %w", err)
 	}
 	defer resp.Body.Close()
-	answer := http.MaxBytesReader(nil, resp.Body, maxAnswer)
+	answer := http.MaxBytesReader(nil, resp.Body, maxResponse)
 	if resp.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(answer) // a reason for people
+		text, _ := io.ReadAll(answer) // only for the error message
 		reason := strings.TrimSpace(string(text))
 		if resp.StatusCode == http.StatusConflict {
-			return JoinAnswer{}, &RefusedError{reason}
+			return JoinResponse{}, &RefusedError{reason}
 		}
-		return JoinAnswer{}, fmt.Errorf("peer: join at %s: %s: %s", peerURL, resp.Status, reason)
+		return JoinResponse{}, fmt.Errorf("peer: join at %s: %s: %s", peerURL, resp.Status, reason)
 	}
-	var a JoinAnswer
+	var a JoinResponse
 	if err := json.NewDecoder(answer).Decode(&a); err != nil {
-		return JoinAnswer{}, fmt.Errorf("peer: join at %s: %w", peerURL, err)
+		return JoinResponse{}, fmt.Errorf("peer: join at %s: %w", peerURL, err)
 	}
 	return a, nil
 }
 
 // serveJoin answers POST /join: 409 when asking again would not help, 503 when it may.
-func serveJoin(join func(context.Context, JoinRequest) (JoinAnswer, error)) http.HandlerFunc {
-	atOnce := make(semaphore, maxAtOnce)
+func serveJoin(join func(context.Context, JoinRequest) (JoinResponse, error)) http.HandlerFunc {
+	slots := make(semaphore, maxConcurrent)
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, ok := readBody(w, r)
 		if !ok {
 			return
 		}
-		release, ok := atOnce.acquire(w, r)
+		release, ok := slots.acquire(w, r)
 		if !ok {
 			return
 		}

@@ -8,69 +8,73 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// Dragonboat believes what its messages say, and panics, in goroutines of its own, when that cannot be. So a
-// message reaches it only if a replica of another member may have sent it, and if nothing in it can end this one.
+// Dragonboat trusts its messages. An impossible one makes it panic in one of its own goroutines,
+// where we cannot recover. So it gets only messages that a remote replica may send, with values in
+// a safe range.
 //
-// A message that is refused is lost, as in a network: its connection goes on, for the others must come through.
+// An invalid message is dropped. Its connection stays open, because it also carries valid messages.
 
-// Replicas is what the transport has to know of this member's replicas.
+// Replicas gives the transport the state of this member's replicas, against which it validates
+// messages. The methods are called concurrently.
 type Replicas interface {
-	// Position returns how far the replica of a group has come, false if none runs here.
+	// Position returns the position of a group's replica, or false if it does not run here.
 	Position(shard uint64) (Position, bool)
-	// Log returns where the log of a group ends, and the term of one of its entries, 0 if that is not there any more.
+	// Log returns the last index of a group's log, and the term of the entry at index. The term is
+	// 0 if the log does not have that entry.
 	Log(shard, index uint64) (last, term uint64, ok bool)
 	// Votes reports whether the replica is a voter of its group.
 	Votes(shard uint64) bool
-	// CheckProposal returns why a command that a member proposes must not get into the log of a group.
+	// CheckProposal returns an error if a command that a member proposes must not enter the log.
 	CheckProposal(shard, member uint64, c *Claim, command []byte) error
-	// Behind hears that a leader counts on more than the log of a group has.
+	// Behind is called when a leader expects acknowledged entries that the log no longer has.
 	Behind(shard, last, expected uint64)
 }
 
-// Position is how far a replica has come, as it stands on the disk.
+// Position is the state of a replica as it was written to the raft log.
 type Position struct {
 	Term   uint64
 	Commit uint64 // Invariant: never above what the replica knows to be committed
-	Last   uint64 // entry
-	Grown  bool   // it has got entries since it was started
+	Last   uint64 // index of the last entry
+	Grown  bool   // entries were appended since the replica started
 }
 
 const (
-	// termLeap is how far the term of a message may be ahead of this replica's: more elections than a member can miss.
-	// It takes longer than anybody has to raise a term to its end in such steps.
-	termLeap = 1 << 20
-	// indexLeap is how many entries a leader may have sent that are not on its own disk yet.
-	indexLeap = 1 << 24
-	// maxIndex is above every entry there will be, and leaves room to reckon with.
+	// maxTermLead is how far a message's term may be ahead of this replica's. No member misses so
+	// many elections, and an attacker would need 2^44 such steps to overflow the term.
+	maxTermLead = 1 << 20
+	// maxIndexLead is how many entries a leader may have sent that are not on its own disk yet.
+	maxIndexLead = 1 << 24
+	// maxIndex is above any real log index, and low enough that sums do not overflow.
 	maxIndex = 1 << 62
 )
 
 var (
 	errTerm    = errors.New("its term is out of range")
 	errIndex   = errors.New("its index is out of range")
-	errContext = errors.New("it does not say what for")
+	errHint    = errors.New("its hint is missing")
 	errEntries = errors.New("its entries do not follow each other")
-	errCargo   = errors.New("it carries what it must not")
+	errPayload = errors.New("it has an unexpected payload")
 )
 
-// filter leaves in a batch what may be given to Dragonboat. It returns an error if the batch is not the sender's own.
-func (t *Transport) filter(g *greeting, batch *pb.MessageBatch) error {
-	if batch.DeploymentId != t.cfg.Cluster || batch.SourceAddress != Target(g.from) || batch.BinVer != raftio.TransportBinVersion {
-		return fmt.Errorf("peer: a batch of %.20q came from %x", batch.SourceAddress, g.from)
+// filter removes the invalid messages from a batch. It returns an error, which ends the connection,
+// if the batch names a wrong cluster, sender or receiver.
+func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
+	if batch.DeploymentId != t.cfg.Cluster || batch.SourceAddress != Target(sender.from) || batch.BinVer != raftio.TransportBinVersion {
+		return fmt.Errorf("peer: a batch of %.20q came from %x", batch.SourceAddress, sender.from)
 	}
 	kept := batch.Requests[:0]
 	var more []pb.Message
 	for i := range batch.Requests {
 		m := &batch.Requests[i]
-		if m.From != g.from || m.To != t.cfg.Self {
-			return fmt.Errorf("peer: a message from %x to %x came from %x", m.From, m.To, g.from)
+		if m.From != sender.from || m.To != t.cfg.Self {
+			return fmt.Errorf("peer: a message from %x to %x came from %x", m.From, m.To, sender.from)
 		}
 		p, here := t.cfg.Replicas.Position(m.ShardID)
 		if !here {
-			continue // it has not started yet
+			continue // the replica has not started yet
 		}
-		if err := t.check(g, m, p); err != nil {
-			t.refuseMessage(g.from, m, err)
+		if err := t.check(sender, m, p); err != nil {
+			t.logRefused(sender.from, m, err)
 			continue
 		}
 		if m.Type == pb.Heartbeat && m.Commit > p.Commit {
@@ -83,57 +87,58 @@ func (t *Transport) filter(g *greeting, batch *pb.MessageBatch) error {
 	return nil
 }
 
-// check returns why a message must not be given to Dragonboat.
-func (t *Transport) check(g *greeting, m *pb.Message, p Position) error {
-	if err := checkHead(m, p); err != nil {
+// check validates one message.
+func (t *Transport) check(sender *caller, m *pb.Message, p Position) error {
+	if err := checkHeader(m, p); err != nil {
 		return err
 	}
 	switch m.Type {
 	case pb.Replicate:
 		return t.checkReplicate(m, p)
 	case pb.Propose:
-		return t.checkPropose(g, m)
+		return t.checkPropose(sender, m)
 	case pb.ReplicateResp:
-		if !m.Reject && m.LogIndex > p.Last+indexLeap {
+		if !m.Reject && m.LogIndex > p.Last+maxIndexLead {
 			return errIndex
 		}
 	case pb.ReadIndex, pb.LeaderTransfer:
 		if m.Hint == 0 {
-			return errContext
+			return errHint
 		}
 	}
 	return nil
 }
 
-// checkHead checks what all messages have.
-func checkHead(m *pb.Message, p Position) error {
+// checkHeader validates the fields that all types of messages have.
+func checkHeader(m *pb.Message, p Position) error {
 	switch m.Type {
 	case pb.Propose, pb.ReadIndex, pb.LeaderTransfer, pb.SnapshotReceived:
-		if m.Term != 0 { // they are for whoever leads
+		if m.Term != 0 { // these go to the leader of any term
 			return errTerm
 		}
 	case pb.NoOP, pb.Replicate, pb.ReplicateResp, pb.RequestVote, pb.RequestVoteResp, pb.Heartbeat, pb.HeartbeatResp,
 		pb.ReadIndexResp, pb.TimeoutNow, pb.RateLimit, pb.RequestPreVote, pb.RequestPreVoteResp:
-		if m.Term == 0 || m.Term > p.Term+termLeap {
+		if m.Term == 0 || m.Term > p.Term+maxTermLead {
 			return errTerm
 		}
 	default:
 		return errors.New("no replica sends its type")
 	}
-	if m.LogIndex >= maxIndex || m.Commit >= maxIndex || m.LogTerm > p.Term+termLeap {
+	if m.LogIndex >= maxIndex || m.Commit >= maxIndex || m.LogTerm > p.Term+maxTermLead {
 		return errIndex
 	}
 	if !pb.IsEmptySnapshot(m.Snapshot) || len(m.Entries) > 0 && m.Type != pb.Replicate && m.Type != pb.Propose {
-		return errCargo
+		return errPayload
 	}
 	return nil
 }
 
-// splitHeartbeat takes from a heartbeat what it says to be committed, and gives that back as an empty append, added to more.
-// Dragonboat believes the first, and looks into its log before it believes the second.
+// splitHeartbeat moves the commit index of a heartbeat into an empty append, which it adds to more.
+// Dragonboat trusts the commit index of a heartbeat, but checks that of an append against its log.
 //
-// What a leader says to be committed is of what this member has acknowledged to it. If the log ends before that, the data directory
-// was rolled back (engine §0.5). That shows before the leader sends anything new: later, it is a lie.
+// A leader's heartbeat commits only entries that this member has acknowledged. If the log ends
+// before them, the data directory was rolled back (engine §0.5). A rollback shows before any new
+// entry is appended, so after that the message itself must be wrong.
 func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message) []pb.Message {
 	commit := m.Commit
 	m.Commit = p.Commit
@@ -142,12 +147,12 @@ func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message)
 	case !ok || m.Term < p.Term:
 		return more
 	case commit > last && p.Grown:
-		t.refuseMessage(m.From, m, errIndex)
+		t.logRefused(m.From, m, errIndex)
 		return more
 	case commit > last:
 		t.cfg.Replicas.Behind(m.ShardID, last, commit)
 		return more
-	case term == 0: // before the snapshot, and known to be committed in a moment
+	case term == 0: // covered by a snapshot, so the commit index will pass it anyway
 		return more
 	}
 	return append(more, pb.Message{
@@ -155,9 +160,9 @@ func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message)
 	})
 }
 
-// refuseMessage tells of a message that is not given to Dragonboat, of the first of a member in a while.
-func (t *Transport) refuseMessage(member uint64, m *pb.Message, err error) {
-	if !errors.Is(err, ErrRelayed) && t.MayTell(member) {
+// logRefused logs a dropped message, as often as AllowLog permits.
+func (t *Transport) logRefused(member uint64, m *pb.Message, err error) {
+	if !errors.Is(err, ErrRelayed) && t.AllowLog(member) {
 		t.cfg.Logger.Warn().Err(err).Str("member", Target(member)).Uint64("shard", m.ShardID).Int32("type", int32(m.Type)).
 			Uint64("term", m.Term).Uint64("logIndex", m.LogIndex).Msg("a raft message of another member is refused")
 	}

@@ -40,7 +40,7 @@ func filtered(t *testing.T, r Replicas, messages ...pb.Message) []pb.Message {
 		}
 		b.Requests = append(b.Requests, m)
 	}
-	if err := tr.filter(&greeting{from: alice, claim: &Claim{Boots: 1}}, &b); err != nil {
+	if err := tr.filter(&caller{from: alice, claim: &Claim{Boots: 1}}, &b); err != nil {
 		t.Fatal(err)
 	}
 	return b.Requests
@@ -54,7 +54,7 @@ func change(index uint64, cc pb.ConfigChange) pb.Entry {
 	return pb.Entry{Type: pb.ConfigChangeEntry, Index: index, Term: 4, Cmd: pb.MustMarshal(&cc)}
 }
 
-// What replicas send comes through; one thing wrong with it, and it does not.
+// Valid messages pass the filter, and a single invalid field drops them.
 func TestMessagesThatReplicasSend(t *testing.T) {
 	add := pb.ConfigChange{Type: pb.AddNode, ReplicaID: 9, Address: "9"}
 	good := map[string]pb.Message{
@@ -116,7 +116,7 @@ func TestMessagesThatReplicasSend(t *testing.T) {
 	}
 }
 
-// Types that Dragonboat makes for itself are not taken from others, nor any that it does not know.
+// Dragonboat's local message types and unknown types are dropped.
 func TestTypesThatReplicasSend(t *testing.T) {
 	remote := []pb.MessageType{
 		pb.NoOP, pb.Propose, pb.Replicate, pb.ReplicateResp, pb.RequestVote, pb.RequestVoteResp, pb.Heartbeat, pb.HeartbeatResp, pb.ReadIndex,
@@ -142,7 +142,7 @@ func TestTypesThatReplicasSend(t *testing.T) {
 	}
 }
 
-// Dragonboat panics for a heartbeat that has more committed than its log has.
+// Dragonboat panics if the commit index of a heartbeat is beyond its log.
 func TestHeartbeatsThatCommit(t *testing.T) {
 	beat := pb.Message{Type: pb.Heartbeat, Term: 5, Commit: 15, Hint: 8, ShardID: 1, From: alice, To: bob}
 	safe := beat
@@ -162,8 +162,8 @@ func TestHeartbeatsThatCommit(t *testing.T) {
 	}
 }
 
-// A membership change that another leader's entry has replaced is in nobody's way.
-func TestChangesInTurn(t *testing.T) {
+// A configuration change is accepted once the previous one is committed or overwritten.
+func TestOneUncommittedConfigChange(t *testing.T) {
 	cc := pb.ConfigChange{Type: pb.RemoveNode, ReplicaID: 9}
 	app := func(commit uint64, entries ...pb.Entry) pb.Message {
 		return pb.Message{Type: pb.Replicate, Term: 4, LogIndex: entries[0].Index - 1, LogTerm: 3, Commit: commit, Entries: entries}
@@ -176,7 +176,7 @@ func TestChangesInTurn(t *testing.T) {
 	}
 }
 
-func TestSnapshotParts(t *testing.T) {
+func TestSnapshotChunks(t *testing.T) {
 	start := func(f func(*pb.Chunk)) *pb.Chunk {
 		c := chunkFrom(alice, bob, []byte("x"))
 		c.Index, c.Term, c.Filepath = 30, 4, "/any/snapshot-000000000000001E.gbsnap"
@@ -184,8 +184,8 @@ func TestSnapshotParts(t *testing.T) {
 		return &c
 	}
 	tr := New(Config{Cluster: testCluster, Self: bob, Replicas: &replica{voter: true}})
-	g := &greeting{from: alice}
-	var s stream
+	g := &caller{from: alice}
+	var s snapshotStream
 	for i := range uint64(3) {
 		if err := tr.checkChunk(g, &s, start(func(c *pb.Chunk) { c.ChunkId, c.FileChunkId = i, i })); err != nil {
 			t.Errorf("part %d: %v", i, err)
@@ -205,7 +205,7 @@ func TestSnapshotParts(t *testing.T) {
 		"a witness":       func(c *pb.Chunk) { c.Membership.Witnesses = map[uint64]string{7: "7"} },
 		"another target":  func(c *pb.Chunk) { c.Membership.Addresses[7] = "8" },
 	} {
-		if err := tr.checkChunk(g, &stream{}, start(f)); err == nil {
+		if err := tr.checkChunk(g, &snapshotStream{}, start(f)); err == nil {
 			t.Errorf("%s: taken", name)
 		}
 	}

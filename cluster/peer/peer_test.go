@@ -25,8 +25,8 @@ const (
 	bob         = 0xb0
 )
 
-// station is one member's transport on a real port.
-type station struct {
+// testMember is one member's transport on a real port.
+type testMember struct {
 	*Transport
 	addr     string
 	messages chan pb.MessageBatch
@@ -36,7 +36,7 @@ type station struct {
 // instanceOf is the instance number that a member is known by.
 func instanceOf(id uint64) uint64 { return id << 8 }
 
-// anyReplica is as far as any message may want.
+// anyReplica has a position that fits all valid messages of these tests.
 type anyReplica struct{}
 
 func (anyReplica) Position(uint64) (Position, bool)                   { return Position{Term: 100, Last: 100}, true }
@@ -45,14 +45,14 @@ func (anyReplica) Votes(uint64) bool                                  { return t
 func (anyReplica) CheckProposal(uint64, uint64, *Claim, []byte) error { return nil }
 func (anyReplica) Behind(uint64, uint64, uint64)                      {}
 
-// startStation listens as self; where says how to reach the others.
-func startStation(t *testing.T, self uint64, where map[uint64]string) *station {
+// startMember listens as self; where says how to reach the others.
+func startMember(t *testing.T, self uint64, where map[uint64]string) *testMember {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &station{addr: l.Addr().String(), messages: make(chan pb.MessageBatch, 100), chunks: make(chan pb.Chunk, 100)}
+	s := &testMember{addr: l.Addr().String(), messages: make(chan pb.MessageBatch, 100), chunks: make(chan pb.Chunk, 100)}
 	where[self] = "http://" + s.addr
 	s.Transport = New(Config{Cluster: testCluster, Self: self, Logger: zerolog.Nop(), Addresses: func(id uint64) []string {
 		if u, ok := where[id]; ok {
@@ -69,7 +69,7 @@ func startStation(t *testing.T, self uint64, where map[uint64]string) *station {
 	srv := NewServer(s.Transport, Info{
 		Cluster: "c1",
 		Members: func() []Member { return []Member{{ID: alice, PeerURLs: []string{"http://a:1"}, Name: "alice"}} },
-		Join:    func(context.Context, JoinRequest) (JoinAnswer, error) { return JoinAnswer{}, &RefusedError{"no"} },
+		Join:    func(context.Context, JoinRequest) (JoinResponse, error) { return JoinResponse{}, &RefusedError{"no"} },
 		Store:   func(context.Context, StoreRequest, io.Writer) error { return &RefusedError{"no"} },
 		Version: func() any { return map[string]string{"etcdserver": "2.3.8"} },
 	}, zerolog.Nop())
@@ -91,9 +91,9 @@ func startStation(t *testing.T, self uint64, where map[uint64]string) *station {
 	return s
 }
 
-func pair(t *testing.T) (a, b *station) {
+func pair(t *testing.T) (a, b *testMember) {
 	where := make(map[uint64]string)
-	return startStation(t, alice, where), startStation(t, bob, where)
+	return startMember(t, alice, where), startMember(t, bob, where)
 }
 
 func batchFrom(from, to uint64, term uint64) pb.MessageBatch {
@@ -162,11 +162,10 @@ func TestMessagesAndChunksArrive(t *testing.T) {
 	})
 }
 
-// A member that is not there costs nothing but the messages, and gets them
-// again as soon as it is back.
+// Messages to an unreachable member are dropped without an error, and arrive again when it is back.
 func TestReconnect(t *testing.T) {
 	where := make(map[uint64]string)
-	a := startStation(t, alice, where)
+	a := startMember(t, alice, where)
 	where[bob] = "http://127.0.0.1:1" // nobody listens there
 	conn, err := a.GetConnection(t.Context(), Target(bob))
 	if err != nil {
@@ -176,7 +175,7 @@ func TestReconnect(t *testing.T) {
 	if err := conn.SendMessageBatch(batchFrom(alice, bob, 1)); err != nil {
 		t.Fatalf("a member out of reach is an error: %v", err)
 	}
-	b := startStation(t, bob, where)
+	b := startMember(t, bob, where)
 	deadline := time.Now().Add(time.Minute)
 	for len(b.messages) == 0 {
 		if time.Now().After(deadline) {
@@ -188,11 +187,11 @@ func TestReconnect(t *testing.T) {
 	}
 }
 
-// The first message after the other side has been restarted arrives: between
-// two followers, who talk only when the leader is gone, it is a vote.
+// The first message after a restart of the receiver must arrive. Between two followers it is a
+// vote.
 func TestFirstMessageAfterRestart(t *testing.T) {
 	where := make(map[uint64]string)
-	a := startStation(t, alice, where)
+	a := startMember(t, alice, where)
 	conn, err := a.GetConnection(t.Context(), Target(bob))
 	if err != nil {
 		t.Fatal(err)
@@ -200,7 +199,7 @@ func TestFirstMessageAfterRestart(t *testing.T) {
 	defer conn.Close()
 	for life := range uint64(3) {
 		t.Run("", func(t *testing.T) {
-			b := startStation(t, bob, where)
+			b := startMember(t, bob, where)
 			if link := conn.(*messageConn).link; link != nil {
 				receive(t, link.gone)
 			}
@@ -210,12 +209,12 @@ func TestFirstMessageAfterRestart(t *testing.T) {
 			if got := receive(t, b.messages); got.Requests[0].Term != life+1 {
 				t.Errorf("term %d arrived, want %d", got.Requests[0].Term, life+1)
 			}
-		}) // bob's end: his connections are closed
+		}) // the cleanup closes bob's connections
 	}
 }
 
-// visit asks b for a raft connection to a member, as somebody who says he is from and runs from o.
-func visit(t *testing.T, b *station, cluster, from, to uint64, o Origin) *call {
+// upgradeAs asks b for a raft connection, with the given ids and origin.
+func upgradeAs(t *testing.T, b *testMember, cluster, from, to uint64, o Origin) *call {
 	t.Helper()
 	v := New(Config{Cluster: cluster, Self: from, Origin: o})
 	c, err := v.call(t.Context(), "http://"+b.addr, to, http.MethodGet, raftPath, http.Header{"Connection": {"Upgrade"}})
@@ -226,7 +225,7 @@ func visit(t *testing.T, b *station, cluster, from, to uint64, o Origin) *call {
 	return c
 }
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestNonMembersAreRefused(t *testing.T) {
 	_, b := pair(t)
 	known := Origin{instanceOf(alice), 1}
 	b.cfg.Admit = func(member uint64, c *Claim) error {
@@ -250,7 +249,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		{"a member", testCluster, alice, bob, known, http.StatusSwitchingProtocols},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			h := visit(t, b, tc.cluster, tc.from, tc.to, tc.origin).resp
+			h := upgradeAs(t, b, tc.cluster, tc.from, tc.to, tc.origin).resp
 			if h.StatusCode != tc.status {
 				t.Errorf("%s, want %d", h.Status, tc.status)
 			}
@@ -261,7 +260,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 }
 
-// Who asks for a store is told no more than who asks for a raft connection, as long as it gets none.
+// A refused request for a store gets no proofs.
 func TestRefusedStoreProvesNothing(t *testing.T) {
 	_, b := pair(t)
 	v := New(Config{Cluster: testCluster, Self: alice, Origin: Origin{7, 1}})
@@ -275,7 +274,7 @@ func TestRefusedStoreProvesNothing(t *testing.T) {
 	}
 }
 
-// A member that takes connections and says nothing on them holds up nobody who has something else to do.
+// Probe can be cancelled while it waits for a silent server.
 func TestProbeEndsWithItsContext(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -290,7 +289,7 @@ func TestProbeEndsWithItsContext(t *testing.T) {
 			return
 		}
 		defer conn.Close()
-		_, _ = conn.Read(make([]byte, 1)) // it has asked
+		_, _ = conn.Read(make([]byte, 1)) // the request has arrived
 		cancel()
 		_, _ = io.Copy(io.Discard, conn)
 	}()
@@ -300,8 +299,8 @@ func TestProbeEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// Proofs are of one handshake: what somebody has overheard is worth nothing on another connection.
-func TestProofsAreNotRepeated(t *testing.T) {
+// A recorded proof cannot be replayed on another connection.
+func TestProofsCannotBeReplayed(t *testing.T) {
 	_, b := pair(t)
 	b.cfg.Admit = func(_ uint64, c *Claim) error {
 		if !c.RunsFrom(instanceOf(alice)) {
@@ -334,12 +333,12 @@ func TestProofsAreNotRepeated(t *testing.T) {
 	}
 }
 
-// Who was removed or lost its data hears so from any member, whomever it meant to reach.
-func TestUnwantedMembersHearWhy(t *testing.T) {
+// A removed or wiped member gets the reason from any member, not only from the one it called.
+func TestRefusalStatus(t *testing.T) {
 	_, b := pair(t)
 	for err, status := range map[error]int{ErrExpelled: http.StatusGone, ErrForeignData: http.StatusConflict} {
 		b.cfg.Admit = func(uint64, *Claim) error { return err }
-		if got := visit(t, b, testCluster, alice, 0x99, Origin{1, 1}).resp; got.StatusCode != status {
+		if got := upgradeAs(t, b, testCluster, alice, 0x99, Origin{1, 1}).resp; got.StatusCode != status {
 			t.Errorf("%v is answered with %s, want %d", err, got.Status, status)
 		}
 	}
@@ -347,7 +346,7 @@ func TestUnwantedMembersHearWhy(t *testing.T) {
 
 func TestMembersAndVersion(t *testing.T) {
 	a, _ := pair(t)
-	described, err := new(Dialer).Ask(t.Context(), "http://"+a.addr)
+	described, err := new(Dialer).Describe(t.Context(), "http://"+a.addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,23 +12,16 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Member is a member as /members on the peer port shows it (contract §4.1).
-type Member struct {
-	ID         uint64   `json:"id"`
-	PeerURLs   []string `json:"peerURLs"`
-	Name       string   `json:"name,omitempty"`
-	ClientURLs []string `json:"clientURLs,omitempty"`
-}
-
-// Info is what the peer port tells anybody who asks.
+// Info supplies the responses of the peer port's HTTP endpoints.
 type Info struct {
 	Cluster string          // X-Etcd-Cluster-Id
 	Members func() []Member // ascending by id
 	Version func() any      // rendered as JSON
-	// Running says whether the member has ever caught up with its cluster: until then that may never come to be. nil stands for no.
+	// Running reports whether the member has ever caught up, which proves that its cluster has had
+	// a quorum. nil means false.
 	Running func() bool
-	// Join takes a process without data in as a member.
-	Join func(context.Context, JoinRequest) (JoinAnswer, error)
+	// Join accepts a process without data as a member.
+	Join func(context.Context, JoinRequest) (JoinResponse, error)
 	// Store writes the store of a group for a member that has lost its own.
 	Store func(context.Context, StoreRequest, io.Writer) error
 }
@@ -39,7 +32,8 @@ type Server struct {
 	log zerolog.Logger
 }
 
-// NewServer returns a server for raft connections to t and questions about info.
+// NewServer returns a server that passes raft connections to t and answers other requests from
+// info.
 func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux := http.NewServeMux()
 	mux.Handle(raftPath, t)
@@ -75,11 +69,54 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Close closes the listeners and the connections that are not raft's.
+// Close closes the listeners and the HTTP connections. Transport.Close closes the raft connections.
 func (s *Server) Close(ctx context.Context) error { return s.srv.Shutdown(ctx) }
 
 func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
-	// An error here is the asker's connection; there is nobody to tell.
+	// An error means that the client has gone.
 	_ = json.NewEncoder(w).Encode(v)
+}
+
+const (
+	// maxRequest bounds the body of a request, and requestTimeout how long it may take to arrive.
+	maxRequest     = 64 << 10
+	requestTimeout = 5 * time.Second
+	// maxConcurrent limits the requests in progress for /join, and those for /store. Both are
+	// expensive.
+	maxConcurrent = 4
+)
+
+// semaphore limits the number of requests in progress.
+type semaphore chan struct{}
+
+// acquire takes a slot without waiting. If none is free, it responds with 503.
+func (s semaphore) acquire(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
+	select {
+	case s <- struct{}{}:
+	default:
+		http.Error(w, "too many ask for the same just now; try again", http.StatusServiceUnavailable)
+		return nil, false
+	}
+	setBusy(r, true)
+	return func() { setBusy(r, false); <-s }, true
+}
+
+// readBody reads a JSON body within maxRequest and requestTimeout. On failure it writes the error
+// response.
+func readBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
+	// This type needs a CORS preflight, which is never granted. So web pages cannot send requests.
+	if r.Header.Get("Content-Type") != "application/json" {
+		http.Error(w, "Content-Type must be application/json", http.StatusUnsupportedMediaType)
+		return nil, false
+	}
+	control := http.NewResponseController(w)
+	_ = control.SetReadDeadline(time.Now().Add(requestTimeout)) // fails only without a connection
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequest))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return nil, false
+	}
+	_ = control.SetReadDeadline(time.Time{})
+	return body, true
 }

@@ -13,39 +13,39 @@ import (
 
 const storePath = "/store"
 
-// StoreRequest is the wish of a member that has lost the store of a group, for that of one that has it.
+// StoreRequest asks for a copy of a group's store. The handler must verify Claim.
 type StoreRequest struct {
 	Member uint64
 	Claim  *Claim
 	Group  int
 }
 
-// FetchStore asks the member at a URL for a snapshot of a group's store. The
-// reader, which tells an end from an interruption by what it reads, is to be
-// closed. The error is a *RefusedError when asking again would not help.
+// FetchStore asks the member at a URL for a snapshot of a group's store. The caller must close the
+// reader, and must detect a truncated snapshot by its content. The error is a *RefusedError if
+// retrying would not help.
 func (t *Transport) FetchStore(ctx context.Context, peerURL string, group int) (io.ReadCloser, error) {
 	c, err := t.call(ctx, peerURL, 0, http.MethodPost, storePath+"?group="+strconv.Itoa(group), http.Header{})
 	if err != nil {
 		return nil, err
 	}
-	if err := t.given(c); err != nil {
+	if err := t.checkStoreResponse(c); err != nil {
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: store of group %d at %s: %w", group, peerURL, err)
 	}
-	return &fetched{c, context.AfterFunc(ctx, func() { c.conn.Close() })}, c.conn.SetDeadline(time.Time{})
+	return &storeReader{c, context.AfterFunc(ctx, func() { c.conn.Close() })}, c.conn.SetDeadline(time.Time{})
 }
 
-// given returns why there is no store in an answer, or none of a member.
-func (t *Transport) given(c *call) error {
+// checkStoreResponse checks that a response has a store, and that it comes from a member.
+func (t *Transport) checkStoreResponse(c *call) error {
 	if c.resp.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(c.resp.Body, 1024)) // a reason for people
+		text, _ := io.ReadAll(io.LimitReader(c.resp.Body, 1024)) // only for the error message
 		reason := strings.TrimSpace(string(text))
 		if c.resp.StatusCode == http.StatusConflict {
 			return &RefusedError{reason}
 		}
 		return fmt.Errorf("%s: %s", c.resp.Status, reason)
 	}
-	claim, err := c.s.claim(c.resp.Header)
+	claim, err := c.transcript.claim(c.resp.Header)
 	if err != nil {
 		return err
 	}
@@ -55,28 +55,28 @@ func (t *Transport) given(c *call) error {
 	return nil
 }
 
-// fetched is a store on its way.
-type fetched struct {
+// storeReader is the body of a response to FetchStore.
+type storeReader struct {
 	c    *call
 	stop func() bool
 }
 
-func (f *fetched) Read(b []byte) (int, error) { return f.c.resp.Body.Read(b) }
+func (f *storeReader) Read(b []byte) (int, error) { return f.c.resp.Body.Read(b) }
 
-func (f *fetched) Close() error {
+func (f *storeReader) Close() error {
 	f.stop()
 	return f.c.conn.Close()
 }
 
-// serveStore answers POST /store. What fails after the beginning breaks the connection off.
+// serveStore answers POST /store. An error after the first byte aborts the connection.
 func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer) error) http.HandlerFunc {
-	atOnce := make(semaphore, maxAtOnce)
+	slots := make(semaphore, maxConcurrent)
 	return func(w http.ResponseWriter, r *http.Request) {
-		g, err := t.greeted(w, r)
+		sender, err := t.challenge(w, r)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)
 		}
-		if g == nil || err != nil {
+		if sender == nil || err != nil {
 			return
 		}
 		group, err := strconv.Atoi(r.URL.Query().Get("group"))
@@ -84,13 +84,13 @@ func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		release, ok := atOnce.acquire(w, r)
+		release, ok := slots.acquire(w, r)
 		if !ok {
 			return
 		}
 		defer release()
-		out := &storeWriter{ResponseWriter: w, begin: func() { t.answer(g, w.Header()) }}
-		err = send(r.Context(), StoreRequest{Member: g.from, Claim: g.claim, Group: group}, out)
+		out := &storeWriter{ResponseWriter: w, begin: func() { t.signResponse(sender, w.Header()) }}
+		err = send(r.Context(), StoreRequest{Member: sender.from, Claim: sender.claim, Group: group}, out)
 		switch {
 		case err == nil:
 		case out.begun:
@@ -103,7 +103,8 @@ func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer
 	}
 }
 
-// storeWriter writes an answer that has a store in it. It proves who this member is only then, and does not wait for ever for a reader.
+// storeWriter writes a store to a response, with a deadline for each write. It signs the response
+// at the first write, so that a refused caller gets no proof.
 type storeWriter struct {
 	http.ResponseWriter
 	begin func() // called before the first byte
@@ -115,6 +116,6 @@ func (s *storeWriter) Write(b []byte) (int, error) {
 		s.begin()
 		s.begun = true
 	}
-	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Now().Add(writeTimeout)) // a writer without a connection has none
+	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Now().Add(writeTimeout)) // fails only without a connection
 	return s.ResponseWriter.Write(b)
 }

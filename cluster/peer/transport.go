@@ -2,7 +2,6 @@ package peer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"sync"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/lni/dragonboat/v4/config"
 	"github.com/lni/dragonboat/v4/raftio"
-	pb "github.com/lni/dragonboat/v4/raftpb"
 	"github.com/rs/zerolog"
 )
 
@@ -22,24 +20,25 @@ type Config struct {
 	// Addresses returns the peer URLs of a member, nil for one that is not in
 	// the cluster. It is asked at every connect, so a member may move.
 	Addresses func(member uint64) []string
-	// URLs are this member's own peer URLs, told to all it connects to, and Met hears of those of the members
-	// that were admitted. It may be nil.
-	URLs   []string
-	Met    func(member uint64, urls []string)
-	Origin Origin // what this member runs from
-	// Instance returns the instance number by which a member is known, 0 if it is not. nil knows none.
+	// URLs are this member's own peer URLs, which it sends with every connection.
+	URLs []string
+	// Announce receives the peer URLs that an admitted member has sent. It may be nil.
+	Announce func(member uint64, urls []string)
+	Origin   Origin // this member's data directory
+	// Instance returns the instance number of a member, or 0 if it is unknown. It may be nil.
 	Instance func(member uint64) uint64
 	// Admit returns nil if raft messages may be exchanged with a member that
 	// claims c, or an error that may be ErrExpelled or ErrForeignData. nil admits all.
 	Admit func(member uint64, c *Claim) error
-	// Refused hears that another member has refused this one with ErrExpelled,
-	// ErrForeignData or ErrOtherCluster, again at each try. It may be nil.
+	// Refused is called each time another member refuses this one with ErrExpelled, ErrForeignData
+	// or ErrOtherCluster. It may be nil.
 	Refused func(by uint64, err error)
-	// Dialed hears how each attempt to connect to a member for raft messages has ended. It must not block and may be nil.
+	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
+	// and may be nil.
 	Dialed func(member uint64, err error)
-	// Silence is how long a member may say nothing before it counts as out of contact, 5 s at least.
+	// Silence is the time without messages after which Alive reports false. The minimum is 5 s.
 	Silence time.Duration
-	// Replicas knows this member's replicas.
+	// Replicas is used to validate incoming messages.
 	Replicas Replicas
 	Logger   zerolog.Logger
 }
@@ -62,30 +61,31 @@ type Transport struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup // connections being served
 
+	// Lock order: mu, then the locks that Config.Admit takes. The other locks of this package are
+	// never held together with another lock.
 	mu       sync.Mutex
 	messages raftio.MessageHandler // nil until Create
 	chunks   raftio.ChunkHandler
-	heard    map[uint64]contact
+	contacts map[uint64]contact
 	open     map[*inbound]struct{}
-	made     uint64               // connections there have been
-	told     map[uint64]time.Time // when something was last told of a member
+	accepted uint64               // number of inbound connections so far
+	logged   map[uint64]time.Time // by member; see AllowLog
 	closed   bool
 
-	room      room // for large frames
-	changes   changes
+	budget    frameBudget
+	changes   configChanges
 	appends   appends
-	repeating sync.Map // shards whose replica is being told to stand
+	repeating sync.Map // shards for which repeatTimeoutNow is running
 }
 
-// contact is what is known of the raft traffic from one member.
+// contact is a period of uninterrupted raft traffic from one member.
 type contact struct {
-	since time.Time // start of the unbroken contact
+	since time.Time
 	last  time.Time
 }
 
-// silence is the least Config.Silence. Leaders send heartbeats several times a second, but two followers
-// have nothing to tell each other: see Alive.
-const silence = 5 * time.Second
+// minSilence is the lower limit of Config.Silence.
+const minSilence = 5 * time.Second
 
 var (
 	_ config.TransportFactory = (*Transport)(nil)
@@ -96,13 +96,13 @@ var (
 // created it.
 func New(cfg Config) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
-	cfg.Silence = max(cfg.Silence, silence)
+	cfg.Silence = max(cfg.Silence, minSilence)
 	return &Transport{
 		cfg: cfg, ctx: ctx, stop: stop,
-		heard: make(map[uint64]contact),
-		open:  make(map[*inbound]struct{}),
-		told:  make(map[uint64]time.Time),
-		room:  room{left: largeFrames},
+		contacts: make(map[uint64]contact),
+		open:     make(map[*inbound]struct{}),
+		logged:   make(map[uint64]time.Time),
+		budget:   frameBudget{left: largeFrames},
 	}
 }
 
@@ -123,7 +123,7 @@ func (t *Transport) Validate(target string) bool {
 // Name implements raftio.ITransport.
 func (t *Transport) Name() string { return "witan-peer" }
 
-// Start implements raftio.ITransport. The listener is not the transport's.
+// Start implements raftio.ITransport. It does nothing, because Server owns the listeners.
 func (t *Transport) Start() error { return nil }
 
 // Close ends every raft connection and waits until none is served any more.
@@ -139,9 +139,9 @@ func (t *Transport) Close() error {
 	return nil
 }
 
-// GetConnection implements raftio.ITransport. The connection is made when the
-// first message is sent: an error here would make Dragonboat stay away from
-// the target for up to a minute, long after it has come back.
+// GetConnection implements raftio.ITransport. It does not dial until the first message is sent. An
+// error here would open Dragonboat's circuit breaker, which avoids the target for up to a minute
+// even if it is back.
 func (t *Transport) GetConnection(_ context.Context, target string) (raftio.IConnection, error) {
 	id, err := parseTarget(target)
 	if err != nil {
@@ -156,61 +156,46 @@ func (t *Transport) GetSnapshotConnection(ctx context.Context, target string) (r
 	if err != nil {
 		return nil, fmt.Errorf("peer: target %q: %w", target, err)
 	}
-	conn, err := t.dial(ctx, id, false) // unread pulses would make its end an RST, which overtakes chunks
+	conn, err := t.dial(ctx, id, false) // unread keepalives would turn the close into an RST, which loses chunks
 	if err != nil {
 		return nil, err
 	}
 	return &snapshotConn{conn: conn.Conn}, nil
 }
 
-// Alive reports whether raft traffic from the member arrived lately, and since
-// when without a break. Only members that exchange raft messages with this one
-// are heard of: the leader of a group hears all its replicas.
+// Alive reports whether raft traffic from a member has arrived within Config.Silence, and since
+// when it has been uninterrupted. A leader has traffic from all its replicas, but two followers
+// have none between them.
 func (t *Transport) Alive(member uint64) (since time.Time, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c, ok := t.heard[member]
+	c, ok := t.contacts[member]
 	return c.since, ok && time.Since(c.last) < t.cfg.Silence
 }
 
-func (t *Transport) hear(member uint64) {
+func (t *Transport) recordContact(member uint64) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.heard[member]
+	c := t.contacts[member]
 	if now.Sub(c.last) >= t.cfg.Silence {
 		c.since = now
 	}
 	c.last = now
-	t.heard[member] = c
+	t.contacts[member] = c
 }
 
-var errNoAddress = errors.New("peer: the member has no known address")
+// logInterval is the shortest time between two warnings about one member.
+const logInterval = time.Minute
 
-// Stand makes this member's replica of a group stand for election now, as if
-// its leader had asked it to (Raft §3.10).
-func (t *Transport) Stand(shard uint64) {
-	t.mu.Lock()
-	messages := t.messages
-	t.mu.Unlock()
-	if messages != nil {
-		messages(pb.MessageBatch{
-			DeploymentId: t.cfg.Cluster, SourceAddress: Target(t.cfg.Self), BinVer: raftio.TransportBinVersion,
-			Requests: []pb.Message{{Type: pb.TimeoutNow, ShardID: shard, To: t.cfg.Self, From: t.cfg.Self}},
-		})
-	}
-}
-
-// tellEvery is how often a line is logged of what a member sends that is refused.
-const tellEvery = time.Minute
-
-// MayTell reports whether something may be logged of a member now that may come again and again.
-func (t *Transport) MayTell(member uint64) bool {
+// AllowLog rate-limits warnings that a peer can cause repeatedly. It returns true at most once a
+// minute for each member.
+func (t *Transport) AllowLog(member uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Since(t.told[member]) < tellEvery {
+	if time.Since(t.logged[member]) < logInterval {
 		return false
 	}
-	t.told[member] = time.Now()
+	t.logged[member] = time.Now()
 	return true
 }

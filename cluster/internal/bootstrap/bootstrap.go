@@ -123,7 +123,7 @@ func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity) erro
 	var wg sync.WaitGroup
 	for i, u := range id.PeerURLs {
 		wg.Go(func() {
-			cluster, member, err := c.Dialer.WhoRuns(ctx, u)
+			cluster, member, err := c.Dialer.Identify(ctx, u)
 			if err == nil && cluster == peer.Target(id.ClusterID) && member == peer.Target(id.MemberID) {
 				refusals[i] = fmt.Errorf("cluster: member %s runs already, at %s, and the data directory %s is a copy of its own; "+
 					"to move the member, stop it first; to start another one, use an empty data directory", member, u, c.DataDir)

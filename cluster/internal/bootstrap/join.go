@@ -70,7 +70,7 @@ func (c *Config) requestJoin(ctx context.Context, responses []response, req peer
 
 // joinedIdentity builds the identity of an accepted process. A founder that starts late does not
 // count as joined, because its replicas are voters from the beginning.
-func joinedIdentity(r *peer.JoinAnswer, instance uint64) *datadir.Identity {
+func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	c := &r.Cluster
 	id := datadir.NewIdentity(instance)
 	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true

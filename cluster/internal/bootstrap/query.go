@@ -61,7 +61,7 @@ func (c *Config) query(ctx context.Context, urls []string, timeout time.Duration
 	var wg sync.WaitGroup
 	for i, u := range urls {
 		wg.Go(func() {
-			if d, err := c.Dialer.Ask(ctx, u); err == nil {
+			if d, err := c.Dialer.Describe(ctx, u); err == nil {
 				responses[i] = response{u, d}
 			}
 		})

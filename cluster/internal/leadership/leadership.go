@@ -29,7 +29,7 @@ func CampaignIfAlone(ctx context.Context, r *replica.Replica, transport *peer.Tr
 		switch voters := r.Voters(); {
 		case len(voters) == 0: // nothing applied yet
 		case len(voters) == 1 && voters[0] == r.Self:
-			transport.Stand(r.Shard)
+			transport.Campaign(r.Shard)
 		default:
 			return
 		}

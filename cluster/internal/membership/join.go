@@ -16,35 +16,35 @@ import (
 // id.
 //
 // The error is a *peer.RefusedError if asking again would not help.
-func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinAnswer, error) {
+func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResponse, error) {
 	if !m.Life.Reached(lifecycle.Serving) {
-		return peer.JoinAnswer{}, errors.New("cluster: this member has not caught up with its cluster yet; try another one or again")
+		return peer.JoinResponse{}, errors.New("cluster: this member has not caught up with its cluster yet; try another one or again")
 	}
 	urls, err := ParsePeerURLs(req.PeerURLs)
 	if err != nil {
-		return peer.JoinAnswer{}, &peer.RefusedError{Reason: "cluster: join: " + err.Error()}
+		return peer.JoinResponse{}, &peer.RefusedError{Reason: "cluster: join: " + err.Error()}
 	}
 	if req.Instance == 0 {
-		return peer.JoinAnswer{}, &peer.RefusedError{Reason: "cluster: join: the number of the data directory is missing"}
+		return peer.JoinResponse{}, &peer.RefusedError{Reason: "cluster: join: the number of the data directory is missing"}
 	}
 	req.PeerURLs = urls
 	if err := m.MetaGroup.ReadIndex(ctx); err != nil {
-		return peer.JoinAnswer{}, err
+		return peer.JoinResponse{}, err
 	}
 	r, err := m.memberFor(ctx, &req)
 	if err != nil {
-		return peer.JoinAnswer{}, err
+		return peer.JoinResponse{}, err
 	}
 	if r.Started() && r.Instance == 0 {
-		return peer.JoinAnswer{}, &peer.RefusedError{Reason: ErrOtherInstance.Error()}
+		return peer.JoinResponse{}, &peer.RefusedError{Reason: ErrOtherInstance.Error()}
 	}
 	if _, err := m.propose(ctx, &command{Op: opClaim, ID: r.ID, Instance: req.Instance}); err != nil {
 		if errors.Is(err, ErrOtherInstance) || errors.Is(err, ErrMemberRemoved) {
-			return peer.JoinAnswer{}, &peer.RefusedError{Reason: err.Error()}
+			return peer.JoinResponse{}, &peer.RefusedError{Reason: err.Error()}
 		}
-		return peer.JoinAnswer{}, err
+		return peer.JoinResponse{}, err
 	}
-	return peer.JoinAnswer{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers()}, nil
+	return peer.JoinResponse{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers()}, nil
 }
 
 // memberFor finds, adds or replaces the member that the joining process will be.
@@ -82,7 +82,7 @@ func (m *Manager) findByURLs(urls PeerURLs) (Record, bool) {
 func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 	id := peer.Target(r.ID)
 	if r.ID == m.Identity.MemberID || m.Transport.Probe(ctx, r.ID) == nil {
-		if m.Transport.MayTell(r.ID) {
+		if m.Transport.AllowLog(r.ID) {
 			m.Log.Warn().Str("member", id).Strs("peers", r.PeerURLs).Msg("a process asks to replace a member that is running; it is refused")
 		}
 		return fmt.Errorf("cluster: member %s is running and is not replaced; stop it first, or remove it (etcdctl member remove %s)", id, id)

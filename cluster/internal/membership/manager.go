@@ -173,7 +173,7 @@ func (m *Manager) countReachable(ctx context.Context, members []Member) int {
 // isReachable reports whether a member answers at one of its peer URLs.
 func (m *Manager) isReachable(ctx context.Context, member Member) bool {
 	for _, u := range member.PeerURLs {
-		d, err := m.Dialer.Ask(ctx, u)
+		d, err := m.Dialer.Describe(ctx, u)
 		if err == nil && slices.ContainsFunc(d.Members, func(o peer.Member) bool { return o.ID == member.ID }) {
 			return true
 		}

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// forgetful stands before a member and, when told to, forgets the connections there are: what
-// is sent on them vanishes and no end is heard of. New ones pass.
-type forgetful struct {
+// blackholeProxy forwards connections to a member. When generation is raised, the existing
+// connections silently drop all data. New connections work.
+type blackholeProxy struct {
 	net.Listener
 	generation atomic.Int64
 }
 
-func startForgetful(t *testing.T, target string) *forgetful {
+func startBlackholeProxy(t *testing.T, target string) *blackholeProxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &forgetful{Listener: l}
+	f := &blackholeProxy{Listener: l}
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for {
@@ -35,32 +35,33 @@ func startForgetful(t *testing.T, target string) *forgetful {
 				continue
 			}
 			t.Cleanup(func() { client.Close(); server.Close() })
-			born := f.generation.Load()
-			go f.copy(server, client, born)
-			go f.copy(client, server, born)
+			generation := f.generation.Load()
+			go f.copy(server, client, generation)
+			go f.copy(client, server, generation)
 		}
 	}()
 	return f
 }
 
-func (f *forgetful) copy(to, from net.Conn, born int64) {
+func (f *blackholeProxy) copy(to, from net.Conn, generation int64) {
 	buf := make([]byte, 4096)
 	for {
 		n, err := from.Read(buf)
 		if err != nil {
 			return
 		}
-		if f.generation.Load() == born {
+		if f.generation.Load() == generation {
 			_, _ = to.Write(buf[:n])
 		}
 	}
 }
 
-// TestConnectionThatLeadsNowhere: messages arrive again soon after the way forgot their connection without a word.
-func TestConnectionThatLeadsNowhere(t *testing.T) {
+// The sender reconnects when its connection silently drops all data.
+func TestReconnectAfterBlackhole(t *testing.T) {
+	t.Parallel()
 	where := make(map[uint64]string)
-	a, b := startStation(t, alice, where), startStation(t, bob, where)
-	f := startForgetful(t, b.addr)
+	a, b := startMember(t, alice, where), startMember(t, bob, where)
+	f := startBlackholeProxy(t, b.addr)
 	where[bob] = "http://" + f.Addr().String()
 	conn, err := a.GetConnection(t.Context(), Target(bob))
 	if err != nil {
@@ -88,8 +89,9 @@ func TestConnectionThatLeadsNowhere(t *testing.T) {
 	}
 }
 
-// TestConnectionIsKept: one that is answered stands, whether much is sent, little or nothing.
+// A working connection stays open, whether it is busy or idle.
 func TestConnectionIsKept(t *testing.T) {
+	t.Parallel()
 	a, b := pair(t)
 	conn, err := a.GetConnection(t.Context(), Target(bob))
 	if err != nil {
@@ -108,10 +110,10 @@ func TestConnectionIsKept(t *testing.T) {
 	for range 1000 {
 		send()
 	}
-	select { // one message waits for a pulse, and none is waited for afterwards
+	select { // the last message gets its keepalive, and then no timeout is running
 	case <-link.gone:
 		t.Fatal("a connection that is answered was given up")
-	case <-time.After(pulseless + pulseEvery):
+	case <-time.After(keepaliveTimeout + keepaliveInterval):
 	}
 	send()
 	if conn.(*messageConn).link != link {
@@ -119,16 +121,16 @@ func TestConnectionIsKept(t *testing.T) {
 	}
 }
 
-// TestWithoutPulses: members that know nothing of pulses get none and owe none.
-func TestWithoutPulses(t *testing.T) {
+// Keepalives are neither sent nor expected unless both sides agree on them.
+func TestWithoutKeepalives(t *testing.T) {
 	a, _ := pair(t)
-	c := visit(t, a, testCluster, bob, alice, Origin{instanceOf(bob), 1})
-	if c.resp.StatusCode != http.StatusSwitchingProtocols || c.resp.Header.Get(headerPulse) != "" {
+	c := upgradeAs(t, a, testCluster, bob, alice, Origin{instanceOf(bob), 1})
+	if c.resp.StatusCode != http.StatusSwitchingProtocols || c.resp.Header.Get(headerKeepalive) != "" {
 		t.Fatalf("answered %s %v", c.resp.Status, c.resp.Header)
 	}
 	old := &link{Conn: c.conn}
-	old.expect()
+	old.armTimeout()
 	if old.waiting {
-		t.Error("a pulse is expected that was not promised")
+		t.Error("a keepalive is expected that was not promised")
 	}
 }

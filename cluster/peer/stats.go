@@ -8,25 +8,25 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// Appends says how sending entries to a member goes.
+// Appends holds the statistics of the append messages sent to one member.
 type Appends struct {
 	Sent, Failed uint64
 	Latency      Latency // from sending entries until the member has them on its disk
 }
 
-// Latency sums up some durations, in milliseconds.
+// Latency summarizes durations, in milliseconds.
 type Latency struct {
 	Current, Average, StandardDeviation, Minimum, Maximum float64
 }
 
-// appends counts the messages by which leaders send entries, and measures how long they take.
+// appends counts the append messages in which leaders send entries, and measures their latency.
 type appends struct {
 	mu      sync.Mutex
 	in, out flow
 	to      map[uint64]*follower
 }
 
-// follower is what is known of appends to one member. One at a time is measured.
+// follower tracks the appends to one member. Only one append at a time is timed.
 type follower struct {
 	Appends
 	samples, sum, squares float64
@@ -35,10 +35,11 @@ type follower struct {
 	since       time.Time // zero if none is
 }
 
-// ackTimeout is after how long an append that was not acknowledged is no longer waited for.
+// ackTimeout is the time after which an unacknowledged append is no longer timed.
 const ackTimeout = 5 * time.Second
 
-// sending is called before a batch is sent: its acknowledgement may be here before sent is called.
+// sending starts timing an append. It must be called before the batch is written, because the
+// acknowledgement can arrive before the write returns.
 func (a *appends) sending(member uint64, batch *pb.MessageBatch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -78,7 +79,8 @@ func (a *appends) sent(member uint64, batch *pb.MessageBatch, ok bool) {
 	}
 }
 
-// arrived counts the appends and takes note of the acknowledgements of a member's batch.
+// arrived counts the appends in a received batch, and ends the timing if it has the
+// acknowledgement.
 func (a *appends) arrived(member uint64, batch *pb.MessageBatch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,7 +110,7 @@ func (f *follower) measured(ms float64) {
 	l.StandardDeviation = math.Sqrt(max(f.squares/f.samples-l.Average*l.Average, 0))
 }
 
-// AppendsTo returns how sending entries to a member goes.
+// AppendsTo returns the statistics of the appends sent to a member.
 func (t *Transport) AppendsTo(member uint64) Appends {
 	t.appends.mu.Lock()
 	defer t.appends.mu.Unlock()
@@ -118,9 +120,47 @@ func (t *Transport) AppendsTo(member uint64) Appends {
 	return Appends{}
 }
 
-// AppendFlows returns how messages with entries come and go, to all members together.
+// AppendFlows returns the append traffic from and to all members together.
 func (t *Transport) AppendFlows() (received, sent Flow) {
 	t.appends.mu.Lock()
 	defer t.appends.mu.Unlock()
 	return t.appends.in.now(), t.appends.out.now()
+}
+
+// Flow is a count of messages, with the rates of the most recent ones.
+type Flow struct {
+	Count       uint64
+	MessageRate float64 // per second; 0 if there was no message in the last second
+	BytesRate   float64
+}
+
+// flow measures a Flow over the last messages, as etcd does.
+type flow struct {
+	count uint64
+	last  [200]struct {
+		at   time.Time
+		size int
+	}
+	bytes int // total size of the messages in last
+}
+
+func (f *flow) add(size int) {
+	slot := &f.last[f.count%uint64(len(f.last))]
+	f.bytes += size - slot.size
+	slot.at, slot.size = time.Now(), size
+	f.count++
+}
+
+func (f *flow) now() Flow {
+	n := uint64(len(f.last))
+	kept := min(f.count, n)
+	if kept < 2 {
+		return Flow{Count: f.count}
+	}
+	first, last := f.last[(f.count-kept)%n].at, f.last[(f.count-1)%n].at
+	took := last.Sub(first).Seconds()
+	if took <= 0 || time.Since(last) > time.Second {
+		return Flow{Count: f.count}
+	}
+	return Flow{Count: f.count, MessageRate: float64(kept) / took, BytesRate: float64(f.bytes) / took}
 }

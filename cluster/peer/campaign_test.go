@@ -6,8 +6,8 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// A replica may be unable to stand in the moment in which it is asked to.
-func TestTimeoutNowComesAgain(t *testing.T) {
+// TimeoutNow is repeated, because a replica may ignore the first one.
+func TestTimeoutNowIsRepeated(t *testing.T) {
 	a, b := pair(t)
 	batch := batchFrom(alice, bob, 7)
 	batch.Requests = append(batch.Requests, pb.Message{Type: pb.TimeoutNow, From: alice, To: bob, ShardID: 3, Term: 7})

@@ -6,36 +6,36 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// A message of a few bytes takes hundreds when it is decoded. So before a long batch is, its messages and
-// entries are counted, and weighed as Dragonboat does before it sends them.
+// A message of a few bytes takes hundreds when it is decoded. So the decoded size of a long batch
+// is estimated first, with the sizes that Dragonboat uses when it builds a batch.
 const (
-	weighFrom     = 64 << 10 // bytes; below, it does not matter
-	messageWeight = 208
-	entryWeight   = 144
+	estimateFrom = 64 << 10 // shorter batches cannot be too large
+	messageSize  = 208
+	entrySize    = 144
 
 	fieldRequests protowire.Number = 1  // of a batch
 	fieldEntries  protowire.Number = 11 // of a message
 )
 
-var errWeight = errors.New("peer: a batch has more messages and entries than any this cluster sends")
+var errDecodedSize = errors.New("peer: a batch has more messages and entries than any this cluster sends")
 
-// checkWeight refuses a batch that would take much more memory than it has bytes.
-func checkWeight(batch []byte) error {
-	if len(batch) < weighFrom {
+// checkDecodedSize refuses a batch that would be larger than maxFrame when it is decoded.
+func checkDecodedSize(batch []byte) error {
+	if len(batch) < estimateFrom {
 		return nil
 	}
-	weight := len(batch)
+	size := len(batch)
 	err := eachField(batch, fieldRequests, func(message []byte) error {
-		weight += messageWeight
+		size += messageSize
 		return eachField(message, fieldEntries, func([]byte) error {
-			if weight += entryWeight; weight > maxFrame {
-				return errWeight
+			if size += entrySize; size > maxFrame {
+				return errDecodedSize
 			}
 			return nil
 		})
 	})
-	if err == nil && weight > maxFrame {
-		return errWeight
+	if err == nil && size > maxFrame {
+		return errDecodedSize
 	}
 	return err
 }

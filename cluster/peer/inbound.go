@@ -15,25 +15,24 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// idleTimeout is above Dragonboat's own: a sender with nothing to say for a
-// minute closes its connection itself.
+// idleTimeout is above the one minute after which Dragonboat closes an idle connection itself.
 const idleTimeout = 3 * time.Minute
 
 // inbound is a raft connection from another member.
 type inbound struct {
-	*greeting
-	conn   net.Conn
-	pulses bool // the sender wants to know that bytes arrive
+	*caller
+	conn       net.Conn
+	keepalives bool // the sender has asked for keepalives
 
 	number   uint64 // ascending
-	snapshot stream
+	snapshot snapshotStream
 }
 
-// ServeHTTP upgrades a request of a member of this cluster to a raft
-// connection. Everybody else sends no frame and gets the reason, with 410 if
-// it was removed, 409 if it lost its data, 421 if its cluster is another, 401 if it has not shown who it is, and 412 otherwise.
+// ServeHTTP upgrades the request of an admitted member to a raft connection, and serves it. Other
+// callers get 401 without a proof, 409 with the wrong data directory, 410 if they were removed, 421
+// if they belong to another cluster, and 412 otherwise.
 func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	in, err := t.identify(w, r)
+	in, err := t.authenticate(w, r)
 	if err != nil {
 		refuse(w, err)
 	}
@@ -59,37 +58,38 @@ func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t.serve(in, rw)
 }
 
-// identify returns the member a request comes from, nil if it was answered.
-func (t *Transport) identify(w http.ResponseWriter, r *http.Request) (*inbound, error) {
+// authenticate checks an upgrade request. It returns nil without an error if it has sent the
+// challenge.
+func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbound, error) {
 	if p := r.Header.Get("Upgrade"); p != raftProtocol {
-		if strings.HasPrefix(p, "witan-raft/") && t.MayTell(0) {
+		if strings.HasPrefix(p, "witan-raft/") && t.AllowLog(0) {
 			t.cfg.Logger.Warn().Str("member", r.Header.Get(headerFrom)).Str("speaks", p).Str("expected", raftProtocol).
 				Msg("a member of another build cannot be talked to; upgrade all members")
 		}
 		return nil, fmt.Errorf("this is for raft connections with Upgrade: %s, not %q; members of different builds have to be upgraded together", raftProtocol, p)
 	}
-	g, err := t.greeted(w, r)
-	if g == nil || err != nil {
+	sender, err := t.challenge(w, r)
+	if sender == nil || err != nil {
 		return nil, err
 	}
-	// Whoever must not take part hears so at every address it knows, though
-	// another member may have moved in there.
-	if g.from == t.cfg.Self {
-		return nil, fmt.Errorf("%x is not another member of this cluster", g.from)
+	// Check the sender before the receiver. A removed member must learn of its removal even if
+	// another member now has the address that it called.
+	if sender.from == t.cfg.Self {
+		return nil, fmt.Errorf("%x is not another member of this cluster", sender.from)
 	}
-	if err := t.admit(g.from, g.claim); err != nil {
+	if err := t.admit(sender.from, sender.claim); err != nil {
 		return nil, err
 	}
-	if g.to != t.cfg.Self {
-		return nil, fmt.Errorf("another member: this is %x, not %x", t.cfg.Self, g.to)
+	if sender.to != t.cfg.Self {
+		return nil, fmt.Errorf("another member: this is %x, not %x", t.cfg.Self, sender.to)
 	}
-	if urls := r.Header.Get(headerURLs); urls != "" && t.cfg.Met != nil {
-		t.cfg.Met(g.from, strings.Split(urls, ","))
+	if urls := r.Header.Get(headerURLs); urls != "" && t.cfg.Announce != nil {
+		t.cfg.Announce(sender.from, strings.Split(urls, ","))
 	}
-	if len(t.cfg.Addresses(g.from)) == 0 {
-		return nil, fmt.Errorf("%x is not another member of this cluster", g.from)
+	if len(t.cfg.Addresses(sender.from)) == 0 {
+		return nil, fmt.Errorf("%x is not another member of this cluster", sender.from)
 	}
-	return &inbound{greeting: g, pulses: r.Header.Get(headerPulse) != ""}, nil
+	return &inbound{caller: sender, keepalives: r.Header.Get(headerKeepalive) != ""}, nil
 }
 
 func (t *Transport) track(in *inbound) bool {
@@ -98,20 +98,20 @@ func (t *Transport) track(in *inbound) bool {
 	if t.closed || t.messages == nil {
 		return false
 	}
-	t.makeRoomLocked(in.from)
-	t.made++
-	in.number = t.made
+	t.evictLocked(in.from)
+	t.accepted++
+	in.number = t.accepted
 	t.open[in] = struct{}{}
 	t.wg.Add(1)
 	return true
 }
 
-// maxInbound is how many connections a member may have. It uses one for every group at most, and one for every snapshot;
-// those it has given up are here for a while.
+// maxInbound limits the raft connections from one member. A member uses at most one per group and
+// one per snapshot, but connections that it has abandoned stay open here for a while.
 const maxInbound = 256
 
-// makeRoomLocked closes the oldest connection of a member that has too many.
-func (t *Transport) makeRoomLocked(member uint64) {
+// evictLocked closes the oldest connection of a member that has too many.
+func (t *Transport) evictLocked(member uint64) {
 	count := 0
 	var oldest *inbound
 	for in := range t.open {
@@ -127,14 +127,15 @@ func (t *Transport) makeRoomLocked(member uint64) {
 	}
 }
 
-// errSnapshotUnwanted says that Dragonboat does not take a snapshot, mostly because there is a newer one.
+// errSnapshotUnwanted means that Dragonboat has rejected a snapshot, usually because it has a newer
+// one.
 var errSnapshotUnwanted = errors.New("peer: a snapshot is not wanted")
 
-// ended tells why a connection ended. That it did is usual; that what came over it was refused is not.
-func (t *Transport) ended(in *inbound, err error) {
+// logEnd logs the end of a connection. It is a warning only if invalid data was the cause.
+func (t *Transport) logEnd(in *inbound, err error) {
 	log := t.cfg.Logger.With().Err(err).Str("member", Target(in.from)).Logger()
 	usual := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, errSnapshotUnwanted) || errors.As(err, new(net.Error))
-	if usual || !t.MayTell(in.from) {
+	if usual || !t.AllowLog(in.from) {
 		log.Debug().Msg("a raft connection ended")
 		return
 	}
@@ -149,51 +150,50 @@ func (t *Transport) untrack(in *inbound) {
 	t.wg.Done()
 }
 
-// serve answers the upgrade and hands over frames until the connection ends.
+// serve completes the upgrade and handles frames until the connection ends.
 func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 	log := t.cfg.Logger.With().Str("member", Target(in.from)).Logger()
 	defer func() {
-		// Decoders of raft messages index into what they are given. Whatever
-		// a broken peer sends ends its connection, not this process.
+		// Dragonboat's decoders can panic on malformed input. That must end only this connection.
 		if p := recover(); p != nil {
 			log.Error().Interface("panic", p).Bytes("stack", debug.Stack()).Msg("peer sent what cannot be decoded")
 		}
 	}()
 	_ = in.conn.SetDeadline(time.Now().Add(dialTimeout))
-	if err := t.welcome(in, rw); err != nil {
+	if err := t.acceptUpgrade(in, rw); err != nil {
 		return
 	}
 	_ = in.conn.SetWriteDeadline(time.Time{})
 	frames := in.frames(rw.Reader)
 	for {
 		_ = in.conn.SetReadDeadline(time.Now().Add(idleTimeout))
-		kind, payload, err := readFrame(frames, &t.room)
+		kind, payload, err := readFrame(frames, &t.budget)
 		if err == nil {
 			err = t.handle(in, kind, payload)
 		}
 		if err != nil {
-			t.ended(in, err)
+			t.logEnd(in, err)
 			return
 		}
-		t.hear(in.from)
+		t.recordContact(in.from)
 	}
 }
 
-// frames is what arrives on the connection, after what was read with the request.
+// frames returns the incoming bytes, beginning with those that r has buffered.
 func (in *inbound) frames(r *bufio.Reader) io.Reader {
-	if !in.pulses {
+	if !in.keepalives {
 		return r
 	}
 	early, _ := r.Peek(r.Buffered())
-	return bufio.NewReader(io.MultiReader(bytes.NewReader(early), &pulsing{Conn: in.conn}))
+	return bufio.NewReader(io.MultiReader(bytes.NewReader(early), &keepaliveConn{Conn: in.conn}))
 }
 
-// welcome answers the upgrade, and says what this member runs from.
-func (t *Transport) welcome(in *inbound, rw *bufio.ReadWriter) error {
+// acceptUpgrade writes the 101 response with this member's proofs.
+func (t *Transport) acceptUpgrade(in *inbound, rw *bufio.ReadWriter) error {
 	h := http.Header{"Connection": {"Upgrade"}, "Upgrade": {raftProtocol}}
-	t.answer(in.greeting, h)
-	if in.pulses {
-		h.Set(headerPulse, "1")
+	t.signResponse(in.caller, h)
+	if in.keepalives {
+		h.Set(headerKeepalive, "1")
 	}
 	if _, err := rw.WriteString("HTTP/1.1 101 Switching Protocols\r\n"); err != nil {
 		return err
@@ -211,7 +211,7 @@ func (t *Transport) welcome(in *inbound, rw *bufio.ReadWriter) error {
 func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 	switch kind {
 	case frameMessages:
-		if err := checkWeight(payload); err != nil {
+		if err := checkDecodedSize(payload); err != nil {
 			return err
 		}
 		var batch pb.MessageBatch
@@ -219,7 +219,7 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 			return fmt.Errorf("peer: message batch: %w", err)
 		}
 		t.appends.arrived(in.from, &batch)
-		if err := t.filter(in.greeting, &batch); err != nil {
+		if err := t.filter(in.caller, &batch); err != nil {
 			return err
 		}
 		t.messages(batch)
@@ -229,7 +229,7 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		if err := chunk.Unmarshal(payload); err != nil {
 			return fmt.Errorf("peer: snapshot chunk: %w", err)
 		}
-		if err := t.checkChunk(in.greeting, &in.snapshot, &chunk); err != nil {
+		if err := t.checkChunk(in.caller, &in.snapshot, &chunk); err != nil {
 			return err
 		}
 		if !t.chunks(chunk) {
@@ -239,34 +239,4 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		return fmt.Errorf("peer: unknown frame kind %d", kind)
 	}
 	return nil
-}
-
-// repeatTimeoutNow gives the messages by which a leader hands over (Raft §3.10)
-// to Dragonboat some more times: a replica that has not yet applied all it
-// knows to be committed ignores them, as under load most do for a moment, and
-// then the group takes no writes until the leader gives up, seven tenths of an
-// election time-out later. To one that has stood by then they say nothing new:
-// its term is higher.
-func (t *Transport) repeatTimeoutNow(batch pb.MessageBatch) {
-	for _, m := range batch.Requests {
-		if m.Type != pb.TimeoutNow {
-			continue
-		}
-		if _, busy := t.repeating.LoadOrStore(m.ShardID, true); busy {
-			continue
-		}
-		again := batch
-		again.Requests = []pb.Message{m}
-		t.wg.Go(func() {
-			defer t.repeating.Delete(m.ShardID)
-			for pause := 2 * time.Millisecond; pause < 300*time.Millisecond; pause *= 2 {
-				select {
-				case <-t.ctx.Done():
-					return
-				case <-time.After(pause):
-				}
-				t.messages(again)
-			}
-		})
-	}
 }

@@ -15,9 +15,9 @@ import (
 // The upgrade request of a raft connection.
 const (
 	raftPath = "/raft"
-	// raftProtocol changes with the handshake, and with what members write into their common logs.
+	// raftProtocol must change whenever the handshake or the format of log entries changes.
 	raftProtocol = "witan-raft/3"
-	headerURLs   = "X-Witan-Urls" // of the sender, with commas
+	headerURLs   = "X-Witan-Urls" // the sender's peer URLs, separated by commas
 )
 
 const (
@@ -26,15 +26,18 @@ const (
 	redialPause  = 100 * time.Millisecond
 )
 
-// dial opens a raft connection to a member, trying its peer URLs in turn. Whoever asks for pulses must read them.
-func (t *Transport) dial(ctx context.Context, member uint64, pulses bool) (*dialed, error) {
+var errNoAddress = errors.New("peer: the member has no known address")
+
+// dial opens a raft connection to a member, trying its peer URLs in turn. A caller that asks for
+// keepalives must read them.
+func (t *Transport) dial(ctx context.Context, member uint64, keepalives bool) (*outbound, error) {
 	urls := t.cfg.Addresses(member)
 	if len(urls) == 0 {
 		return nil, fmt.Errorf("%w: %x", errNoAddress, member)
 	}
 	var failures []error
 	for _, u := range urls {
-		conn, err := t.dialURL(ctx, member, u, pulses)
+		conn, err := t.dialURL(ctx, member, u, keepalives)
 		if err == nil {
 			return conn, nil
 		}
@@ -43,8 +46,8 @@ func (t *Transport) dial(ctx context.Context, member uint64, pulses bool) (*dial
 	return nil, errors.Join(failures...)
 }
 
-// Probe opens a raft connection to a member and closes it again. It finds out
-// whether the member still takes this one for one of the cluster.
+// Probe opens a raft connection to a member and closes it again. It returns nil if the member is
+// reachable and both sides admit each other.
 func (t *Transport) Probe(ctx context.Context, member uint64) error {
 	conn, err := t.dial(ctx, member, false)
 	if err != nil {
@@ -53,30 +56,30 @@ func (t *Transport) Probe(ctx context.Context, member uint64) error {
 	return conn.Close()
 }
 
-// dialed is a raft connection, and whether the other side says now and then that bytes arrive.
-type dialed struct {
+// outbound is a raft connection to another member. keepalives says whether that member sends them.
+type outbound struct {
 	net.Conn
-	pulses bool
+	keepalives bool
 }
 
-func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, pulses bool) (*dialed, error) {
+func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keepalives bool) (*outbound, error) {
 	h := http.Header{"Connection": {"Upgrade"}, headerURLs: {strings.Join(t.cfg.URLs, ",")}}
-	if pulses {
-		h.Set(headerPulse, "1")
+	if keepalives {
+		h.Set(headerKeepalive, "1")
 	}
 	c, err := t.call(ctx, raw, member, http.MethodGet, raftPath, h)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.upgraded(c, member); err != nil {
+	if err := t.checkUpgrade(c, member); err != nil {
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
-	return &dialed{c.conn, c.resp.Header.Get(headerPulse) != ""}, c.conn.SetDeadline(time.Time{})
+	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != ""}, c.conn.SetDeadline(time.Time{})
 }
 
-// upgraded checks the answer to an upgrade request, and who gave it.
-func (t *Transport) upgraded(c *call, member uint64) error {
+// checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
+func (t *Transport) checkUpgrade(c *call, member uint64) error {
 	defer c.resp.Body.Close()
 	if c.resp.StatusCode != http.StatusSwitchingProtocols {
 		err := refusal(c.resp)
@@ -85,7 +88,7 @@ func (t *Transport) upgraded(c *call, member uint64) error {
 		}
 		return err
 	}
-	claim, err := c.s.claim(c.resp.Header)
+	claim, err := c.transcript.claim(c.resp.Header)
 	if err != nil {
 		return err
 	}
@@ -99,7 +102,7 @@ type messageConn struct {
 	to     uint64
 	link   *link // nil when not connected
 	buf    []byte
-	nextAt time.Time // no dial before
+	nextAt time.Time // earliest time of the next dial
 }
 
 // Close implements raftio.IConnection.
@@ -112,11 +115,9 @@ func (c *messageConn) drop() {
 	}
 }
 
-// SendMessageBatch implements raftio.IConnection. A connection that broke is
-// made again at once and the batch sent on the new one: raft does not mind
-// getting a message twice. While the member cannot be reached batches are
-// dropped, as a network would. It never returns an error: Dragonboat would
-// stay away from the member for a while.
+// SendMessageBatch implements raftio.IConnection. If the connection has broken, it reconnects and
+// sends the batch again; raft tolerates duplicates. While the member is unreachable, batches are
+// dropped. It never returns an error, which would open Dragonboat's circuit breaker.
 func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
@@ -145,7 +146,7 @@ func (c *messageConn) send(frame []byte) bool {
 	if c.link == nil && !c.connect() {
 		return false
 	}
-	c.link.expect()
+	c.link.armTimeout()
 	if err := writeFrame(c.link, frame); err != nil {
 		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("connection to peer broke")
 		c.drop()
@@ -167,7 +168,7 @@ func (c *messageConn) connect() bool {
 		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("cannot connect to peer")
 		return false
 	}
-	c.link = newLink(conn.Conn, conn.pulses)
+	c.link = newLink(conn.Conn, conn.keepalives)
 	return true
 }
 
@@ -176,8 +177,8 @@ type snapshotConn struct {
 	conn net.Conn
 }
 
-// Close implements raftio.ISnapshotConnection. What was written still arrives:
-// the other side sends nothing, so closing ends in a FIN after the data.
+// Close implements raftio.ISnapshotConnection. The written chunks still arrive: the receiver sends
+// nothing, so the connection ends with a FIN and not with an RST.
 func (c *snapshotConn) Close() { c.conn.Close() }
 
 // SendChunk implements raftio.ISnapshotConnection.

@@ -6,7 +6,7 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// An acknowledgement may be here before the sender has gone on from sending.
+// An acknowledgement can arrive before the sender's write has returned.
 func TestAppendsAreMeasured(t *testing.T) {
 	var a appends
 	batch := batchFrom(alice, bob, 3) // entry 7
@@ -17,7 +17,7 @@ func TestAppendsAreMeasured(t *testing.T) {
 	if f := a.to[bob]; f.Sent != 1 || f.samples != 1 || f.Latency.Maximum <= 0 {
 		t.Errorf("%+v", f)
 	}
-	// What was not sent is not waited for.
+	// An append that could not be sent is not timed.
 	a.sending(bob, &batch)
 	a.sent(bob, &batch, false)
 	a.arrived(bob, &acknowledged)

@@ -62,7 +62,7 @@ func TestGrowAndShrink(t *testing.T) {
 		c.Restart(2)
 		write(c.Nodes[2])
 
-		// The old disk of a removed member is told so.
+		// A removed member cannot restart from its old data.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if n, err := cluster.Open(ctx, *c.Config(1)); !errors.Is(err, cluster.ErrExpelled) {
@@ -74,7 +74,7 @@ func TestGrowAndShrink(t *testing.T) {
 	})
 }
 
-// Who wants to join must have been added, and must know the others (contract §5.3).
+// A joining member must have been added, and must list all members (contract §5.3).
 func TestJoinMistakes(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})
@@ -108,7 +108,7 @@ func TestJoinMistakes(t *testing.T) {
 	}
 }
 
-// Nobody founds a cluster at the doors of another one.
+// A founder is refused if its initial cluster lists a member of another running cluster.
 func TestFoundBesideAnotherCluster(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})
@@ -121,8 +121,8 @@ func TestFoundBesideAnotherCluster(t *testing.T) {
 	}
 }
 
-// lateFounder opens member 2 while the others are down, and starts them again
-// when it has set out to found the cluster with them.
+// lateFounder opens member 2 while the others are down, and restarts them once it has taken the
+// identity of a founder.
 func lateFounder(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
 	t.Helper()
 	c.Stop(0)
@@ -187,10 +187,9 @@ func TestMoveMember(t *testing.T) {
 	}
 	c.Restart(2)
 	for _, n := range c.Nodes {
-		i := slices.IndexFunc(n.Members(), func(m cluster.Member) bool { return m.ID == id })
-		if got := n.Members()[i].PeerURLs; !slices.Equal(got, moved) {
-			t.Errorf("the moved member is said to be at %v, want %v", got, moved)
-		}
+		clustertest.Eventually(t, "every member has the new peer URLs", func() bool {
+			return slices.ContainsFunc(n.Members(), func(m cluster.Member) bool { return m.ID == id && slices.Equal(m.PeerURLs, moved) })
+		})
 	}
 	mustPut(t, c.Nodes[2], "/moved", "yes")
 	if err := c.Nodes[0].UpdateMember(t.Context(), id, c.Config(1).AdvertisePeerURLs); !errors.Is(err, cluster.ErrPeerURLExists) {
@@ -198,7 +197,7 @@ func TestMoveMember(t *testing.T) {
 	}
 }
 
-// Two of three members stay: one more must not be removed while one is down.
+// While one of three members is down, only that member may be removed.
 func TestUnsafeRemovalIsRefused(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
@@ -214,7 +213,7 @@ func TestUnsafeRemovalIsRefused(t *testing.T) {
 	mustPut(t, c.Nodes[1], "/a", "b")
 }
 
-// A member whose directory was emptied or set back does not take part any more.
+// A member whose data directory was wiped or rolled back is refused.
 func TestLostAndOldDataIsRefused(t *testing.T) {
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
@@ -244,7 +243,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 			}
 			mustPut(t, c.Nodes[0], "/goes", "on")
 		}
-		// One that hears nothing of the others at first learns it when they are back.
+		// A member that reaches no other at first is refused when they are back.
 		c.PutData(2, "")
 		c.Config(2).Join = cluster.JoinNew
 		if n, err := lateFounder(t, c); err == nil {
@@ -253,7 +252,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		} else if !strings.Contains(err.Error(), "refused where member") {
 			t.Errorf("a founder that comes too late: %v", err)
 		}
-		// Without hands.
+		// With ReplaceLostSelf it rejoins without an operator.
 		c.PutData(2, "")
 		c.Config(2).Join, c.Config(2).ReplaceLostSelf = cluster.JoinAuto, true
 		n, err := lateFounder(t, c)
@@ -263,7 +262,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		c.Nodes[2] = n
 		mustPut(t, c.Nodes[2], "/back", "yes")
 		c.Stop(2)
-		// Again: the member it sets out to be is removed by now.
+		// The same again, now that its founder id has been removed.
 		c.PutData(2, "")
 		if n, err = lateFounder(t, c); err != nil {
 			t.Fatalf("a founder that is removed and may replace itself: %v", err)
@@ -275,7 +274,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		if err := refusedStart(t, c.Config(2)); !strings.Contains(err.Error(), "already been bootstrapped") {
 			t.Errorf("an added member without its data: %v", err)
 		}
-		// The cluster it sets out to found may even be another one.
+		// The same with another token, and so another cluster id.
 		c.PutData(2, "")
 		c.Config(2).Join, c.Config(2).Token = cluster.JoinNew, "another"
 		if n, err := lateFounder(t, c); err == nil {
@@ -291,28 +290,26 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 			t.Fatalf("a founder of another cluster that may replace itself: %v", err)
 		}
 		c.Nodes[2] = n
-		if got := c.Nodes[0].Members(); len(got) != 3 {
-			t.Errorf("%d members, want 3", len(got))
-		}
+		clustertest.Eventually(t, "there are three members", func() bool { return len(c.Nodes[0].Members()) == 3 })
 		clustertest.SameHashes(t, c)
 	})
 }
 
-// TestLeaderJoinedMeanwhile: a member comes back to a group that is led by one
-// it has never heard of, and can hear of only from that one (storm 5×1, seed 9515).
+// A member restarts under a leader that joined while it was down. Only that leader can tell it of
+// the addition.
 func TestLeaderJoinedMeanwhile(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	c.Stop(2)
 	joined := c.Join(0)
-	letLead(c, joined)
+	letLead(t, c, joined)
 	c.Restart(2)
 	if len(c.Nodes[2].Members()) != 4 {
 		t.Errorf("it knows of %v", c.Nodes[2].Members())
 	}
 }
 
-// TestLeaderMovedMeanwhile: the same with one that has another address now.
+// A member restarts under a leader that changed its address while the member was down.
 func TestLeaderMovedMeanwhile(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
@@ -323,18 +320,23 @@ func TestLeaderMovedMeanwhile(t *testing.T) {
 	}
 	c.Stop(0)
 	c.Restart(0)
-	letLead(c, 0)
+	letLead(t, c, 0)
 	c.Restart(2)
 }
 
 // letLead makes a member the leader of the meta group.
-func letLead(c *clustertest.Cluster, i int) {
+func letLead(t *testing.T, c *clustertest.Cluster, i int) {
+	t.Helper()
 	for {
-		leader := c.Nodes[i].Status().Meta.Leader
+		var leader uint64
+		clustertest.Eventually(t, "the meta group has a leader", func() bool {
+			leader = c.Nodes[i].Status().Meta.Leader
+			return leader != 0
+		})
 		if leader == c.Nodes[i].Status().ID {
 			return
 		}
-		for j, n := range c.Nodes { // who stops in order hands over to one of the others
+		for j, n := range c.Nodes { // a leader that stops hands over to another member
 			if n != nil && n.Status().ID == leader {
 				c.Stop(j)
 				c.Restart(j)
@@ -343,8 +345,9 @@ func letLead(c *clustertest.Cluster, i int) {
 	}
 }
 
-// Whoever reaches the peer port may ask to be a member. What it says is checked, and nobody who runs goes for it.
+// Anybody can send a join request. Its URLs are validated, and it cannot replace a running member.
 func TestJoinRefusals(t *testing.T) {
+	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
 	port := c.Config(0).AdvertisePeerURLs[0]
 	for _, urls := range [][]string{
@@ -367,7 +370,7 @@ func TestJoinRefusals(t *testing.T) {
 	}
 }
 
-// Without a quorum a membership change ends with the request's time, and says so.
+// Without a quorum, a membership change fails with ErrTimeout.
 func TestChangeWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})

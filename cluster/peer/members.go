@@ -1,0 +1,70 @@
+package peer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+)
+
+// maxResponse limits the body of an unauthenticated response, in bytes.
+const maxResponse = 1 << 20
+
+// Response headers of /members. The first one is etcd's.
+const (
+	headerClusterID = "X-Etcd-Cluster-Id"
+	headerMember    = "X-Witan-Member"
+	headerRunning   = "X-Witan-Running"
+)
+
+// Member is a member as /members on the peer port shows it (contract §4.1).
+type Member struct {
+	ID         uint64   `json:"id"`
+	PeerURLs   []string `json:"peerURLs"`
+	Name       string   `json:"name,omitempty"`
+	ClientURLs []string `json:"clientURLs,omitempty"`
+}
+
+// Description is a member's view of its cluster.
+type Description struct {
+	Cluster string // its id, as Target writes it
+	Running bool   // see Info.Running
+	Members []Member
+}
+
+// Describe reads /members from the peer port at a URL.
+func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, error) {
+	resp, err := d.getMembers(ctx, peerURL)
+	if err != nil {
+		return Description{}, err
+	}
+	defer resp.Body.Close()
+	desc := Description{Cluster: resp.Header.Get(headerClusterID), Running: resp.Header.Get(headerRunning) != ""}
+	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxResponse)).Decode(&desc.Members); err != nil {
+		return Description{}, fmt.Errorf("peer: members of %s: %w", peerURL, err)
+	}
+	return desc, nil
+}
+
+// Identify returns the ids of the cluster and of the member that serve a peer URL, formatted by
+// Target. An id is empty if the server does not send it.
+func (d Dialer) Identify(ctx context.Context, peerURL string) (cluster, member string, err error) {
+	resp, err := d.getMembers(ctx, peerURL)
+	if err != nil {
+		return "", "", err
+	}
+	defer resp.Body.Close()
+	return resp.Header.Get(headerClusterID), resp.Header.Get(headerMember), nil
+}
+
+func (d Dialer) getMembers(ctx context.Context, peerURL string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, peerURL+"/members", nil)
+	if err != nil {
+		return nil, fmt.Errorf("peer: %w", err)
+	}
+	resp, err := d.do(req)
+	if err != nil {
+		return nil, fmt.Errorf("peer: %w", err)
+	}
+	return resp, nil
+}
