@@ -36,7 +36,7 @@ type Node struct {
 	raftUsage  datadir.Usage
 	storeUsage []datadir.Usage // by group
 
-	// Raft. Handlers of the peer port may use these from lifecycle.StartingReplicas on.
+	// Raft.
 	nh        *raftlog.Host
 	metaGroup *replica.Replica
 	keys      *keyspace.Keyspace
@@ -51,6 +51,7 @@ type Node struct {
 	// The peer port.
 	transport   *peer.Transport
 	server      *peer.Server
+	peerHandler *peerHandler
 	failedDials healthlog.FailedDials
 	refusals    *bootstrap.RefusalHandler
 

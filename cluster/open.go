@@ -122,6 +122,7 @@ func (n *Node) setUpMembership() {
 	n.meta = membership.NewState(n.id, n.log)
 	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
 	n.refusals = bootstrap.NewRefusalHandler(n.cfg.bootstrap(), n.id, n.peers, n.life)
+	n.peerHandler = &peerHandler{self: n.id.MemberID, life: n.life, meta: n.meta, peers: n.peers, keys: n.keys, log: n.log}
 	n.transport = n.newTransport()
 	n.members = &membership.Manager{
 		Identity: n.id, State: n.meta, Directory: n.peers, MetaGroup: n.metaGroup,

@@ -3,14 +3,7 @@ package cluster
 import (
 	"fmt"
 	"net"
-	"slices"
 
-	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/lifecycle"
-	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/proposal"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -21,7 +14,7 @@ func (n *Node) newTransport() *peer.Transport {
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
-		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: replicas{n},
+		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: n.peerHandler,
 		Logger: n.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
 }
@@ -37,7 +30,7 @@ func (n *Node) openPeerPort() error {
 		Version: func() any { return VersionsOf(n.cfg.Version) },
 		Running: n.peers.Published,
 		Join:    n.members.Join,
-		Store:   n.sendStore,
+		Store:   n.peerHandler.sendStore,
 	}, n.log)
 	ports, err := Ports(n.cfg.ListenPeerURLs)
 	if err != nil {
@@ -70,51 +63,3 @@ func (c *Config) listenForPeers(p Port) (net.Listener, error) {
 }
 
 func (c *Config) dialer() peer.Dialer { return peer.Dialer{TLS: c.PeerTLS} }
-
-// replicas gives the transport the state of this member's replicas, against which it validates raft
-// messages.
-type replicas struct{ n *Node }
-
-var _ peer.Replicas = replicas{}
-
-// Position implements peer.Replicas.
-func (r replicas) Position(shard uint64) (peer.Position, bool) {
-	if !r.n.life.Reached(lifecycle.StartingReplicas) {
-		return peer.Position{}, false // raft does not run yet
-	}
-	return r.n.nh.Position(shard)
-}
-
-// Log implements peer.Replicas.
-func (r replicas) Log(shard, index uint64) (last, term uint64, ok bool) {
-	if !r.n.life.Reached(lifecycle.StartingReplicas) {
-		return 0, 0, false
-	}
-	log, err := r.n.nh.GetLogReader(shard)
-	if err != nil {
-		return 0, 0, false
-	}
-	if _, last = log.GetRange(); index <= last {
-		term, _ = log.Term(index) // 0 if it is gone
-	}
-	return last, term, true
-}
-
-// Votes implements peer.Replicas.
-func (r replicas) Votes(shard uint64) bool {
-	return slices.Contains(replica.VotersByShard(r.n.nh)[shard], r.n.id.MemberID)
-}
-
-// Behind implements peer.Replicas.
-func (r replicas) Behind(shard, last, expected uint64) {
-	r.n.life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
-		raftlog.GroupName(shard), last, expected, datadir.RejoinAdvice))
-}
-
-// CheckProposal implements peer.Replicas.
-func (r replicas) CheckProposal(shard, member uint64, c *peer.Claim, command []byte) error {
-	if shard == raftlog.MetaShard {
-		return membership.CheckCommand(command)
-	}
-	return proposal.CheckEntry(command, member, c.Boots, r.n.keys.Frontier())
-}

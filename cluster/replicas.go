@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"slices"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -33,6 +36,7 @@ func (n *Node) startRaft() (err error) {
 	if err := n.nh.Verify(); err != nil {
 		return err
 	}
+	n.peerHandler.host = n.nh
 	n.life.Enter(lifecycle.StartingReplicas)
 	if err := n.nh.StartMetaGroup(n.meta.NewStateMachine); err != nil {
 		return err
@@ -71,4 +75,29 @@ func (n *Node) storeConfig() *groupstore.Config {
 		DataDir: n.cfg.DataDir, Identity: n.id, EventHistory: n.cfg.EventHistory,
 		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Logger: n.cfg.Logger,
 	}
+}
+
+// rebuildSources returns the peer URLs at which to ask for a copy of a damaged store. The stores
+// are opened before the member table is loaded, so the URLs come from the identity and the flags.
+func rebuildSources(cfg *Config, id *datadir.Identity) []string {
+	var urls []string
+	add := func(more []string) {
+		for _, u := range more {
+			if !slices.Contains(urls, u) && !slices.Contains(cfg.AdvertisePeerURLs, u) {
+				urls = append(urls, u)
+			}
+		}
+	}
+	for _, c := range id.Contacts {
+		add(c.PeerURLs)
+	}
+	for _, p := range cfg.InitialCluster {
+		add(p.URLs)
+	}
+	for _, m := range id.Members {
+		if m.ID != id.MemberID {
+			add(m.PeerURLs)
+		}
+	}
+	return urls
 }

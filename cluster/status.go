@@ -115,7 +115,7 @@ func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
 		Meta: n.metaGroup, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
-		Members: n.meta, Position: replicas{n}.Position, Disk: n.diskMetrics,
+		Members: n.meta, Position: n.peerHandler.Position, Disk: n.diskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)
 }

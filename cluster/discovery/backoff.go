@@ -26,7 +26,7 @@ func (b *backoff) wait(ctx context.Context, failure error) error {
 	if b.next == 0 {
 		b.next = b.first
 	}
-	b.log.Warn().Err(failure).Stringer("pause", b.next).Msg("discovery does not get on and will try again")
+	b.log.Warn().Err(failure).Stringer("pause", b.next).Msg("discovery failed and will try again")
 	if err := sleep(ctx, b.next); err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func (t *Transport) logEnd(in *inbound, err error) {
 		log.Debug().Msg("a raft connection ended")
 		return
 	}
-	log.Warn().Msg("a raft connection was closed for what came over it")
+	log.Warn().Msg("a raft connection was closed because of invalid data")
 }
 
 func (t *Transport) untrack(in *inbound) {
@@ -156,7 +156,7 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 	defer func() {
 		// Dragonboat's decoders can panic on malformed input. That must end only this connection.
 		if p := recover(); p != nil {
-			log.Error().Interface("panic", p).Bytes("stack", debug.Stack()).Msg("peer sent what cannot be decoded")
+			log.Error().Interface("panic", p).Bytes("stack", debug.Stack()).Msg("a member sent data that cannot be decoded")
 		}
 	}()
 	_ = in.conn.SetDeadline(time.Now().Add(dialTimeout))

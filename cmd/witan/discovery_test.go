@@ -202,7 +202,7 @@ func TestStopWhileDiscovering(t *testing.T) {
 	service := startProcess(t, t.TempDir())
 	for u, said := range map[string]string{
 		newToken(t, service.url, "2"):       "discovery: found 1 peer(s), waiting for 1 more",
-		freeURL(t) + "/v2/keys/nobody/here": "discovery does not get on and will try again",
+		freeURL(t) + "/v2/keys/nobody/here": "discovery failed and will try again",
 	} {
 		p := launch(t, t.TempDir(), append(peerFlags(t, "a"), "--discovery", u)...)
 		eventually(t, said, func() bool { return strings.Contains(p.logged(), said) })

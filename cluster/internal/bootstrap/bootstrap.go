@@ -106,9 +106,9 @@ func (c *Config) reportJoinFailure(responses []response, err error, logged strin
 	switch {
 	case reason == logged:
 	case help == "":
-		c.Log.Info().Err(err).Msg("the cluster does not take this member in yet")
+		c.Log.Info().Err(err).Msg("the cluster has not accepted this member yet")
 	default:
-		c.Log.Warn().Str("reason", reason).Str("help", help).Msg("the cluster cannot take this member in: it has no quorum")
+		c.Log.Warn().Str("reason", reason).Str("help", help).Msg("the cluster cannot accept this member: it has no quorum")
 	}
 	return reason
 }
