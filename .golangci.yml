@@ -168,7 +168,7 @@ linters:
       # Nonces that tell repeats apart, and the order in which members are tried, are no secrets.
       - {linters: [gosec], path: ^(cluster/(internal/membership/(auth|manager)|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
       # Strings over bytes that do not change while they are in use, which saves a copy on every read.
-      - {linters: [gosec], path: ^store/(pack|recent)\.go, text: G103}
+      - {linters: [gosec], path: ^store/internal/mvcc/(diskget|nodecache)\.go, text: G103}
       # What is unpacked here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
       # It reads answers off raw connections, whose bodies it has to see in any state.

@@ -1,57 +1,54 @@
 package store
 
-import (
-	"fmt"
-)
+import "fmt"
 
-// Result is what applying a command gave.
+// Result is the outcome of one command.
 type Result struct {
-	Event   *Event   // what a client's command did, nil if it was refused
-	Batch   []*Event // what OpBatch did: empty if it only checked, nil if it was refused
-	Expired []*Event // what OpAdvance let expire, in index order
-	Err     *Error   // the client's mistake, if it made one
+	Event   *Event   // the change made by a client's command; nil if it was refused
+	Batch   []*Event // the changes of an OpBatch; empty if it only checked, nil if it was refused
+	Expired []*Event // the expirations caused by an OpAdvance, in index order
+	Err     *Error   // why the command was refused, or nil
 	Index   uint64   // the group's frontier afterwards
-	// Repeat says that the command had been done before and was not done
-	// again. Event or Batch is what it did then, nil if it was refused or that is no
-	// longer known. It is told to no watcher.
+	// Repeat means that the command is a duplicate and was not applied again. Event or Batch is the
+	// original result, or nil if the original was refused or is no longer known. These events must
+	// not be sent to watchers.
 	Repeat bool
 
-	// Failure says that the store is broken (Store.Failed): the command was
-	// not applied, and the replica must stop.
+	// Failure is set by Apply if the store has failed (see Store.Failed). The command was not
+	// applied, and the replica must stop.
 	Failure error
 }
 
-// ApplyEntry does what the commands of the log entry raftIndex say, one after
-// the other, appends what each of them gave to results, and returns once readers
-// see it. It is durable some milliseconds later, all of the entry or nothing:
-// see Flush, Applied. Log entries come in order, each once; those up to Applied
-// must not be replayed after Open. One goroutine at a time calls it; readers go on.
+// ApplyEntry applies the commands of one log entry in order, and appends a Result for each to
+// results. The changes are visible when it returns. They become durable with the next flush, all or
+// none; see Flush and Applied. It blocks while too much is waiting to be flushed.
 //
-// It waits while too much is pending to be written. An error says that the
-// store is broken (Failed): the replica must stop.
+// One goroutine at a time may call it, with ascending values of raftIndex. After Open the log must
+// be replayed from the entry after Applied. An error means that the store has failed or is closed,
+// and the replica must stop.
 func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Result) ([]Result, error) {
-	if err := s.commit.room(); err != nil {
+	if err := s.engine.WaitForRoom(); err != nil {
 		return results, err
 	}
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	if last := s.kv.current().raftIndex; raftIndex <= last {
-		return results, s.broken(fmt.Errorf("store: log entry %d comes after %d", raftIndex, last))
+	if last := s.engine.Head().RaftIndex; raftIndex <= last {
+		return results, s.fail(fmt.Errorf("store: log entry %d comes after %d", raftIndex, last))
 	}
 	for i := range commands {
 		tx := s.begin(commands[i].Floor)
 		before := tx.head.removals
-		tx.head.raftIndex, tx.old = raftIndex, commands[i].Old
+		tx.head.RaftIndex, tx.old = raftIndex, commands[i].Old
 		tx.time, tx.user = commands[i].Time, commands[i].User
 		r := s.run(&tx, &commands[i])
 		if tx.err != nil {
-			return results, s.broken(s.failIfDamaged(tx.err))
+			return results, s.fail(s.failIfDamaged(tx.err))
 		}
-		s.publish(&tx)
+		s.commit(&tx)
 		if tx.head.removals != before {
-			signal(s.removed)
+			s.wakeSweeper()
 		}
-		r.Index = tx.head.frontier
+		r.Index = tx.head.Frontier
 		results = append(results, r)
 	}
 	return results, nil
@@ -67,13 +64,13 @@ func (s *Store) Apply(raftIndex uint64, c *Command) Result {
 	return results[0]
 }
 
-// broken notes that the store cannot go on, and why.
-func (s *Store) broken(err error) error {
-	s.commit.fail(err)
+// fail stops the store from accepting commands, and returns err.
+func (s *Store) fail(err error) error {
+	s.engine.Fail(err)
 	return err
 }
 
-// run finds out whether the command was done before and does it if not.
+// run executes a command unless it is a duplicate.
 func (s *Store) run(tx *txn, c *Command) Result {
 	if c.Origin != 0 {
 		switch index, done := s.dedup.find(c); {
@@ -102,7 +99,7 @@ func (r *Result) firstIndex() uint64 {
 	return 0
 }
 
-// dispatch is the one switch over the operations.
+// dispatch executes a command. It is the only place that maps operations to their code.
 func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 	switch c.Op {
 	case OpSet:
@@ -130,162 +127,4 @@ func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 		tx.err = fmt.Errorf("store: operation %d is unknown", c.Op)
 	}
 	return r
-}
-
-// set writes a file or makes a directory, whatever file was there (contract §1.8, §1.14).
-func (tx *txn) set(c *Command) (*Event, *Error) {
-	if e := tx.checkKey(c.Key); e != nil {
-		return nil, e
-	}
-	old, found := tx.get(c.Key)
-	value := c.Value
-	if c.Refresh {
-		if !found {
-			return nil, tx.missing(c.Key)
-		}
-		value = old.value
-	}
-	if found && old.dir {
-		return nil, tx.refuse(CodeNotFile, c.Key.String())
-	}
-	if !found {
-		if e := tx.makeParents(c.Key); e != nil {
-			return nil, e
-		}
-	}
-	return tx.replace(ActionSet, c, c.Key, value, prior{old, found})
-}
-
-// create makes a node where none is (contract §1.10).
-func (tx *txn) create(c *Command, k Key) (*Event, *Error) {
-	if e := tx.checkKey(k); e != nil {
-		return nil, e
-	}
-	if _, found := tx.get(k); found {
-		return nil, tx.refuse(CodeNodeExist, k.String())
-	}
-	if e := tx.makeParents(k); e != nil {
-		return nil, e
-	}
-	fresh := *c
-	fresh.Refresh = false // ignored where nothing can have been there (contract §1.14)
-	return tx.replace(ActionCreate, &fresh, k, c.Value, prior{})
-}
-
-// replace puts a new node at k.
-func (tx *txn) replace(action Action, c *Command, k Key, value string, old prior) (*Event, *Error) {
-	index := tx.nextIndex()
-	r := record{dir: c.Dir, created: index, modified: index, value: value}
-	if r.dir {
-		r.value = ""
-	}
-	tx.setTTL(&r, c)
-	return tx.change(action, k, r, old, c.Refresh), nil
-}
-
-// update changes a node that is there (contract §1.9). The stored record of a
-// directory keeps its modifiedIndex, as in etcd; only the event shows a new one.
-func (tx *txn) update(c *Command) (*Event, *Error) {
-	if e := tx.checkKey(c.Key); e != nil {
-		return nil, e
-	}
-	old, found := tx.get(c.Key)
-	if !found {
-		return nil, tx.missing(c.Key)
-	}
-	if old.dir && c.Value != "" {
-		return nil, tx.refuse(CodeNotFile, c.Key.String())
-	}
-	r := old
-	if !old.dir {
-		r.modified = tx.nextIndex()
-		if !c.Refresh {
-			r.value = c.Value
-		}
-	}
-	tx.setTTL(&r, c)
-	return tx.change(ActionUpdate, c.Key, r, prior{old, true}, c.Refresh), nil
-}
-
-// compareAndSwap changes a file that is as the client thinks (contract §1.11).
-func (tx *txn) compareAndSwap(c *Command) (*Event, *Error) {
-	if e := tx.checkKey(c.Key); e != nil {
-		return nil, e
-	}
-	old, e := tx.compare(c)
-	if e != nil {
-		return nil, e
-	}
-	r := old
-	r.modified = tx.nextIndex()
-	if !c.Refresh {
-		r.value = c.Value
-	}
-	tx.setTTL(&r, c)
-	return tx.change(ActionCompareAndSwap, c.Key, r, prior{old, true}, c.Refresh), nil
-}
-
-// delete takes a node away, and with Recursive all below it (contract §1.12).
-func (tx *txn) delete(c *Command) (*Event, *Error) {
-	if e := tx.checkKey(c.Key); e != nil {
-		return nil, e
-	}
-	old, found := tx.get(c.Key)
-	if !found {
-		return nil, tx.missing(c.Key)
-	}
-	if old.dir && !c.Recursive {
-		if !c.Dir {
-			return nil, tx.refuse(CodeNotFile, c.Key.String())
-		}
-		if tx.hasChildren(c.Key) {
-			return nil, tx.refuse(CodeDirNotEmpty, c.Key.String())
-		}
-	}
-	return tx.remove(ActionDelete, c.Key, old), nil
-}
-
-// compareAndDelete takes a file away that is as the client thinks (contract §1.11).
-func (tx *txn) compareAndDelete(c *Command) (*Event, *Error) {
-	if c.Key.IsRoot() {
-		return nil, tx.refuse(CodeNotFile, "")
-	}
-	if e := tx.checkKey(c.Key); e != nil {
-		return nil, e
-	}
-	old, e := tx.compare(c)
-	if e != nil {
-		return nil, e
-	}
-	return tx.remove(ActionCompareAndDelete, c.Key, old), nil
-}
-
-// compare returns the file at the command's key if it is as the command says.
-func (tx *txn) compare(c *Command) (record, *Error) {
-	old, found := tx.get(c.Key)
-	if !found {
-		return old, tx.missing(c.Key)
-	}
-	if old.dir {
-		return old, tx.refuse(CodeNotFile, c.Key.String())
-	}
-	return old, tx.mismatch(c, &old)
-}
-
-// mismatch returns the answer if the node's value or index is not what the command expects.
-func (tx *txn) mismatch(c *Command, old *record) *Error {
-	var cause string
-	if c.comparesValue() && c.PrevValue != old.value {
-		cause = fmt.Sprintf("[%s != %s]", c.PrevValue, old.value)
-	}
-	if c.PrevIndex != 0 && c.PrevIndex != old.modified {
-		if cause != "" {
-			cause += " "
-		}
-		cause += fmt.Sprintf("[%d != %d]", c.PrevIndex, old.modified)
-	}
-	if cause != "" {
-		return tx.refuse(CodeCompareFailed, cause)
-	}
-	return nil
 }

@@ -3,7 +3,8 @@ package store
 import (
 	"errors"
 	"fmt"
-	"math"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // Limits of a batch. They decide what Apply answers, so they are part of the log
@@ -17,29 +18,29 @@ const (
 	maxBatchBytes   = 16 << 20 // of keys and values, read and written
 )
 
-// batchState is what the operations of a batch have done so far.
+// batchState holds the changes and the cost of a batch so far.
 //
-// Later operations read it on top of the tree before the batch. They must not
-// read the database at the batch's own indexes: after a crash it may hold
-// versions there that belong to later log entries.
+// Later operations read these changes on top of the tree before the batch. They must not read the
+// database at the batch's own indexes: after a crash it may hold versions there that belong to
+// later log entries.
 type batchState struct {
-	written        *memtable
+	written        *mvcc.Memtable
 	records, bytes int
 }
 
-func (b *batchState) count(place, value string) {
+func (b *batchState) count(key, value string) {
 	b.records++
-	b.bytes += len(place) + len(value)
+	b.bytes += len(key) + len(value)
 }
 
 func (b *batchState) overLimit() bool {
 	return b.records > maxBatchRecords || b.bytes > maxBatchBytes
 }
 
-// applyBatch does all operations or none. The events are not nil if it did all.
+// applyBatch stages all operations or none. On success the events are not nil.
 func (s *Store) applyBatch(tx *txn, ops []Command) ([]*Event, *Error) {
 	before := tx.head
-	tx.batch = &batchState{written: newMemtable()}
+	tx.batch = &batchState{written: mvcc.NewMemtable()}
 	events := make([]*Event, 0, len(ops))
 	for i := range ops {
 		r := s.applyBatchOp(tx, &ops[i])
@@ -51,7 +52,7 @@ func (s *Store) applyBatch(tx *txn, ops []Command) ([]*Event, *Error) {
 			tx.head, tx.staged = before, tx.staged[:0]
 			s.upcoming = nil // the history is not trimmed after all
 			s.counts.ops[ops[i].Op].count(false)
-			r.Err.Index = before.frontier
+			r.Err.Index = before.Frontier
 			return nil, r.Err.AtOp(i)
 		}
 		if r.Event != nil {
@@ -69,9 +70,9 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 	first := len(tx.staged)
 	r := s.dispatch(tx, op)
 	for _, m := range tx.staged[first:] {
-		tx.batch.count(m.place, m.value)
-		if m.place[0] == spaceNode {
-			tx.batch.written.add(m)
+		tx.batch.count(m.Key, m.Value)
+		if m.Key[0] == mvcc.SpaceNode {
+			tx.batch.written.Add(m)
 		}
 	}
 	if tx.batch.overLimit() {
@@ -81,73 +82,48 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 	return r
 }
 
-// check tests the conditions of an OpCheck.
-func (tx *txn) check(c *Command) *Error {
-	r, found := record{dir: true}, true
-	if !c.Key.IsRoot() {
-		if e := tx.checkKey(c.Key); e != nil {
-			return e
-		}
-		r, found = tx.get(c.Key)
-	}
-	switch {
-	case c.Absent && found:
-		return tx.refuse(CodeNodeExist, c.Key.String())
-	case c.Absent:
-		return nil
-	case !found:
-		return tx.missing(c.Key)
-	case r.dir && c.comparesValue():
-		return tx.refuse(CodeNotFile, c.Key.String())
-	}
-	return tx.mismatch(c, &r)
-}
-
-// getInBatch is step.get with the changes of the batch so far.
+// getInBatch is txn.get with the changes of the batch so far.
 func (tx *txn) getInBatch(k Key) (record, bool) {
-	place := nodePlace(k)
-	var v version
-	if c := tx.batch.written.chains[place]; c != nil {
-		v = c.versions[len(c.versions)-1]
-	} else {
-		value, index, found, err := tx.view.get([]byte(place), tx.view.head.frontier)
-		tx.fail(err)
-		if !found || err != nil {
+	key := mvcc.NodeKey(k.path)
+	v, found := tx.batch.written.Newest(key)
+	if !found {
+		var err error
+		if v, found, err = tx.view.getVisible([]byte(key), tx.view.head.Frontier); !found {
+			tx.fail(err)
 			return record{}, false
 		}
-		v = version{index: index, value: value}
 	}
-	tx.batch.bytes += len(v.value)
-	if tx.removedInBatch(place, v) {
+	tx.batch.bytes += len(v.Value)
+	if tx.removedInBatch(key, v) {
 		return record{}, false
 	}
-	r, err := decodeRecord(v.value, v.index)
+	r, err := decodeRecord(v.Value, v.Index)
 	tx.fail(err)
 	return r, true
 }
 
-// removedInBatch reports whether the newest version of a place is no node any more.
-func (tx *txn) removedInBatch(place string, v version) bool {
-	return v.gone || tx.head.removals != nil && tx.head.removals.hides(place, v.index, tx.head.frontier)
+// removedInBatch reports whether the newest version of a key is a tombstone or is masked.
+func (tx *txn) removedInBatch(key string, v mvcc.Version) bool {
+	return v.Tombstone || tx.head.removals != nil && tx.head.removals.masks(key, v.Index, tx.head.Frontier)
 }
 
-// scanInBatch is step.scanBelow with the changes of the batch so far. It ends
-// early when the batch is over its limits.
-func (tx *txn) scanInBatch(dir Key, from, to string, each func(string, version) bool) {
-	written, _ := tx.batch.written.collect(from, to, math.MaxUint64, math.MaxInt, nil)
+// scanInBatch is txn.scanBelow with the changes of the batch so far. It ends early when the batch
+// exceeds its limits.
+func (tx *txn) scanInBatch(dir Key, from, to string, each func(string, mvcc.Version) bool) {
+	written := tx.batch.written.Range(from, to)
 	more := true
-	visit := func(m mutation) {
-		tx.batch.count(m.place, m.value)
-		more = !tx.batch.overLimit() && (tx.removedInBatch(m.place, m.version) || each(m.place, m.version))
+	visit := func(m mvcc.Mutation) {
+		tx.batch.count(m.Key, m.Value)
+		more = !tx.batch.overLimit() && (tx.removedInBatch(m.Key, m.Version) || each(m.Key, m.Version))
 	}
 	// A directory that the batch has made holds nothing from before the batch.
-	if r, _ := tx.get(dir); r.created <= tx.view.head.frontier {
-		tx.scanBefore(dir, from, to, func(place string, v version) bool {
-			for ; more && len(written) > 0 && written[0].place < place; written = written[1:] {
+	if r, _ := tx.get(dir); r.created <= tx.view.head.Frontier {
+		tx.scanBefore(dir, from, to, func(key string, v mvcc.Version) bool {
+			for ; more && len(written) > 0 && written[0].Key < key; written = written[1:] {
 				visit(written[0])
 			}
-			if more && tx.batch.written.chains[place] == nil {
-				visit(mutation{place, v})
+			if _, replaced := tx.batch.written.Newest(key); more && !replaced {
+				visit(mvcc.Mutation{Key: key, Version: v})
 			}
 			return more
 		})
@@ -157,10 +133,10 @@ func (tx *txn) scanInBatch(dir Key, from, to string, each func(string, version) 
 	}
 }
 
-// batchAt returns the events of a batch that was done before, of which the first
-// has the given index. It returns nil if they are no longer known.
+// batchAt returns the events of an earlier batch that began at index first, or nil if they are no
+// longer in the history.
 func (tx *txn) batchAt(first uint64, ops []Command) []*Event {
-	if first == 0 || first < tx.view.head.oldest {
+	if first == 0 || first < tx.view.head.Oldest {
 		return nil
 	}
 	changes := 0
@@ -169,7 +145,7 @@ func (tx *txn) batchAt(first uint64, ops []Command) []*Event {
 			changes++
 		}
 	}
-	events, err := tx.store.readEvents(&tx.view, first, tx.view.head.newest, changes)
+	events, err := tx.store.readEvents(&tx.view, first, tx.view.head.Newest, changes)
 	tx.fail(err)
 	return events
 }
@@ -178,7 +154,7 @@ func (tx *txn) batchAt(first uint64, ops []Command) []*Event {
 // done at the given index, or that index if there is no such batch.
 func (v *view) batchEnd(at uint64) (uint64, error) {
 	var failed error
-	err := v.history(at+1, v.head.frontier, func(index uint64, value string) bool {
+	err := v.History(at+1, v.head.Frontier, func(index uint64, value string) bool {
 		var t eventRef
 		if t, failed = decodeEventRef(value); t.continues {
 			at = index

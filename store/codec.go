@@ -8,22 +8,22 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// commandFormat is the first byte of an encoded Command. It says not only how to
-// read a command but also what it does: whenever Apply learns to do something
-// differently, the format is a new one, and commands of the old one (Command.Old)
-// are applied as before. So replicas agree, whichever version has applied what.
-// A new operation or flag needs no new format, because no old command has it; like
-// a new format it needs a new protocol between members and a new layout.
+// The first byte of an encoded Command is its format. It selects both the encoding and the rules of
+// Apply: a change of those rules needs a new format, and older commands (Command.Old) keep their
+// rules. So replicas agree, whichever release has applied an entry.
+//
+// A new operation or flag needs no new format, because no old command has it. Like a new format, it
+// needs a new version of the peer protocol and of the database layout.
 const (
 	commandFormatOld = 1 // no limit on the depth of a key
 	commandFormat    = 2
 )
 
-// maxStoredValue is the longest value that a database takes. Members allow less.
+// maxStoredValue is the longest value that the database accepts. Members enforce a lower limit.
 const maxStoredValue = 12 << 20
 
-// What an encoded command holds beside its operation. The bits are part of the
-// log format, like the numbers of the operations.
+// The flags of an encoded command: its boolean fields, and which other fields follow. They are part
+// of the log format.
 const (
 	flagDir = 1 << iota
 	flagRecursive
@@ -128,15 +128,12 @@ func (c *Command) flags() uint64 {
 	return flags
 }
 
-// Decode returns the command that a log entry holds. It accepts what AppendTo
-// writes and refuses what makes no sense, with an error that says what is wrong:
-// another format, an unknown operation, a key that is not canonical, a TTL out
-// of range, bytes missing or left over. The strings of the command share one
-// copy of the entry, so b may be used again.
+// Decode is the inverse of AppendTo. It returns an error for an unknown format or operation, a key
+// that is not canonical, a number out of range, and missing or surplus bytes. The command does not
+// refer to b.
 //
-// Whatever Decode returns, decoding its encoding returns the same command. The
-// bytes may differ: others than AppendTo might write a number in more bytes than
-// it needs, or a flag for what is empty.
+// Encoding and decoding the result gives the same command, but not always the same bytes: Decode
+// also accepts overlong varints, and flags for empty fields.
 func Decode(b []byte) (Command, error) {
 	c, err := decodeCommand(string(b), false)
 	if err != nil {
@@ -221,7 +218,7 @@ func (c *Command) readFields(in *wire.Reader, flags uint64) {
 	}
 	if flags&flagOrigin != 0 {
 		c.Origin, c.Boot, c.Seq, c.Settled = in.Uvarint(), in.Uvarint(), in.Uvarint(), in.Uvarint()
-		if c.Origin == 0 { // never repeated, so the rest means nothing
+		if c.Origin == 0 { // not deduplicated, so the other fields are unused
 			c.Boot, c.Seq, c.Settled = 0, 0, 0
 		}
 	}
@@ -239,7 +236,7 @@ func (c *Command) readFields(in *wire.Reader, flags uint64) {
 	c.PrevEmpty, c.Absent = flags&flagPrevEmpty != 0, flags&flagAbsent != 0
 }
 
-// check returns what is wrong with a command that was read without trouble.
+// check validates the fields of a decoded command.
 func (c *Command) check(flags uint64) error {
 	switch {
 	case flags >= flagsEnd || c.Old && flags >= flagTime:

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // The databases of a store are numbered: Restore fills a new one beside the
@@ -92,23 +93,18 @@ func (s *Store) checkNew() error {
 
 // unused reports whether nothing was ever in a database.
 func (s *Store) unused(dir string) (bool, error) {
-	db, err := openDatabase(dir, &s.opt, true)
+	record, err := mvcc.PeekCheckpoint(dir, s.opt.dbOptions())
+	if errors.Is(err, io.EOF) {
+		return true, nil
+	}
 	if err != nil {
 		return false, err
 	}
-	record, err := db.readLedger()
-	db.retire(false)
-	if errors.Is(err, io.EOF) {
-		return true, db.err
-	}
-	if err = errors.Join(err, db.err); err != nil {
-		return false, err
-	}
-	l, err := decodeLedger(record)
+	c, err := decodeCheckpoint(record)
 	if err != nil {
 		return false, fmt.Errorf("store: %s: %w: %w", dir, err, ErrDamaged)
 	}
-	return l.head.raftIndex == 0 && l.head.seed == "", nil
+	return c.head.RaftIndex == 0 && c.head.seed == "", nil
 }
 
 func parseDatabaseName(name string) (seq uint64, ok bool) {
@@ -158,4 +154,9 @@ func writeCurrent(dir string, seq uint64) error {
 		return fmt.Errorf("store: %w", err)
 	}
 	return nil
+}
+
+// databaseDir returns where the database numbered seq is.
+func databaseDir(dir string, seq uint64) string {
+	return filepath.Join(dir, fmt.Sprintf("db-%d", seq))
 }

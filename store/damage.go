@@ -61,7 +61,7 @@ func (s *Store) failIfDamaged(err error) error {
 	if !errors.Is(err, ErrDamaged) && !errors.Is(err, wire.ErrMalformed) {
 		return err
 	}
-	if s.commit.fail(err) {
+	if s.engine.Fail(err) {
 		s.markCorrupt(err)
 	}
 	return err
@@ -105,7 +105,7 @@ func (s *Store) runMonitor() {
 	for s.pollDatabase() {
 		select {
 		case <-ticker.C:
-		case <-s.kv.failed():
+		case <-s.engine.DB().Guard.Failed():
 		case <-s.closing:
 			return
 		}
@@ -114,15 +114,15 @@ func (s *Store) runMonitor() {
 
 // pollDatabase runs the periodic checks of the database. If they fail, it stops the store.
 func (s *Store) pollDatabase() (ok bool) {
-	v, err := s.kv.latest()
+	v, err := s.currentView()
 	if err != nil {
 		return false // the store is closed
 	}
-	defer v.release()
-	err = v.db.guard.Poll()
+	defer v.Release()
+	err = v.DB().Guard.Poll()
 	if errors.Is(err, ErrDamaged) {
 		_ = s.failIfDamaged(err) // reported through Failed
-	} else if err != nil && s.commit.fail(err) {
+	} else if err != nil && s.engine.Fail(err) {
 		s.opt.Logger.Error().Err(err).Msg("the database has failed; the store takes no more changes")
 	}
 	return err == nil

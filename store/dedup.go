@@ -8,86 +8,81 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// dedup remembers which proposals were done, per proposing member, so that
-// one that was proposed twice is done once (Command.Origin). What was refused
-// is remembered as well: its client may have been told, and would find it done
-// later.
-//
-// A window belongs to one boot of the member. When an entry of a later boot
-// comes by, the log has decided that the member was restarted: nobody waits
-// for the proposals of the earlier boot any more, and the new window replaces
-// the old one. From then on whatever comes from an earlier boot is a
-// straggler: a copy that lay in the buffers of a leader that hung, of which
-// nobody can say any more whether another copy was done.
+// dedup holds one session per proposing member (Command.Origin), so that a proposal that is in the
+// log twice is applied once (Raft dissertation, section 6.3). Refusals are recorded too: the client
+// may have seen the refusal, so a second copy must not succeed.
 type dedup map[uint64]*session
 
+// session records the applied proposals of one boot of a member. The first command of a later boot
+// replaces the session. Commands of earlier boots are ignored from then on: no client waits for
+// them, and it is no longer known whether they are duplicates.
 type session struct {
 	boot    uint64
-	settled uint64            // highest Settled seen: nothing up to here is done any more
+	settled uint64            // highest Settled seen; proposals up to it are ignored
 	done    map[uint64]uint64 // Seq → index of the event, 0 if there was none
 }
 
-// find looks for the command among those that were done. A command numbered at
-// or below what its proposer has already called settled is a straggler, the
-// second copy of one whose fate is known: it counts as done, with index 0.
-func (r dedup) find(c *Command) (index uint64, done bool) {
-	w := r[c.Origin]
-	if w == nil || w.boot < c.Boot {
-		w = &session{boot: c.Boot, done: map[uint64]uint64{}}
-		r[c.Origin] = w
+// find advances the command's session, and reports whether the command must be skipped. index is
+// that of the original's first event. It is 0 if there was none, or if the command is settled or
+// from an earlier boot.
+func (d dedup) find(c *Command) (index uint64, done bool) {
+	s := d[c.Origin]
+	if s == nil || s.boot < c.Boot {
+		s = &session{boot: c.Boot, done: map[uint64]uint64{}}
+		d[c.Origin] = s
 	}
-	if c.Boot < w.boot || c.Seq <= w.settled {
+	if c.Boot < s.boot || c.Seq <= s.settled {
 		return 0, true
 	}
-	w.settle(c.Settled)
-	index, done = w.done[c.Seq]
+	s.settle(c.Settled)
+	index, done = s.done[c.Seq]
 	return index, done
 }
 
-// record notes that the command was done by the event with the given index, or
-// refused. find was called for it before.
-func (r dedup) record(c *Command, index uint64) { r[c.Origin].done[c.Seq] = index }
+// record stores the index of a command's first event, or 0. It must follow find.
+func (d dedup) record(c *Command, index uint64) { d[c.Origin].done[c.Seq] = index }
 
-func (w *session) settle(settled uint64) {
-	if settled <= w.settled {
+// settle forgets the proposals up to settled.
+func (s *session) settle(settled uint64) {
+	if settled <= s.settled {
 		return
 	}
-	if settled-w.settled > uint64(len(w.done)) {
-		maps.DeleteFunc(w.done, func(seq, _ uint64) bool { return seq <= settled })
+	if settled-s.settled > uint64(len(s.done)) {
+		maps.DeleteFunc(s.done, func(seq, _ uint64) bool { return seq <= settled })
 	} else {
-		for seq := w.settled + 1; seq <= settled; seq++ {
-			delete(w.done, seq)
+		for seq := s.settled + 1; seq <= settled; seq++ {
+			delete(s.done, seq)
 		}
 	}
-	w.settled = settled
+	s.settled = settled
 }
 
-func (r dedup) appendTo(b []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(r)))
-	for _, origin := range slices.Sorted(maps.Keys(r)) {
-		w := r[origin]
+func (d dedup) appendTo(b []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(d)))
+	for _, origin := range slices.Sorted(maps.Keys(d)) {
+		s := d[origin]
 		b = binary.AppendUvarint(b, origin)
-		b = binary.AppendUvarint(b, w.boot)
-		b = binary.AppendUvarint(b, w.settled)
-		b = binary.AppendUvarint(b, uint64(len(w.done)))
-		for _, seq := range slices.Sorted(maps.Keys(w.done)) {
+		b = binary.AppendUvarint(b, s.boot)
+		b = binary.AppendUvarint(b, s.settled)
+		b = binary.AppendUvarint(b, uint64(len(s.done)))
+		for _, seq := range slices.Sorted(maps.Keys(s.done)) {
 			b = binary.AppendUvarint(b, seq)
-			b = binary.AppendUvarint(b, w.done[seq])
+			b = binary.AppendUvarint(b, s.done[seq])
 		}
 	}
 	return b
 }
 
 func readDedup(in *wire.Reader) dedup {
-	r := dedup{}
+	d := dedup{}
 	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
 		origin := in.Uvarint()
-		w := &session{boot: in.Uvarint(), settled: in.Uvarint(), done: map[uint64]uint64{}}
+		s := &session{boot: in.Uvarint(), settled: in.Uvarint(), done: map[uint64]uint64{}}
 		for m := in.Uvarint(); m > 0 && in.Err() == nil; m-- {
 			seq := in.Uvarint()
-			w.done[seq] = in.Uvarint()
+			s.done[seq] = in.Uvarint()
 		}
-		r[origin] = w
+		d[origin] = s
 	}
-	return r
+	return d
 }

@@ -4,37 +4,38 @@ import (
 	"encoding/binary"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// digest folds everything Apply does into one number that is equal on all
-// replicas at equal log positions. It tells diverged replicas apart; it is no
-// defence against somebody who wants to deceive.
+// digest computes the running hash of all changes, which is equal on all replicas at equal log
+// positions. It detects divergence; it is not cryptographic.
 type digest struct {
 	hash    xxhash.Digest
 	scratch []byte
 }
 
-// version folds one version of one place into h.
-func (d *digest) version(h uint64, m *mutation) uint64 {
+// version folds one mutation into h.
+func (d *digest) version(h uint64, m *mvcc.Mutation) uint64 {
 	gone := uint64(0)
-	if m.gone {
+	if m.Tombstone {
 		gone = 1
 	}
 	b := d.begin(h)
-	b = binary.LittleEndian.AppendUint64(b, m.index<<1|gone)
-	b = binary.LittleEndian.AppendUint64(b, uint64(len(m.place)))
+	b = binary.LittleEndian.AppendUint64(b, m.Index<<1|gone)
+	b = binary.LittleEndian.AppendUint64(b, uint64(len(m.Key)))
 	d.scratch = b
 	_, _ = d.hash.Write(b)
-	_, _ = d.hash.WriteString(m.place)
-	_, _ = d.hash.WriteString(m.value)
+	_, _ = d.hash.WriteString(m.Key)
+	_, _ = d.hash.WriteString(m.Value)
 	return d.hash.Sum64()
 }
 
-// position folds where a command has left the group into its hash.
+// position folds the log position, the frontier and the clock into the head's hash.
 func (d *digest) position(h *head) uint64 {
 	b := d.begin(h.hash)
-	b = binary.LittleEndian.AppendUint64(b, h.raftIndex)
-	b = binary.LittleEndian.AppendUint64(b, h.frontier)
+	b = binary.LittleEndian.AppendUint64(b, h.RaftIndex)
+	b = binary.LittleEndian.AppendUint64(b, h.Frontier)
 	b = binary.LittleEndian.AppendUint64(b, uint64(h.clock))
 	d.scratch = b
 	_, _ = d.hash.Write(b)

@@ -49,8 +49,8 @@ var messages = map[Code]string{
 	CodeEventIndexCleared: "The event in requested index is outdated and cleared",
 }
 
-// Error is the answer to a client's mistake: data, not a failure of the
-// server. The same command gives the same Error on every replica.
+// Error is an error of the etcd v2 API. A refused command is a normal result, not a failure of the
+// store, and gives the same Error on every replica.
 type Error struct {
 	Code  Code
 	Cause string
@@ -70,6 +70,7 @@ func (e *Error) AtOp(i int) *Error {
 // Message returns the text etcd sends for the code, byte for byte.
 func (e *Error) Message() string { return messages[e.Code] }
 
+// Error returns the message and the cause.
 func (e *Error) Error() string {
 	if e.Cause == "" {
 		return e.Message()

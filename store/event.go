@@ -2,7 +2,7 @@ package store
 
 import "sync/atomic"
 
-// Action says what an event did; its String is the "action" of the wire format.
+// Action is the kind of an event.
 type Action uint8
 
 // The actions of etcd v2. ActionGet only appears in answers to reads.
@@ -28,6 +28,7 @@ var actionNames = [...]string{
 	ActionExpire:           "expire",
 }
 
+// String returns the "action" of the wire format.
 func (a Action) String() string { return actionNames[a] }
 
 // Removes reports whether the action takes its node out of the tree.
@@ -65,8 +66,8 @@ type Event struct {
 	encoded atomic.Pointer[[]byte]
 }
 
-// Removed reports whether the event took away the existing node at k by
-// removing a directory above it. Watchers of k are told of that (contract §2.2).
+// Removed reports whether a node existed at k and the event removed it together with an ancestor.
+// Watchers of k receive such an event (contract §2.2).
 func (e *Event) Removed(k Key) bool {
 	return e.removed != nil && k != e.Node.Key && e.Node.Key.Contains(k) && e.removed(k)
 }

@@ -2,29 +2,71 @@ package store
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// oldExpired is how many notes an old OpAdvance sees to at most. For what is due
-// beyond the limit the next ones do, in the same order.
+// Tick is the unit of the group clock. One OpAdvance moves the clock by at most a tick. Deadlines
+// are one tick later than requested, so that a key written just before the clock moves does not
+// expire early (design §5).
+const Tick = 250 * time.Millisecond
+
+// expiryValue is the value of every entry of the expiry queue. All information is in the key.
+const expiryValue = "\x01"
+
+// oldExpired replaces limits.expired for commands of the old format.
 const oldExpired = 4096
 
-// spread is how far apart the deadlines may be of keys that get the same TTL at
-// one reading of the group clock.
+// spread is the largest difference between the deadlines of keys that get the same TTL at the same
+// reading of the group clock.
 const spread = Tick * 3 / 5
 
-// deadlineOffset returns by how much the deadline of a command's key is later than the group
-// clock alone would have it. That clock moves in steps of some 100 ms, and clients are
-// shown when a key expires to the nanosecond, by the wall clock of the member that took
-// the command. Keys written between two steps are to expire in the order that is shown.
+// setTTL gives the record the TTL that the command asks for, or none.
+func (tx *txn) setTTL(r *record, c *Command) {
+	r.hasTTL, r.deadline, r.expiration = c.HasTTL, 0, 0
+	if !c.HasTTL {
+		return
+	}
+	r.deadline, r.expiration = deadline(tx.head.clock, c.TTL), c.Expiration
+	if !tx.old {
+		r.deadline += min(tx.head.deadlineOffset(c), math.MaxInt64-r.deadline)
+	}
+}
+
+// deadline returns the reading of the group clock at which a TTL of ttl seconds ends. It saturates
+// instead of overflowing.
+func deadline(clock, ttl int64) int64 {
+	d := min(ttl, MaxTTL)*int64(time.Second) + int64(Tick)
+	if clock > math.MaxInt64-d {
+		return math.MaxInt64
+	}
+	return clock + d
+}
+
+// secondsLeft returns the TTL that clients see: rounded up, never negative, and without the margins
+// that deadline and deadlineOffset add.
+func secondsLeft(deadline, clock int64) int64 {
+	left := max(deadline-int64(Tick+spread)-clock, 0)
+	seconds := left / int64(time.Second)
+	if left%int64(time.Second) > 0 {
+		seconds++
+	}
+	return seconds
+}
+
+// deadlineOffset returns the nanoseconds, from 0 to spread, to add to the deadline of a command's
+// key. The group clock moves in steps of about 100 ms, but clients see exact expiration times, from
+// the wall clock of the member that accepted the command. The offset makes keys that are written
+// between two steps expire in the order of those times.
 //
-// So the wall clock decides, but no more than this: it is compared with itself, by how far it
-// was ahead of the group clock before, and only as far as spread goes. If it has jumped, if it
-// is another member's and that is wrong, or if the group clock has stood still, there is a new beginning.
+// The offset is the growth of the wall clock's lead over the group clock, measured against
+// h.wallOffset. A value far out of range means that a wall clock has jumped or is wrong, or that
+// the group clock stood still. The measurement then restarts in the middle of the range.
 func (h *head) deadlineOffset(c *Command) int64 {
 	ahead := c.Expiration - c.TTL*int64(time.Second) - h.clock
 	offset := ahead - h.wallOffset
@@ -38,7 +80,7 @@ func (h *head) deadlineOffset(c *Command) int64 {
 	return offset
 }
 
-// dueNode is a node that is to expire.
+// dueNode is a node whose deadline has passed.
 type dueNode struct {
 	deadline int64
 	key      Key
@@ -46,73 +88,73 @@ type dueNode struct {
 	found    bool
 }
 
-// advance moves the group clock and lets expire what is due then (design §5). It
-// is void if the clock is not where the proposer saw it: another leader was faster.
+// advance moves the group clock and expires the nodes that are due (design §5). It does nothing if
+// the clock differs from the proposer's reading: another leader was faster. Nodes beyond the limit
+// are left for the next OpAdvance.
 func (tx *txn) advance(c *Command) []*Event {
 	h := &tx.head
 	if c.Clock != h.clock || c.Step <= 0 {
 		return nil
 	}
 	h.clock += min(c.Step, int64(Tick))
-	most := tx.store.opt.limits.expired
+	limit := tx.store.opt.limits.expired
 	if tx.old {
-		most = oldExpired
+		limit = oldExpired
 	}
-	notes := tx.dueBy(h.clock, most)
-	h.sweep = h.clock + 1
-	if len(notes) == most {
-		h.sweep = notes[len(notes)-1].deadline
+	due := tx.dueBy(h.clock, limit)
+	h.nextDue = h.clock + 1
+	if len(due) == limit {
+		h.nextDue = due[len(due)-1].deadline
 	}
-	return tx.expire(notes)
+	return tx.expire(due)
 }
 
-// expire removes the nodes in the order of the times that clients are shown, and then by path.
-// Old commands know the order of deadlines only, which the notes are in.
-func (tx *txn) expire(notes []dueNode) []*Event {
-	if len(notes) == 0 {
+// expire removes nodes in the order of the expiration times that clients see, then by path.
+// Commands of the old format keep the order of the queue.
+func (tx *txn) expire(due []dueNode) []*Event {
+	if len(due) == 0 {
 		return nil
 	}
-	for i := range notes {
-		notes[i].record, notes[i].found = tx.get(notes[i].key)
+	for i := range due {
+		due[i].record, due[i].found = tx.get(due[i].key)
 	}
 	if !tx.old {
-		slices.SortFunc(notes, func(a, b dueNode) int {
+		slices.SortFunc(due, func(a, b dueNode) int {
 			return cmp.Or(cmp.Compare(a.record.expiration, b.record.expiration), strings.Compare(a.key.path, b.key.path))
 		})
 	}
-	tx.deleted = make(map[string]struct{}, len(notes))
-	events := make([]*Event, 0, len(notes))
-	for i := range notes {
-		// A node may have gone with a directory above it a moment ago.
-		if n := &notes[i]; n.found && !tx.isDeleted(nodePlace(n.key), n.key) {
+	tx.deleted = make(map[string]struct{}, len(due))
+	events := make([]*Event, 0, len(due))
+	for i := range due {
+		// An ancestor may have expired earlier in this loop.
+		if n := &due[i]; n.found && !tx.isDeleted(mvcc.NodeKey(n.key.path), n.key) {
 			events = append(events, tx.remove(ActionExpire, n.key, n.record))
 		}
 	}
 	return events
 }
 
-// dueBy returns the first notes of the queue that are due at clock, at most so many. It begins
-// where the last sweep ended, not at the start of the queue, where nothing is
-// but what was removed.
-func (tx *txn) dueBy(clock int64, most int) []dueNode {
-	var notes []dueNode
-	err := tx.view.scan(queueStart(tx.head.sweep), queueStart(clock+1), tx.view.head.frontier,
-		func(place string, _ version) bool {
-			deadline, k, ok := parseQueueKey(place)
+// dueBy returns the first nodes of the expiry queue that are due at clock, at most limit. It starts
+// at head.nextDue, because the queue has only tombstones before that.
+func (tx *txn) dueBy(clock int64, limit int) []dueNode {
+	var due []dueNode
+	err := tx.view.scanVisible(mvcc.ExpiryKey(tx.head.nextDue, ""), mvcc.ExpiryKey(clock+1, ""), tx.view.head.Frontier,
+		func(key string, _ mvcc.Version) bool {
+			deadline, path, ok := mvcc.ParseExpiryKey(key)
 			if !ok {
 				tx.fail(wire.ErrMalformed)
 				return false
 			}
-			notes = append(notes, dueNode{deadline: deadline, key: k})
-			return len(notes) < most
+			due = append(due, dueNode{deadline: deadline, key: Key{path: path}})
+			return len(due) < limit
 		})
 	tx.fail(err)
-	return notes
+	return due
 }
 
-// Overdue reports whether more was due when the group clock was advanced than one
-// OpAdvance sees to. The next one should come soon.
+// Overdue reports whether the last OpAdvance reached its limit of expirations. The next one should
+// then be proposed soon.
 func (s *Store) Overdue() bool {
-	h := s.kv.current()
-	return h.timed > 0 && h.clock > 0 && h.sweep <= h.clock
+	h := s.engine.Head()
+	return h.withTTL > 0 && h.clock > 0 && h.nextDue <= h.clock
 }

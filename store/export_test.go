@@ -1,11 +1,6 @@
 package store
 
-import (
-	"errors"
-	"fmt"
-
-	"github.com/witan-kv/witan/store/internal/badgerguard"
-)
+import "errors"
 
 // Spread is how far apart the deadlines of keys may be that were written at one
 // reading of the group clock.
@@ -17,31 +12,12 @@ func (o *Options) SetLimits(removed, expired, swept int) { o.limits = limits{rem
 
 // Swept reports whether nothing is left of removed directories.
 func (s *Store) Swept() bool {
-	_, left := s.kv.current().removals.unswept()
+	_, left := s.engine.Head().removals.unswept()
 	return !left
 }
 
-// Tear does what a power cut does to a commit: of what is pending, entries that
-// keep says yes to are on the disk, and the ledger does not vouch for them. The
-// store is of no use afterwards but to be closed.
-func (s *Store) Tear(keep func() bool) error {
-	s.commit.committing.Lock()
-	defer s.commit.committing.Unlock()
-	s.applyMu.Lock()
-	g := s.kv.rotate()
-	s.applyMu.Unlock()
-	db := s.kv.db
-	batch := db.guard.NewWriter()
-	defer batch.Cancel()
-	err := db.entries(g, s.trimmable(), func(e badgerguard.Entry) error {
-		if !keep() {
-			return nil
-		}
-		return batch.Add(e)
-	})
-	s.commit.fail(errors.New("power cut"))
-	return errors.Join(err, batch.Flush())
-}
+// Tear simulates a power cut during a flush. Afterwards the store can only be closed.
+func (s *Store) Tear(keep func() bool) error { return s.engine.SimulatePowerCut(keep) }
 
 // SetFilterSize makes blocks of the history's filter from now on that many events long.
 func (s *Store) SetFilterSize(events int) {
@@ -65,16 +41,16 @@ func (s *Store) Get(k Key, recursive bool) (*Event, Position, *Error) {
 // GetAt is Get of the tree as it was right after the given index; an index above the
 // frontier is the frontier.
 func (s *Store) GetAt(k Key, recursive bool, index uint64) (*Event, *Error) {
-	v, err := s.kv.since(index)
+	v, err := s.viewFrom(index)
 	if err != nil {
 		return nil, s.unreadable(err)
 	}
-	at := min(index, v.head.frontier)
+	at := min(index, v.head.Frontier)
 	n, refused := s.find(&v, k, at)
 	if refused == nil && n.Dir {
 		refused = gather(n, newTree([]source{{s, v}}, k, recursive, at))
 	} else {
-		v.release()
+		v.Release()
 	}
 	if refused != nil {
 		return nil, refused
@@ -102,29 +78,10 @@ func (s *Store) Events(from, to uint64, max int) ([]*Event, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer v.release()
-	to = min(to, v.head.frontier)
+	defer v.Release()
+	to = min(to, v.head.Frontier)
 	if max <= 0 || from > to {
 		return nil, nil
 	}
 	return s.readEvents(&v, from, to, max)
-}
-
-// children calls each for the nodes in dir at index at, in order of their
-// names, until it returns false.
-func (v *view) children(dir Key, at uint64, each func(place string, k Key, r *record) bool) error {
-	prefix := childrenPrefix(dir)
-	var failed error
-	err := v.scanSince(prefix, after(prefix), at, v.head.removals.since(dir.path, at), func(place string, p version) bool {
-		r, err := decodeRecord(p.value, p.index)
-		if err != nil {
-			failed = fmt.Errorf("store: read node: %w", err)
-			return false
-		}
-		return each(place, dir.Child(place[len(prefix):]), &r)
-	})
-	if err == nil {
-		err = failed
-	}
-	return err
 }

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// eventRef is a record of the history: which node an event changed, and how. The
-// node and its predecessor are versions of the tree, kept anyway (design §6).
+// eventRef is the stored form of an event: which key changed, and how. The node and its predecessor
+// are not repeated, because they are kept as versions of the key (design §6).
 type eventRef struct {
 	action  Action
 	refresh bool
@@ -21,7 +22,7 @@ type eventRef struct {
 	user      string // Command.User
 }
 
-// The flags of an encoded trace. They are part of the layout of the database.
+// The flags of an encoded eventRef. They are part of the layout of the database.
 const (
 	refRefresh = 1 << iota
 	refContinues
@@ -30,44 +31,44 @@ const (
 	refFlagsEnd
 )
 
-func (t *eventRef) encode() string {
-	var room [usualPlace]byte
-	b := binary.AppendVarint(append(room[:0], byte(t.action), 0), t.clock)
-	if t.refresh {
+func (ref *eventRef) encode() string {
+	var buf [mvcc.ShortKeyBytes]byte
+	b := binary.AppendVarint(append(buf[:0], byte(ref.action), 0), ref.clock)
+	if ref.refresh {
 		b[1] |= refRefresh
 	}
-	if t.continues {
+	if ref.continues {
 		b[1] |= refContinues
 	}
-	if t.time != 0 {
+	if ref.time != 0 {
 		b[1] |= refTime
-		b = binary.AppendVarint(b, t.time)
+		b = binary.AppendVarint(b, ref.time)
 	}
-	if t.user != "" {
+	if ref.user != "" {
 		b[1] |= refUser
-		b = wire.AppendText(b, t.user)
+		b = wire.AppendText(b, ref.user)
 	}
-	return string(append(b, t.key.path...))
+	return string(append(b, ref.key.path...))
 }
 
 func decodeEventRef(s string) (eventRef, error) {
 	in := wire.NewReader(s)
 	action, flags := Action(in.Byte()), in.Byte()
-	t := eventRef{action: action, refresh: flags&refRefresh != 0, continues: flags&refContinues != 0, clock: in.Varint()}
+	ref := eventRef{action: action, refresh: flags&refRefresh != 0, continues: flags&refContinues != 0, clock: in.Varint()}
 	if flags&refTime != 0 {
-		t.time = in.Varint()
+		ref.time = in.Varint()
 	}
 	if flags&refUser != 0 {
-		t.user = in.Text()
+		ref.user = in.Text()
 	}
 	if flags >= refFlagsEnd {
 		in.Fail()
 	}
-	t.key.path = in.Rest()
-	if in.Err() != nil || t.action < ActionCreate || t.action > ActionExpire || t.key.IsRoot() || !wire.CanonicalPath(t.key.path) {
+	ref.key.path = in.Rest()
+	if in.Err() != nil || ref.action < ActionCreate || ref.action > ActionExpire || ref.key.IsRoot() || !wire.CanonicalPath(ref.key.path) {
 		return eventRef{}, fmt.Errorf("store: read history: %w", wire.ErrMalformed)
 	}
-	return t, nil
+	return ref, nil
 }
 
 // viewFromEvent returns a view that may read the events from the given index on.
@@ -76,127 +77,125 @@ func (s *Store) viewFromEvent(from uint64) (view, error) {
 	if low > 0 {
 		low-- // what was there before the first event
 	}
-	v, err := s.kv.since(low)
+	v, err := s.viewFrom(low)
 	if err != nil {
 		return view{}, s.historyError(err, from)
 	}
-	if from < v.head.begin() {
-		v.release()
-		return view{}, s.historyError(errGone, from)
+	if from < v.head.HistoryStart() {
+		v.Release()
+		return view{}, s.historyError(mvcc.ErrCompacted, from)
 	}
 	return v, nil
 }
 
 func (s *Store) historyError(err error, from uint64) error {
-	if !errors.Is(err, errGone) {
+	if !errors.Is(err, mvcc.ErrCompacted) {
 		return fmt.Errorf("store: read history: %w", err)
 	}
-	h := s.kv.current()
+	h := s.engine.Head()
 	return &Error{
 		Code:  CodeEventIndexCleared,
-		Cause: fmt.Sprintf("the requested history has been cleared [%d/%d]", h.begin(), from),
-		Index: h.frontier,
+		Cause: fmt.Sprintf("the requested history has been cleared [%d/%d]", h.HistoryStart(), from),
+		Index: h.Frontier,
 	}
 }
 
 // readEvents returns the events with indexes from…to, ascending, at most max of them.
 // They equal those that Apply returned, Removed included.
-func (s *Store) readEvents(v *view, from, to uint64, max int) ([]*Event, error) {
+func (s *Store) readEvents(v *view, from, to uint64, limit int) ([]*Event, error) {
 	var events []*Event
 	var failed error
-	err := v.history(from, to, func(index uint64, value string) bool {
-		var t eventRef
-		if t, failed = decodeEventRef(value); failed != nil {
+	err := v.History(from, to, func(index uint64, value string) bool {
+		var ref eventRef
+		if ref, failed = decodeEventRef(value); failed != nil {
 			return false
 		}
 		var e *Event
-		if e, failed = s.readEvent(v, index, &t); failed != nil {
+		if e, failed = s.readEvent(v, index, &ref); failed != nil {
 			return false
 		}
 		events = append(events, e)
-		return len(events) < max
+		return len(events) < limit
 	})
 	return events, s.failIfDamaged(errors.Join(err, failed))
 }
 
-// readEvent makes the event again that left the given trace.
-func (s *Store) readEvent(v *view, index uint64, t *eventRef) (*Event, error) {
-	old, existed, err := v.record(t.key, index-1)
+// readEvent reconstructs an event from its reference.
+func (s *Store) readEvent(v *view, index uint64, ref *eventRef) (*Event, error) {
+	old, existed, err := v.record(ref.key, index-1)
 	if err != nil {
 		return nil, err
 	}
-	e := &Event{Action: t.action, Index: index, Refresh: t.refresh}
+	e := &Event{Action: ref.action, Index: index, Refresh: ref.refresh}
 	if existed {
-		e.Prev = old.node(t.key, t.clock)
+		e.Prev = old.node(ref.key, ref.clock)
 	}
-	if t.action.Removes() {
-		e.Node = removedNode(t.key, &old, index)
+	if ref.action.Removes() {
+		e.Node = removedNode(ref.key, &old, index)
 		if old.dir {
 			e.removed = s.removedAt(index)
 		}
 		return e, nil
 	}
-	now, _, err := v.record(t.key, index)
+	now, _, err := v.record(ref.key, index)
 	if err != nil {
 		return nil, err
 	}
-	e.Node = now.node(t.key, t.clock)
+	e.Node = now.node(ref.key, ref.clock)
 	e.Node.ModifiedIndex = index
 	return e, nil
 }
 
-// removedNode returns the node of an event that took r away.
+// removedNode returns Event.Node for the removal of r.
 func removedNode(k Key, r *record, index uint64) *Node {
 	return &Node{Key: k, Dir: r.dir, CreatedIndex: r.created, ModifiedIndex: index}
 }
 
-// removedAt returns what Event.Removed asks for an event read from the
-// history: a look at the tree as it was before. When that is no longer kept
-// the answer is yes, because a watcher that is told of a removal too many
-// looks again, and one that is told too few waits for ever.
+// removedAt returns an Event.removed that looks the key up in the tree before index. If that tree
+// is no longer kept, it returns true: after a needless event a watcher only reads again, but after
+// a missed event it waits for ever.
 func (s *Store) removedAt(index uint64) func(Key) bool {
 	return func(k Key) bool {
-		v, err := s.kv.since(index - 1)
+		v, err := s.viewFrom(index - 1)
 		if err != nil {
 			return true
 		}
-		defer v.release()
+		defer v.Release()
 		_, found, err := v.record(k, index-1)
 		return found || err != nil
 	}
 }
 
-// trimHistory lets the oldest events go until h holds no more than are to be
-// kept. staged is what is not published yet. The caller holds applyMu; the
-// committer deletes the records later.
-func (s *Store) trimHistory(v *view, h *head, staged []mutation) error {
-	for h.count > s.opt.History {
+// trimHistory advances h.Oldest until at most Options.History events remain. staged holds the
+// unpublished mutations. The caller holds applyMu. A later flush deletes the events from disk.
+func (s *Store) trimHistory(v *view, h *head, staged []mvcc.Mutation) error {
+	for h.Events > s.opt.History {
 		next, err := s.nextEvent(v, h, staged)
 		if err != nil {
 			return err
 		}
-		h.oldest, h.dropped = next, true
-		h.count--
+		h.Oldest, h.Truncated = next, true
+		h.Events--
 	}
-	h.removals = h.removals.needed(historyBase(h))
+	h.removals = h.removals.needed(h.Base())
 	return nil
 }
 
 // upcomingEvents is how many indexes nextEvent looks up at once.
 const upcomingEvents = 1024
 
-// nextEvent returns the index of the event after the oldest one; there is one.
-// When the indexes have no holes, as with one group, it is known without looking.
-func (s *Store) nextEvent(v *view, h *head, staged []mutation) (uint64, error) {
+// nextEvent returns the index of the second oldest event, which must exist. If the indexes have no
+// gaps, as with one group, it needs no read.
+func (s *Store) nextEvent(v *view, h *head, staged []mvcc.Mutation) (uint64, error) {
 	stride := uint64(s.opt.Groups)
-	if h.newest-h.oldest == uint64(h.count-1)*stride {
-		return h.oldest + stride, nil
+	if h.Newest-h.Oldest == uint64(h.Events-1)*stride {
+		return h.Oldest + stride, nil
 	}
-	for len(s.upcoming) > 0 && s.upcoming[0] <= h.oldest {
+	for len(s.upcoming) > 0 && s.upcoming[0] <= h.Oldest {
 		s.upcoming = s.upcoming[1:]
 	}
 	if len(s.upcoming) == 0 {
-		if err := s.lookUpEvents(v, h.oldest+1); err != nil {
+		if err := s.lookUpEvents(v, h.Oldest+1); err != nil {
 			return 0, err
 		}
 	}
@@ -204,18 +203,34 @@ func (s *Store) nextEvent(v *view, h *head, staged []mutation) (uint64, error) {
 		return s.upcoming[0], nil
 	}
 	for _, m := range staged {
-		if index, ok := historyIndex(m.place); ok && index > h.oldest {
+		if index, ok := mvcc.ParseHistoryKey(m.Key); ok && index > h.Oldest {
 			return index, nil
 		}
 	}
-	return 0, fmt.Errorf("store: no event after %d: %w", h.oldest, wire.ErrMalformed)
+	return 0, fmt.Errorf("store: no event after %d: %w", h.Oldest, wire.ErrMalformed)
 }
 
 // lookUpEvents reads the indexes of the next published events into s.upcoming.
 func (s *Store) lookUpEvents(v *view, from uint64) error {
 	s.upcoming = s.upcoming[:0]
-	return v.history(from, v.head.frontier, func(index uint64, _ string) bool {
+	return v.History(from, v.head.Frontier, func(index uint64, _ string) bool {
 		s.upcoming = append(s.upcoming, index)
 		return len(s.upcoming) < upcomingEvents
 	})
+}
+
+// shrinkHistory trims the history of a database that was written with a larger Options.History. No
+// command may be applied concurrently.
+func (s *Store) shrinkHistory() error {
+	v, err := s.currentView()
+	if err != nil {
+		return err
+	}
+	defer v.Release()
+	h := v.head
+	if err := s.trimHistory(&v, &h, nil); err != nil {
+		return err
+	}
+	s.engine.SetHead(h)
+	return nil
 }

@@ -2,26 +2,27 @@ package store
 
 import (
 	"hash/maphash"
+	"math"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// historyFilter knows which parts of the history cannot concern a watcher, so
-// that one who looks back for a quiet key does not read what happened to others.
-// The first look back over a part reads it and notes whom it concerns; later ones go by that.
+// historyFilter lets a scan of the history skip blocks of events that cannot match its scope, so
+// that a watcher of a quiet key does not read the events of other keys. The first scan of a block
+// records fingerprints (32-bit hashes) of its keys, and later scans consult them.
 //
-// It is kept in memory only, some 6 bytes for an event of the history that
-// somebody has looked back over. A restart costs reading the keys in the history
-// once more, which is done when it is first needed.
+// The filter is built on demand and is kept only in memory, about 6 bytes per scanned event.
 type historyFilter struct {
-	slots chan struct{} // holds one for each look back at work
-	seed  maphash.Seed  // clients must not be able to make marks collide
-	size  int           // events of a block
+	slots chan struct{} // semaphore that limits concurrent scans
+	seed  maphash.Seed  // random, so that clients cannot make fingerprints collide
+	size  int           // events per block
 
 	mu     sync.Mutex
-	dir    string   // of the database that the blocks are of
+	dir    string   // directory of the database that the blocks describe
 	blocks []*block // ascending and disjoint
 }
 
@@ -33,26 +34,29 @@ func newHistoryFilter() *historyFilter {
 	}
 }
 
-// block tells who may be concerned by the events with indexes in [from, to].
+// block summarizes the events with indexes in [from, to] in sorted lists of fingerprints.
 type block struct {
 	from, to uint64
-	keys     []uint32 // marks of the keys that changed, ascending
-	dirs     []uint32 // marks of the directories whose recursive watchers saw it
-	removed  []uint32 // marks of the keys that were removed
-	matchAll bool     // nothing is known
+	keys     []uint32 // keys that changed
+	dirs     []uint32 // directories whose recursive watchers see one of the changes
+	removed  []uint32 // keys that were removed
+	matchAll bool     // the lists are incomplete, so the block cannot be skipped
 }
 
-// maxFilterDepth is the depth of keys from which on an event is taken to concern
-// anybody: the marks of a key cost memory for each of its components.
+// maxFilterDepth is the depth above which a key makes its block match every scope, because each
+// component of a key costs a fingerprint.
 const maxFilterDepth = 256
 
-// find returns the block that index is in or, if there is none, the gap it is
-// in: what follows the block before, up to the block after or the highest number.
-func (f *historyFilter) find(db *database, index uint64) (b *block, gap span) {
+// indexRange is the range [from, to].
+type indexRange struct{ from, to uint64 }
+
+// find returns the block that contains index or, if there is none, the gap between blocks that
+// contains it.
+func (f *historyFilter) find(db *mvcc.DB, index uint64) (b *block, gap indexRange) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	gap.to = 1<<64 - 1
-	if f.dir != db.dir {
+	gap.to = math.MaxUint64
+	if f.dir != db.Guard.Dir() {
 		return nil, gap
 	}
 	i := f.searchLocked(index)
@@ -79,13 +83,13 @@ func (f *historyFilter) searchLocked(index uint64) int {
 	return i
 }
 
-// insert adds b unless somebody was faster, and drops what lies before the
-// history, which begins at the given index.
-func (f *historyFilter) insert(db *database, b *block, begin uint64) {
+// insert adds b unless a concurrent scan has added an overlapping block. It drops the blocks before
+// begin, the start of the history.
+func (f *historyFilter) insert(db *mvcc.DB, b *block, begin uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.dir != db.dir { // each Restore makes another one
-		f.dir, f.blocks = db.dir, nil
+	if f.dir != db.Guard.Dir() { // Restore has replaced the database
+		f.dir, f.blocks = db.Guard.Dir(), nil
 	}
 	i := f.searchLocked(b.from)
 	if i < len(f.blocks) && f.blocks[i].from <= b.to {
@@ -95,37 +99,37 @@ func (f *historyFilter) insert(db *database, b *block, begin uint64) {
 	f.blocks = slices.Delete(f.blocks, 0, f.searchLocked(begin))
 }
 
-// add marks whom an event concerns. See Scope.concern, which decides.
-func (b *block) add(seed maphash.Seed, t *eventRef) {
-	if t.refresh || b.matchAll {
+// add records the fingerprints of an event. It must agree with Scope.relevance.
+func (b *block) add(seed maphash.Seed, ref *eventRef) {
+	if ref.refresh || b.matchAll {
 		return
 	}
-	if strings.Count(t.key.path, "/") > maxFilterDepth {
+	if strings.Count(ref.key.path, "/") > maxFilterDepth {
 		b.matchAll = true
 		return
 	}
-	hidden := strings.LastIndex(t.key.path, "/_") // not seen from there, and above
-	key := fingerprintPath(seed, t.key, func(dir int, m uint32) {
+	hidden := strings.LastIndex(ref.key.path, "/_") // directories up to this length do not see the key
+	key := fingerprintPath(seed, ref.key, func(dir int, m uint32) {
 		if dir > hidden {
 			b.dirs = append(b.dirs, m)
 		}
 	})
 	b.keys = append(b.keys, key)
-	if t.action.Removes() {
+	if ref.action.Removes() {
 		b.removed = append(b.removed, key)
 	}
 }
 
-// finish makes the block ready for concerns.
+// finish sorts and compacts the lists for mayMatch.
 func (b *block) finish() {
-	for _, marks := range []*[]uint32{&b.keys, &b.dirs, &b.removed} {
-		slices.Sort(*marks)
-		*marks = slices.Clone(slices.Compact(*marks))
+	for _, prints := range []*[]uint32{&b.keys, &b.dirs, &b.removed} {
+		slices.Sort(*prints)
+		*prints = slices.Clone(slices.Compact(*prints))
 	}
 }
 
-// fingerprintPath calls each for the directories above k, the root first, with the
-// lengths of their paths, and returns the mark of k. Its cost grows with the length of k only.
+// fingerprintPath returns the fingerprint of k. It calls each with the path length and the
+// fingerprint of every ancestor, the root first. Its cost is linear in the length of k.
 func fingerprintPath(seed maphash.Seed, k Key, each func(dir int, m uint32)) uint32 {
 	var h maphash.Hash
 	h.SetSeed(seed)
@@ -141,25 +145,25 @@ func fingerprintPath(seed maphash.Seed, k Key, each func(dir int, m uint32)) uin
 	return uint32(h.Sum64())
 }
 
-// scopePrints are the marks that concern a scope.
+// scopePrints holds the fingerprints of a scope.
 type scopePrints struct {
 	recursive bool
 	key       uint32
-	above     []uint32 // the directories above the key, but for the root
+	above     []uint32 // the ancestors of the key, except the root
 }
 
 func (f *historyFilter) fingerprints(s Scope) scopePrints {
 	m := scopePrints{recursive: s.Recursive}
-	m.key = fingerprintPath(f.seed, s.Key, func(dir int, mark uint32) {
+	m.key = fingerprintPath(f.seed, s.Key, func(dir int, fp uint32) {
 		if dir > 0 {
-			m.above = append(m.above, mark)
+			m.above = append(m.above, fp)
 		}
 	})
 	return m
 }
 
-// mayMatch reports whether an event of the block may concern who watches the
-// scope. It is wrong in no more than one of some million cases, and only by a yes.
+// mayMatch reports whether the scope may include an event of the block. It has no false negatives.
+// Colliding fingerprints cause one false positive in some million calls.
 func (b *block) mayMatch(m *scopePrints) bool {
 	if b.matchAll || has(b.keys, m.key) || m.recursive && has(b.dirs, m.key) {
 		return true
@@ -167,7 +171,7 @@ func (b *block) mayMatch(m *scopePrints) bool {
 	return len(b.removed) > 0 && slices.ContainsFunc(m.above, func(dir uint32) bool { return has(b.removed, dir) })
 }
 
-func has(marks []uint32, m uint32) bool {
-	_, found := slices.BinarySearch(marks, m)
+func has(prints []uint32, m uint32) bool {
+	_, found := slices.BinarySearch(prints, m)
 	return found
 }

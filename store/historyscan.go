@@ -2,47 +2,44 @@ package store
 
 import "errors"
 
-// HistoryQuery asks for events of the past.
+// HistoryQuery selects events of the history.
 type HistoryQuery struct {
-	From, To uint64 // their indexes
+	From, To uint64 // range of indexes, inclusive
 	Scope    Scope
 
-	// At most so many events are returned. Only a single one may hold more
-	// than so many bytes of keys and values.
+	// Events and Bytes limit the number of events, and the size of their keys and values. The first
+	// event is returned even if it exceeds Bytes.
 	Events, Bytes int
 }
 
-// ReadHistory returns events that the query's scope includes, ascending, and the
-// index to go on from: there are no others before it. That may be before To
-// without any event, so that no call takes long. Events equal those that Apply
-// returned. Indexes that have not happened yet are not waited for.
+// ReadHistory returns the events that match q, ascending, and the index at which to continue. The
+// work of a call is bounded, so it may stop before q.To even without an event. The events equal
+// those that Apply returned. It does not wait for future indexes.
 //
-// Of many calls at once a few are served at a time, in turn, so that those who
-// look back leave room for those who write.
+// Only a few calls run at a time, to leave processors for writes.
 //
-// The error is a *Error with code 401 if From is below the oldest event that
-// is kept while something was dropped, also when no events are asked for;
-// anything else says that the history cannot be read.
+// The error is an *Error with code 401 if q.From is before the start of the history, even if
+// q.Events is 0. Any other error means that the history cannot be read.
 func (s *Store) ReadHistory(q HistoryQuery) (events []*Event, next uint64, err error) {
 	v, err := s.viewFromEvent(q.From)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer v.release()
+	defer v.Release()
 	if q.Events <= 0 {
 		return nil, q.From, nil
 	}
 	s.filter.slots <- struct{}{}
 	defer func() { <-s.filter.slots }()
-	l := s.newHistoryScan(&v, q)
-	err = l.run()
-	return l.events, l.next, s.failIfDamaged(err)
+	sc := s.newHistoryScan(&v, q)
+	err = sc.run()
+	return sc.events, sc.next, s.failIfDamaged(err)
 }
 
-// maxScannedRefs is about how many records of the history one call looks at.
+// maxScannedRefs is the approximate number of event references that one run examines.
 const maxScannedRefs = 4096
 
-// historyScan is one call of ReadHistory.
+// historyScan searches a range of the history for the events of one scope.
 type historyScan struct {
 	store    *Store
 	view     *view
@@ -52,18 +49,18 @@ type historyScan struct {
 	next     uint64
 	events   []*Event
 	bytes    int
-	scanned  int // looked at so far
+	scanned  int // event references examined in this run
 
-	// onMatch, if set, gets the events that are wanted; none is read or collected then.
+	// onMatch, if set, receives the matching references, and no events are read or collected.
 	onMatch func(match)
 }
 
 func (s *Store) newHistoryScan(v *view, q HistoryQuery) *historyScan {
-	q.To = min(q.To, v.head.frontier)
+	q.To = min(q.To, v.head.Frontier)
 	return &historyScan{store: s, view: v, query: q, next: q.From, prints: s.filter.fingerprints(q.Scope)}
 }
 
-// presence is whether there is a node, as far as it is known.
+// presence records whether a node exists.
 type presence uint8
 
 const (
@@ -72,137 +69,137 @@ const (
 	absent
 )
 
-func (l *historyScan) run() error {
-	for l.next <= l.query.To && !l.full() && l.scanned < maxScannedRefs {
-		b, err := l.block()
+func (sc *historyScan) run() error {
+	for sc.next <= sc.query.To && !sc.full() && sc.scanned < maxScannedRefs {
+		b, err := sc.block()
 		if err != nil {
 			return err
 		}
-		if l.query.Scope.Hidden || b.mayMatch(&l.prints) { // hidden nodes leave no marks on directories
-			if err := l.read(min(b.to, l.query.To)); err != nil {
+		if sc.query.Scope.Hidden || b.mayMatch(&sc.prints) { // block.dirs omits hidden nodes
+			if err := sc.read(min(b.to, sc.query.To)); err != nil {
 				return err
 			}
 			continue
 		}
-		l.next = b.to + 1
-		l.presence = unknown
+		sc.next = b.to + 1
+		sc.presence = unknown
 	}
-	l.next = min(l.next, max(l.query.From, l.query.To+1))
+	sc.next = min(sc.next, max(sc.query.From, sc.query.To+1))
 	return nil
 }
 
-func (l *historyScan) full() bool {
-	return len(l.events) >= l.query.Events || len(l.events) > 0 && l.bytes >= l.query.Bytes
+func (sc *historyScan) full() bool {
+	return len(sc.events) >= sc.query.Events || len(sc.events) > 0 && sc.bytes >= sc.query.Bytes
 }
 
-// block returns the block that next is in. The newest events are in none until
-// there are enough of them.
-func (l *historyScan) block() (*block, error) {
-	f, frontier := l.store.filter, l.view.head.frontier
-	b, gap := f.find(l.view.db, l.next)
+// block returns the filter block that contains the next index, and builds it if needed. While the
+// newest events are too few for a block, they get a temporary one that matches everything.
+func (sc *historyScan) block() (*block, error) {
+	f, frontier := sc.store.filter, sc.view.head.Frontier
+	b, gap := f.find(sc.view.DB(), sc.next)
 	if b != nil {
 		return b, nil
 	}
-	// Whoever looks back begins elsewhere; blocks do not.
-	width := uint64(f.size * l.store.opt.Groups)
-	b = &block{from: max(gap.from, l.next-l.next%width), to: min(gap.to, frontier)}
+	// Align blocks, so that scans from different indexes can share them.
+	width := uint64(f.size * sc.store.opt.Groups)
+	b = &block{from: max(gap.from, sc.next-sc.next%width), to: min(gap.to, frontier)}
 	if b.to == frontier && frontier-b.from < width-1 {
 		b.matchAll = true
 		return b, nil
 	}
 	n := 0
 	var failed error
-	err := l.view.history(b.from, b.to, func(index uint64, value string) bool {
-		var t eventRef
-		if t, failed = decodeEventRef(value); failed != nil {
+	err := sc.view.History(b.from, b.to, func(index uint64, value string) bool {
+		var ref eventRef
+		if ref, failed = decodeEventRef(value); failed != nil {
 			return false
 		}
-		b.add(f.seed, &t)
+		b.add(f.seed, &ref)
 		if n++; n == f.size {
 			b.to = index
 		}
 		return n < f.size
 	})
-	l.scanned += n
+	sc.scanned += n
 	if err = errors.Join(err, failed); err != nil {
 		return nil, err
 	}
 	b.finish()
 	if n == f.size || b.to == gap.to {
-		f.insert(l.view.db, b, l.view.head.begin())
+		f.insert(sc.view.DB(), b, sc.view.head.HistoryStart())
 	}
 	return b, nil
 }
 
-// read looks at the events up to the given one, until there are enough.
-func (l *historyScan) read(to uint64) error {
+// read visits the events up to index to, or until the result is full.
+func (sc *historyScan) read(to uint64) error {
 	var failed error
 	stopped := false
-	err := l.view.history(l.next, to, func(index uint64, value string) bool {
-		l.scanned++
-		l.next = index + 1
+	err := sc.view.History(sc.next, to, func(index uint64, value string) bool {
+		sc.scanned++
+		sc.next = index + 1
 		var fits bool
-		if fits, failed = l.visit(index, value); !fits {
-			l.next = index
+		if fits, failed = sc.visit(index, value); !fits {
+			sc.next = index
 		}
-		stopped = failed != nil || !fits || l.full()
+		stopped = failed != nil || !fits || sc.full()
 		return !stopped
 	})
 	if !stopped {
-		l.next = to + 1
+		sc.next = to + 1
 	}
 	return errors.Join(err, failed)
 }
 
-// visit takes the event with the given index if it is wanted. Nothing of the
-// tree is read for others. It reports false if there is no room for the event.
-func (l *historyScan) visit(index uint64, value string) (fits bool, err error) {
-	t, err := decodeEventRef(value)
+// visit adds an event to the result if it matches; only then are its nodes read. It returns false
+// if the event does not fit.
+func (sc *historyScan) visit(index uint64, value string) (fits bool, err error) {
+	ref, err := decodeEventRef(value)
 	if err != nil {
 		return false, err
 	}
-	if wanted, err := l.wants(&t, index); err != nil || !wanted {
+	if wanted, err := sc.wants(&ref, index); err != nil || !wanted {
 		return true, err
 	}
-	if l.onMatch != nil {
-		l.onMatch(match{index, t})
+	if sc.onMatch != nil {
+		sc.onMatch(match{index, ref})
 		return true, nil
 	}
-	e, err := l.store.readEvent(l.view, index, &t)
+	e, err := sc.store.readEvent(sc.view, index, &ref)
 	if err != nil {
 		return false, err
 	}
-	if l.bytes += e.size(); len(l.events) > 0 && l.bytes > l.query.Bytes {
+	if sc.bytes += e.size(); len(sc.events) > 0 && sc.bytes > sc.query.Bytes {
 		return false, nil
 	}
-	l.events = append(l.events, e)
+	sc.events = append(sc.events, e)
 	return true, nil
 }
 
-// wants reports whether the scope includes the event. The tree is asked only when a
-// directory above its key was removed, and not again before something can have
-// been made there.
-func (l *historyScan) wants(t *eventRef, index uint64) (bool, error) {
-	scope := l.query.Scope
-	c := scope.relevance(t.key, t.action, t.refresh)
+// wants reports whether the scope includes the event. For the removal of an ancestor that depends
+// on whether the scope's key existed. The scan tracks this from the events it passes, and reads the
+// tree only if it does not know.
+func (sc *historyScan) wants(ref *eventRef, index uint64) (bool, error) {
+	scope := sc.query.Scope
+	c := scope.relevance(ref.key, ref.action, ref.refresh)
 	if c != relevantIfExisted {
-		if t.key == scope.Key && t.action.Removes() {
-			l.presence = absent
-		} else if scope.Key.Contains(t.key) {
-			l.presence = present
+		if ref.key == scope.Key && ref.action.Removes() {
+			sc.presence = absent
+		} else if scope.Key.Contains(ref.key) {
+			sc.presence = present
 		}
 		return c == relevant, nil
 	}
-	if l.presence == unknown {
-		_, found, err := l.view.record(scope.Key, index-1)
+	if sc.presence == unknown {
+		_, found, err := sc.view.record(scope.Key, index-1)
 		if err != nil {
 			return false, err
 		}
 		if found {
-			l.presence = present
+			sc.presence = present
 		}
 	}
-	was := l.presence
-	l.presence = absent
+	was := sc.presence
+	sc.presence = absent
 	return was == present, nil
 }

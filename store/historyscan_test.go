@@ -55,7 +55,7 @@ func lookBackOver(s *Store, scope Scope, last uint64) (found, traces int, err er
 	if err != nil {
 		return 0, 0, err
 	}
-	defer v.release()
+	defer v.Release()
 	for q := (HistoryQuery{To: last, Scope: scope, Events: 10, Bytes: 1 << 20}); q.From <= last; {
 		l := s.newHistoryScan(&v, q)
 		if err := l.run(); err != nil {

@@ -5,24 +5,23 @@ import (
 	"path"
 	"strings"
 
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Limits of a key. Badger's own limit is 65,000 bytes; half of that leaves room
-// for our prefixes and is far more than any client writes. A new key may need as
-// many directories as it has parts, each of which is stored under its whole path,
-// so that the work grows with the square of the depth: hence a limit of its own.
+// Limits of a key. Badger allows 65,000 bytes, and half of that leaves room for prefixes. The depth
+// has its own limit because each ancestor is stored under its whole path: the work for a new key
+// grows with the square of its depth.
 const (
 	MaxKeyBytes = wire.MaxPathBytes // 32,768
 	MaxDepth    = 128
 )
 
-// Key names a node of the tree: an absolute, slash-separated path without
-// empty, "." or ".." components. The zero Key is the root.
+// Key names a node of the tree: an absolute, slash-separated path without empty, "." or ".."
+// components. The zero Key is the root.
 //
-// Only ParseKey, Parent and Child make keys, so whoever holds one (routing,
-// authorisation, the tree itself) knows it is canonical, and two spellings of
-// one path can never be taken for two nodes.
+// Other packages get keys only from ParseKey, Parent and Child. So a Key is always canonical, and
+// routing and authorisation cannot mistake two spellings of a path for two nodes.
 type Key struct {
 	path string // "" for the root, otherwise "/a/b"
 }
@@ -70,8 +69,7 @@ func (k Key) String() string {
 // IsRoot reports whether k is the root of the tree.
 func (k Key) IsRoot() bool { return k.path == "" }
 
-// Check returns the answer to whoever asks for a key that no node may have, or
-// nil. Reads are refused what writes are refused.
+// Check returns an error if k is too long or too deep. The limits apply to reads and writes.
 func (k Key) Check() *Error {
 	if e := k.checkLength(); e != nil {
 		return e
@@ -99,20 +97,19 @@ func (k Key) Parent() Key {
 	return Key{path: k.path[:i]}
 }
 
-// nearest finds the lowest ancestor of k that exists, the root if no other does,
-// and returns it with the node on the way to k that is the first to be missing.
-// k is not the root and not there.
+// nearest returns the deepest existing ancestor of k, and its missing child on the path to k. k
+// must not exist.
 //
-// Every node that exists has a complete ancestry of directories. So after the
-// parent, which is there most of the time, half of what is left of the path is
-// decided by each look: the work is not the square of the length of a key.
+// It tries the parent first, which usually exists. Then it does a binary search over the path,
+// which is valid because all ancestors of an existing node exist. Walking upwards would be
+// quadratic in the length of the key.
 func (k Key) nearest(exists func(Key) bool) (ancestor, missing Key) {
 	if parent := k.Parent(); parent.IsRoot() || exists(parent) {
 		return parent, k
 	}
 	missing = k.Parent()
 	for {
-		// What exists ends at ancestor or between it and missing.
+		// Invariant: ancestor exists and missing does not.
 		between := missing.path[len(ancestor.path)+1:]
 		slash := strings.LastIndexByte(between[:(len(between)+1)/2], '/')
 		if slash < 0 {
@@ -162,3 +159,9 @@ func (k Key) Contains(other Key) bool {
 // Hidden reports whether the last component starts with an underscore:
 // listings and recursive watches from above leave such nodes out (contract §1.7).
 func (k Key) Hidden() bool { return strings.HasPrefix(k.Name(), "_") }
+
+// parseNodeKey returns the Key that is stored under a database key, if it is well-formed.
+func parseNodeKey(key string) (Key, bool) {
+	path, ok := mvcc.ParseNodeKey(key)
+	return Key{path: path}, ok && wire.CanonicalPath(path)
+}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 func TestParseKey(t *testing.T) {
@@ -112,4 +114,18 @@ func TestNearest(t *testing.T) {
 			t.Fatalf("%d looks for %d parts", looks, len(names))
 		}
 	})
+}
+
+func TestCanonicalPath(t *testing.T) {
+	for path, want := range map[string]bool{
+		"": true, "/a": true, "/a/b": true, "/...": true, "/a b/ü": true,
+		"a": false, "/": false, "/a/": false, "//a": false, "/a//b": false, "/.": false, "/a/..": false,
+	} {
+		if wire.CanonicalPath(path) != want {
+			t.Errorf("canonical(%q) = %v", path, !want)
+		}
+		if want != (path == "" || ParseKey(path).path == path) {
+			t.Errorf("ParseKey thinks otherwise of %q", path)
+		}
+	}
 }

@@ -4,41 +4,41 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 const (
-	// treePage is about how much of a directory is in memory while a tree is read.
+	// treePage is the approximate number of bytes of one directory that a Tree buffers.
 	treePage = 64 << 10
 
-	// treePages is how many pages of directories below one another are kept.
-	// Beyond that they are dropped and read again.
+	// treePages is the number of pages kept for nested directories. Further pages are dropped on
+	// the way down, and read again later.
 	treePages = 4
 
-	// maxScannedBytes ends a page that holds little of what was looked at: large
-	// values or hidden nodes.
+	// maxScannedBytes ends a page early if most of the scanned data is not buffered, as with large
+	// values and hidden nodes.
 	maxScannedBytes = 1 << 20
 
-	// childOverhead is what a child takes in a page beside its texts.
+	// childOverhead is the size of a buffered child beside its key and value.
 	childOverhead = 64
 )
 
-// Tree is what a listing shows of a directory: its children and, if it is
-// recursive, all below them; hidden ones are left out. It is read node by node, as
-// it was at one index, whatever is written meanwhile, and is never in memory as a
-// whole. It is used by one goroutine.
+// Tree is a cursor over the listing of a directory: its children or all its descendants, by default
+// without hidden nodes. It reads page by page at one index, and is not affected by concurrent
+// writes. It is not safe for concurrent use.
 //
-// Until it is closed the versions it reads stay on the disk and its stores
-// cannot be closed. No iterator of a database waits for its reader.
+// An open Tree keeps its versions on disk and blocks Store.Close. It holds no Badger iterator
+// between calls, so a slow reader costs little memory.
 type Tree struct {
 	recursive bool
 	selection Selection
 	work      int
 	at        uint64
 	sources   []source
-	page      int     // treePage, but in tests
+	page      int     // treePage, except in tests
 	open      []level // the directories that are being read, the innermost last
-	held      int     // bytes of what their pages still have
+	held      int     // bytes buffered in their pages
 	entry     Entry   // the last one returned
 	from      *source // where it was read
 }
@@ -48,8 +48,8 @@ type Entry struct {
 	Node  Node // without Nodes
 	Level int  // 1 for a child of the directory that is listed
 
-	// Large is the length of a value that is longer than a page and therefore left out
-	// of Node, so that a slow reader does not hold it, else 0. Tree.Value reads it.
+	// Large is the length of a value that is longer than a page, and otherwise 0. Such a value is
+	// omitted from Node, so that a slow reader does not hold it. Tree.Value reads it.
 	Large int
 
 	// Skipped marks an entry that is no node of the listing. It only says that
@@ -57,64 +57,63 @@ type Entry struct {
 	Skipped bool
 }
 
-// source is what one store has of a tree.
+// source is one of the stores that a Tree reads.
 type source struct {
 	store *Store
 	view  view
 }
 
-// level is a directory that is being read. Only the root may have a row in more
-// than one store.
+// level is a directory that is being read. Only the root can have more than one cursor.
 type level struct {
 	dir     Key
 	cursors []childCursor
 }
 
-// childCursor is the children that a directory has in one store, in order of their names.
+// childCursor reads the children of one directory in one store, sorted by name.
 type childCursor struct {
 	source *source
-	prefix int    // length of what all their places begin with
-	next   string // the place to read on from
-	end    string // the first place after them
-	more   bool   // there may be places left to read
+	prefix int    // length of the common prefix of their database keys
+	next   string // database key at which the next page starts
+	end    string // end of their key range
+	more   bool   // there may be another page
 	page   []child
-	taken  int // how many of the page were returned
+	taken  int // children of the page that were already returned
 }
 
-// child is what is at a place. Of a record with a large value it has only the beginning.
+// child is a buffered node record. A large value is cut off.
 type child struct {
-	mutation
+	mvcc.Mutation
 	large int // length of the value that was cut off
 }
 
-func (c *child) size() int { return len(c.place) + len(c.value) + childOverhead }
+func (c *child) size() int { return len(c.Key) + len(c.Value) + childOverhead }
 
 // newTree returns the tree below dir. The tree releases the views.
-func newTree(parts []source, dir Key, recursive bool, at uint64) *Tree {
-	t := &Tree{recursive: recursive, at: at, sources: parts, page: treePage}
-	rows := make([]childCursor, 0, len(parts))
-	for i := range parts {
-		rows = append(rows, newChildCursor(&parts[i], dir))
+func newTree(sources []source, dir Key, recursive bool, at uint64) *Tree {
+	t := &Tree{recursive: recursive, at: at, sources: sources, page: treePage}
+	cursors := make([]childCursor, 0, len(sources))
+	for i := range sources {
+		cursors = append(cursors, newChildCursor(&sources[i], dir))
 	}
-	t.open = append(t.open, level{dir: dir, cursors: rows})
+	t.open = append(t.open, level{dir: dir, cursors: cursors})
 	return t
 }
 
 func newChildCursor(p *source, dir Key) childCursor {
-	prefix := childrenPrefix(dir)
-	return childCursor{source: p, prefix: len(prefix), next: prefix, end: after(prefix), more: true}
+	prefix, end := mvcc.ChildRange(dir.path)
+	return childCursor{source: p, prefix: len(prefix), next: prefix, end: end, more: true}
 }
 
-// Close lets go of the tree.
+// Close releases the tree's views. It may be called more than once.
 func (t *Tree) Close() {
 	for i := range t.sources {
-		t.sources[i].view.release()
+		t.sources[i].view.Release()
 	}
 	t.sources, t.open = nil, nil
 }
 
-// Next returns the next node, a directory before what is in it, or nil at the
-// end. It is valid until the next call. An error, which is an *Error, ends the tree.
+// Next returns the next node, parents before their children, or nil at the end. The entry is valid
+// until the next call. An error is an *Error and ends the listing.
 func (t *Tree) Next() (*Entry, error) {
 	for len(t.open) > 0 {
 		dir := &t.open[len(t.open)-1]
@@ -152,8 +151,8 @@ func (t *Tree) Value() (string, error) {
 	return r.value, nil
 }
 
-// ReadAll reads what is left of a tree that is known to be small, and returns the
-// children of the directory, those of recursive listings with their own.
+// ReadAll reads the rest of the listing into memory, and is meant for small trees. It returns the
+// directory's children, with their descendants in Node.Nodes.
 func (t *Tree) ReadAll() ([]*Node, error) {
 	var root Node
 	dirs := []*Node{&root} // by level
@@ -174,7 +173,7 @@ func (t *Tree) ReadAll() ([]*Node, error) {
 	}
 }
 
-// lowest returns the row with the next child of a directory, nil after the last one.
+// lowest returns the cursor that has the directory's next child, or nil after the last child.
 func (t *Tree) lowest(dir *level) (*childCursor, error) {
 	var first *childCursor
 	for i := range dir.cursors {
@@ -184,97 +183,97 @@ func (t *Tree) lowest(dir *level) (*childCursor, error) {
 				return nil, r.source.store.unreadable(err)
 			}
 		}
-		if r.taken < len(r.page) && (first == nil || r.page[r.taken].place < first.page[first.taken].place) {
+		if r.taken < len(r.page) && (first == nil || r.page[r.taken].Key < first.page[first.taken].Key) {
 			first = r
 		}
 	}
 	return first, nil
 }
 
-// fill reads the next page of a row, of about so many bytes.
+// fill reads a cursor's next page, of about size bytes.
 func (t *Tree) fill(r *childCursor, size int) error {
 	if err := r.source.store.interrupted(nil)(); err != nil {
 		return err
 	}
 	r.page, r.taken, r.more = r.page[:0], 0, false
-	var held, looked int
+	var held, scanned int
 	var failed error
-	since := r.source.view.head.removals.since(parentOf(r.next), t.at)
-	err := r.source.view.scanSince(r.next, r.end, t.at, since, func(place string, v version) bool {
-		looked += len(place) + len(v.value) + keyWork
-		listed := !v.gone && (place[r.prefix] != '_' || t.selection.Hidden)
+	since := r.source.view.head.removals.since(mvcc.ParentPath(r.next), t.at)
+	err := r.source.view.scanVisibleSince(r.next, r.end, t.at, since, func(key string, v mvcc.Version) bool {
+		scanned += len(key) + len(v.Value) + keyWork
+		listed := !v.Tombstone && (key[r.prefix] != '_' || t.selection.Hidden)
 		if listed {
-			c := child{mutation: mutation{place, v}}
+			c := child{Mutation: mvcc.Mutation{Key: key, Version: v}}
 			if failed = c.cut(t.page); failed != nil {
 				return false
 			}
 			r.page = append(r.page, c)
 			held += c.size()
 		}
-		if r.more = held >= size || looked >= maxScannedBytes; r.more {
-			r.next = place + "\x00"
+		if r.more = held >= size || scanned >= maxScannedBytes; r.more {
+			r.next = key + "\x00"
 		}
 		if r.more && !listed && t.selection.Progress {
-			c := child{mutation: mutation{place, version{gone: true}}}
+			c := child{Mutation: mvcc.Mutation{Key: key, Version: mvcc.Version{Tombstone: true}}}
 			r.page = append(r.page, c)
 			held += c.size()
 		}
 		return !r.more
 	})
 	t.held += held
-	t.work += looked + scanWork
+	t.work += scanned + scanWork
 	if err == nil {
 		err = failed
 	}
 	return err
 }
 
-// cut leaves a value out that is longer than limit.
+// cut drops the value if it is longer than limit.
 func (c *child) cut(limit int) error {
-	if len(c.value) <= limit {
+	if len(c.Value) <= limit {
 		return nil
 	}
-	r, err := decodeRecord(c.value, c.index)
+	r, err := decodeRecord(c.Value, c.Index)
 	if err != nil {
 		return fmt.Errorf("store: read node: %w", err)
 	}
 	if len(r.value) > limit {
 		c.large = len(r.value)
-		c.value = strings.Clone(c.value[:len(c.value)-c.large])
+		c.Value = strings.Clone(c.Value[:len(c.Value)-c.large])
 	}
 	return nil
 }
 
-// take makes the next child of a row the entry.
+// take moves a cursor's next child into t.entry.
 func (t *Tree) take(dir *level, r *childCursor) error {
 	c := r.page[r.taken]
 	r.page[r.taken] = child{}
 	r.taken++
 	t.held -= c.size()
-	if c.gone {
-		t.entry = Entry{Node: Node{Key: dir.dir.Child(c.place[r.prefix:])}, Level: len(t.open), Skipped: true}
+	if c.Tombstone {
+		t.entry = Entry{Node: Node{Key: dir.dir.Child(c.Key[r.prefix:])}, Level: len(t.open), Skipped: true}
 		return nil
 	}
-	found, err := decodeRecord(c.value, c.index)
+	found, err := decodeRecord(c.Value, c.Index)
 	if err != nil {
 		return fmt.Errorf("store: read node: %w", err)
 	}
 	t.from = r.source
 	t.entry = Entry{
-		Node:  *found.node(dir.dir.Child(c.place[r.prefix:]), r.source.view.head.clock),
+		Node:  *found.node(dir.dir.Child(c.Key[r.prefix:]), r.source.view.head.clock),
 		Level: len(t.open), Large: c.large,
 	}
 	return nil
 }
 
-// drop forgets what the pages of a directory still have, to be read again.
+// drop frees a directory's pages, and rewinds its cursors to the first child not yet returned.
 func (t *Tree) drop(dir *level) {
 	for i := range dir.cursors {
 		r := &dir.cursors[i]
 		if r.taken == len(r.page) {
 			continue
 		}
-		r.next, r.more = r.page[r.taken].place, true
+		r.next, r.more = r.page[r.taken].Key, true
 		for _, c := range r.page[r.taken:] {
 			t.held -= c.size()
 		}

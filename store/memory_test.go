@@ -33,7 +33,7 @@ func TestLessMemoryAfterACrash(t *testing.T) {
 
 	s = openFor(t, crashed)
 	defer s.Close()
-	if got := s.kv.db.badger.Opts().MemTableSize; got != 1<<20 {
+	if got := s.engine.DB().Guard.Badger.Opts().MemTableSize; got != 1<<20 {
 		t.Errorf("memtables of %d bytes, want 1 MiB", got)
 	}
 	for i := range keys {
@@ -49,7 +49,7 @@ func TestLongestKeyWithLittleMemory(t *testing.T) {
 	t.Parallel()
 	o := Options{Dir: t.TempDir(), MemoryBytes: 1}
 	s := openFor(t, o)
-	threshold := int(s.kv.db.badger.Opts().ValueThreshold)
+	threshold := int(s.engine.DB().Guard.Badger.Opts().ValueThreshold)
 	sizes := []int{0, threshold / 2, threshold - 100, threshold - 1, threshold, threshold + 1, 1 << 20, 3 << 20}
 	key := func(i int) Key { return ParseKey("/" + strings.Repeat(string(rune('a'+i)), 32<<10-1)) }
 	for i, size := range sizes {

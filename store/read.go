@@ -2,39 +2,40 @@ package store
 
 import (
 	"errors"
-	"fmt"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// Position says where in the group's history an answer stands.
+// Position identifies the state of a group that a read has seen.
 type Position struct {
 	Index     uint64 // the frontier
 	RaftIndex uint64 // log entries up to here were applied
 }
 
-// Reading is the answer to a read.
+// Reading is the result of a read.
 type Reading struct {
 	Event *Event // ActionGet. The node of a directory has no Nodes
 
-	// Tree is what is in the directory that was read, nil of a file. Whoever gets it closes it.
+	// Tree lists the contents of a directory, and is nil for a file. The caller must close it.
 	Tree *Tree
 
-	Position // of the tree that was read; ReadRoot leaves it to the caller, who knows the groups
+	Position // not set by ReadRoot, which reads several groups
 }
 
-// Read returns the node at k, and of a directory its children, or with
-// recursive all below it. A node that is not there is a *Error (contract §1.7).
+// Read returns the node at k. For a directory it also returns a listing of the children or, with
+// recursive, of all descendants. A missing node is an error (contract §1.7).
 func (s *Store) Read(k Key, recursive bool) (Reading, *Error) {
-	v, err := s.kv.latest()
+	v, err := s.currentView()
 	if err != nil {
 		return Reading{}, s.unreadable(err)
 	}
-	return s.read(&v, k, recursive, v.head.frontier)
+	return s.read(&v, k, recursive, v.head.Frontier)
 }
 
-// ReadAt is Read of the tree as it was right after index, which is not above the
-// frontier. TTLs are those of now. The error has code 401 if that tree is no longer kept.
+// ReadAt is like Read for the tree as it was right after index, which must not be above the
+// frontier. TTLs are relative to the current clock. The error has code 401 if index is too old.
 func (s *Store) ReadAt(k Key, recursive bool, index uint64) (Reading, *Error) {
-	v, err := s.kv.since(index)
+	v, err := s.viewFrom(index)
 	if err != nil {
 		return Reading{}, s.unreadable(err)
 	}
@@ -43,53 +44,52 @@ func (s *Store) ReadAt(k Key, recursive bool, index uint64) (Reading, *Error) {
 
 // read releases v, or hands it to the Tree that it returns.
 func (s *Store) read(v *view, k Key, recursive bool, at uint64) (Reading, *Error) {
-	r := Reading{Position: Position{Index: at, RaftIndex: v.head.raftIndex}}
+	r := Reading{Position: Position{Index: at, RaftIndex: v.head.RaftIndex}}
 	n, refused := s.find(v, k, at)
 	s.counts.read(refused)
 	if refused != nil {
-		v.release()
+		v.Release()
 		return r, refused
 	}
 	r.Event = &Event{Action: ActionGet, Node: n, Index: at}
 	if n.Dir {
 		r.Tree = newTree([]source{{s, *v}}, k, recursive, at)
 	} else {
-		v.release()
+		v.Release()
 	}
 	return r, nil
 }
 
-// ReadRoot returns the root of the tree that the stores of all groups make up, as it was
-// right after index, which none of them is behind. TTLs are those of now. The error has
-// code 401 if that tree is no longer kept.
+// ReadRoot is like ReadAt for the root, merged over the stores of all groups. Every store must have
+// reached index.
 func ReadRoot(stores []*Store, recursive bool, index uint64) (Reading, *Error) {
-	var parts []source
+	var sources []source
 	for _, s := range stores {
-		v, err := s.kv.since(index)
+		v, err := s.viewFrom(index)
 		if err != nil {
-			for i := range parts {
-				parts[i].view.release()
+			for i := range sources {
+				sources[i].view.Release()
 			}
 			return Reading{}, s.unreadable(err)
 		}
-		parts = append(parts, source{s, v})
+		sources = append(sources, source{s, v})
 	}
 	return Reading{
 		Event: &Event{Action: ActionGet, Node: &Node{Dir: true}, Index: index},
-		Tree:  newTree(parts, Key{}, recursive, index),
+		Tree:  newTree(sources, Key{}, recursive, index),
 	}, nil
 }
 
-// unreadable turns a broken read into an answer.
+// unreadable converts the error of a failed read into an error for the client.
 func (s *Store) unreadable(err error) *Error {
-	h := s.kv.current()
-	if errors.Is(err, errGone) {
-		return &Error{Code: CodeEventIndexCleared, Cause: err.Error(), Index: h.frontier}
+	h := s.engine.Head()
+	if errors.Is(err, mvcc.ErrCompacted) {
+		return &Error{Code: CodeEventIndexCleared, Cause: err.Error(), Index: h.Frontier}
 	}
-	return &Error{Code: CodeRaftInternal, Cause: s.failIfDamaged(err).Error(), Index: h.frontier}
+	return &Error{Code: CodeRaftInternal, Cause: s.failIfDamaged(err).Error(), Index: h.Frontier}
 }
 
-// find returns the node at k as it was at the given index, without what is in it.
+// find returns the node at k as it was at the given index, without its children.
 func (s *Store) find(v *view, k Key, at uint64) (*Node, *Error) {
 	if k.IsRoot() {
 		return &Node{Dir: true}, nil
@@ -104,24 +104,7 @@ func (s *Store) find(v *view, k Key, at uint64) (*Node, *Error) {
 	return r.node(k, v.head.clock), nil
 }
 
-// usualPlace is the length of a place that a look-up makes without allocating.
-const usualPlace = 128
-
-// record reads the node at k as it was at the given index. k is not the root.
-func (v *view) record(k Key, at uint64) (r record, found bool, err error) {
-	var buf [usualPlace]byte
-	value, index, found, err := v.get(appendNodeKey(buf[:0], k), at)
-	if err != nil || !found {
-		return record{}, false, err
-	}
-	r, err = decodeRecord(value, index)
-	if err != nil {
-		return record{}, false, fmt.Errorf("store: read node: %w", err)
-	}
-	return r, true, nil
-}
-
-// missing says why there was no node at k. See step.missing.
+// missing is txn.missing for a read at the given index.
 func (v *view) missing(k Key, at uint64) *Error {
 	var failed error
 	above := record{dir: true}

@@ -2,18 +2,11 @@ package store
 
 import (
 	"encoding/binary"
-	"math"
-	"time"
 
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Tick is the unit of the group clock: one OpAdvance moves it by a tick at
-// most, and a deadline lies a tick later than asked, so that a key that was
-// written just before the clock moved still never expires early (design §5).
-const Tick = 250 * time.Millisecond
-
-// record is a node as it is kept: what is behind a place of the node space.
+// record is the stored form of a node.
 type record struct {
 	dir               bool
 	created, modified uint64
@@ -23,6 +16,7 @@ type record struct {
 	value             string
 }
 
+// The flags of an encoded record. They are part of the layout of the database.
 const (
 	recordDir      = 1 << iota
 	recordTTL      // deadline and expiration follow
@@ -76,37 +70,4 @@ func (r *record) node(k Key, clock int64) *Node {
 		n.HasTTL, n.Expiration, n.TTL = true, r.expiration, secondsLeft(r.deadline, clock)
 	}
 	return n
-}
-
-// setTTL gives the record the TTL that the command asks for, or none.
-func (tx *txn) setTTL(r *record, c *Command) {
-	r.hasTTL, r.deadline, r.expiration = c.HasTTL, 0, 0
-	if !c.HasTTL {
-		return
-	}
-	r.deadline, r.expiration = deadline(tx.head.clock, c.TTL), c.Expiration
-	if !tx.old {
-		r.deadline += min(tx.head.deadlineOffset(c), math.MaxInt64-r.deadline)
-	}
-}
-
-// deadline returns when a key expires that is given ttl seconds now. It does
-// not overflow: the latest deadline is the last nanosecond of the clock.
-func deadline(clock, ttl int64) int64 {
-	d := min(ttl, MaxTTL)*int64(time.Second) + int64(Tick)
-	if clock > math.MaxInt64-d {
-		return math.MaxInt64
-	}
-	return clock + d
-}
-
-// secondsLeft returns the TTL to show, rounded up, never negative. The tick
-// that deadline adds is not the client's, nor is what head.within does.
-func secondsLeft(deadline, clock int64) int64 {
-	left := max(deadline-int64(Tick+spread)-clock, 0)
-	seconds := left / int64(time.Second)
-	if left%int64(time.Second) > 0 {
-		seconds++
-	}
-	return seconds
 }

@@ -4,37 +4,34 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strings"
 
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Removing a directory is one event, whatever is below it, and takes effect at
-// once. But to empty a million places takes seconds, for which all other writes of
-// the group would wait. So if there is much below a directory, only its own place
-// is emptied, and a removal is noted. It hides what is below the directory and older
-// than it, from every reader: the places that were not emptied are nobody's nodes.
-// They are swept later, some at a time (sweep.go).
+// Removing a directory is one event and takes effect at once. But writing a million tombstones
+// would block the group's other writes for seconds. So a large directory is removed lazily: only
+// its own key gets a tombstone, and the head records a removal, which works like a range tombstone.
+// It masks all older versions below the directory. The sweeper deletes them later (sweep.go).
 //
-// Which places are swept already can be told by nobody but the store itself. So
-// replicas need not agree on it: each sweeps at its own pace, and neither the log nor the
-// running hash knows of it.
+// Readers cannot observe the sweeper's progress. So each replica sweeps at its own pace, and
+// sweeping is part of neither the log nor the running hash.
 
-// removal is a directory that was removed with much below it.
+// removal records a directory that was removed lazily.
 //
-// Invariant: what a place below dir got before index is not there at index or later.
+// Invariant: a version below dir that is older than index is invisible at index and later.
 type removal struct {
 	dir   Key
 	index uint64 // of the event
-	next  string // the first place that is not swept yet; "" when all are
-	swept uint64 // the frontier when the last one was; 0 before
+	next  string // database key at which the sweeper continues; "" when it has finished
+	swept uint64 // the frontier when the sweeper finished; 0 until then
 }
 
-// removals are ordered by index. They never change, so that a head can be copied;
-// nil is none.
+// removals is a list ordered by index. It is immutable, so that copies of a head can share it. The
+// empty list is nil.
 type removals struct{ list []removal }
 
-// with returns the removals and one more.
+// with returns a copy with m appended.
 func (r *removals) with(m removal) *removals {
 	if r == nil {
 		return &removals{list: []removal{m}}
@@ -42,7 +39,7 @@ func (r *removals) with(m removal) *removals {
 	return &removals{list: append(slices.Clone(r.list), m)}
 }
 
-// replace returns the removals with another one in the place of that with the same index.
+// replace returns a copy in which m replaces the removal with the same index.
 func (r *removals) replace(m removal) *removals {
 	list := slices.Clone(r.list)
 	for i := range list {
@@ -53,7 +50,7 @@ func (r *removals) replace(m removal) *removals {
 	return &removals{list: list}
 }
 
-// unswept returns the oldest removal that still hides something.
+// unswept returns the oldest removal that the sweeper has not finished.
 func (r *removals) unswept() (removal, bool) {
 	if r != nil {
 		for _, m := range r.list {
@@ -65,25 +62,25 @@ func (r *removals) unswept() (removal, bool) {
 	return removal{}, false
 }
 
-// needed returns the removals without those that are swept and that no reader can
-// notice any more. base is the lowest index that is read. A place may have been emptied
-// as late as at the index swept, and have something newer in one pack with that.
+// needed returns the list without the removals that were swept before base, the lowest readable
+// index. The comparison is strict, because a tombstone at index swept may share a pack with a newer
+// version.
 func (r *removals) needed(base uint64) *removals {
 	if r == nil {
 		return nil
 	}
-	past := func(m removal) bool { return m.swept != 0 && m.swept < base }
-	if !slices.ContainsFunc(r.list, past) {
+	obsolete := func(m removal) bool { return m.swept != 0 && m.swept < base }
+	if !slices.ContainsFunc(r.list, obsolete) {
 		return r
 	}
-	if list := slices.DeleteFunc(slices.Clone(r.list), past); len(list) > 0 {
+	if list := slices.DeleteFunc(slices.Clone(r.list), obsolete); len(list) > 0 {
 		return &removals{list: list}
 	}
 	return nil
 }
 
-// since returns the index before which nothing that is in the directory called parent
-// counts at the index at: that of the last removal of it or of one above it, or 0.
+// since returns the index of the last removal, up to index at, of parent or one of its ancestors,
+// or 0. Older versions in parent are masked.
 func (r *removals) since(parent string, at uint64) uint64 {
 	if r == nil {
 		return 0
@@ -96,57 +93,29 @@ func (r *removals) since(parent string, at uint64) uint64 {
 	return 0
 }
 
-// hides reports whether what a place got at index is hidden at the index at.
-func (r *removals) hides(place string, index, at uint64) bool {
-	return index < r.newest() && index < r.since(parentOf(place), at)
+// masks reports whether the version of key with the given index is masked at index at.
+func (r *removals) masks(key string, index, at uint64) bool {
+	return index < r.newest() && index < r.since(mvcc.ParentPath(key), at)
 }
 
-// newest returns the index of the last removal, of which there is one.
+// newest returns the index of the last removal. r must not be nil.
 func (r *removals) newest() uint64 { return r.list[len(r.list)-1].index }
 
-// parentOf returns the path of the directory that the node is in which a place of
-// the node space or of the expiry queue is about.
-func parentOf(place string) string {
-	switch {
-	case len(place) >= 5 && place[0] == spaceNode:
-		return place[5:min(5+parentLength(place), len(place))]
-	case len(place) > 9 && place[0] == spaceQueue:
-		path := place[9:]
-		return path[:max(strings.LastIndexByte(path, '/'), 0)]
-	}
-	return ""
-}
-
-// parentLength returns how long the path of the parent is that a place of the node space names.
-func parentLength(place string) int { return int(binary.BigEndian.Uint32([]byte(place[1:5]))) }
-
-// descendantRange returns where the nodes below dir are whose parents' paths have the given length.
-func descendantRange(dir Key, length int) (from, to string) {
-	b := make([]byte, 0, 6+len(dir.path))
-	b = append(b, spaceNode)
-	b = binary.BigEndian.AppendUint32(b, uint32(length))
-	b = append(b, dir.path...)
-	if length > len(dir.path) {
-		b = append(b, '/')
-	}
-	return string(b), after(string(b))
-}
-
-// descendant is a node that is removed with a directory above it.
+// descendant is a node that is removed together with an ancestor.
 type descendant struct {
 	key Key
 	record
 }
 
-// removeBelow removes everything below the directory dir, at once or by hiding it, and
-// returns what tells whether a node was among it.
+// removeBelow removes the descendants of dir, lazily if they are many. It returns the function for
+// Event.removed.
 func (tx *txn) removeBelow(dir Key, index uint64) func(Key) bool {
 	nodes, all := tx.listBelow(dir)
 	if !all {
-		from, _ := descendantRange(dir, len(dir.path))
+		from, _ := mvcc.DescendantRange(dir.path, len(dir.path))
 		tx.head.removals = tx.head.removals.with(removal{dir: dir, index: index, next: from})
 		if tx.deleted != nil {
-			tx.hiddenDirs = append(tx.hiddenDirs, dir)
+			tx.maskedDirs = append(tx.maskedDirs, dir)
 		}
 		return tx.store.removedAt(index)
 	}
@@ -159,24 +128,25 @@ func (tx *txn) removeBelow(dir Key, index uint64) func(Key) bool {
 	return containsPath(paths)
 }
 
-// listBelow lists what is below dir, in order of places. all is false if that is more than is removed at once.
+// listBelow returns the descendants of dir in the order of their database keys. all is false if
+// they exceed the limits for an immediate removal.
 func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
-	most := tx.store.opt.limits
+	limit := tx.store.opt.limits
 	size := 0
 	for lengths := []int{len(dir.path)}; len(lengths) > 0; lengths = lengths[1:] {
-		from, to := descendantRange(dir, lengths[0])
+		from, to := mvcc.DescendantRange(dir.path, lengths[0])
 		all = true
-		tx.scanBelow(dir, from, to, func(place string, v version) bool {
-			k, ok := parseNodePlace(place)
-			r, err := decodeRecord(v.value, v.index)
+		tx.scanBelow(dir, from, to, func(key string, v mvcc.Version) bool {
+			k, ok := parseNodeKey(key)
+			r, err := decodeRecord(v.Value, v.Index)
 			if !ok || err != nil {
 				tx.fail(wire.ErrMalformed)
 				return false
 			}
-			if tx.isDeleted(place, k) {
+			if tx.isDeleted(key, k) {
 				return true
 			}
-			if size += len(v.value); len(nodes) == most.removed || size > removedBytes {
+			if size += len(v.Value); len(nodes) == limit.removed || size > removedBytes {
 				all = false
 				return false
 			}
@@ -194,18 +164,35 @@ func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
 	return nodes, true
 }
 
-// isDeleted reports whether a node has gone earlier in this step.
-func (tx *txn) isDeleted(place string, k Key) bool {
-	if tx.deleted == nil {
-		return false
+// deleteAllBelow stages tombstones for all descendants of dir, and returns their sorted paths. Only
+// commands of the old format use it: a million nodes take seconds.
+func (tx *txn) deleteAllBelow(dir Key, index uint64) []string {
+	var paths []string
+	for dirs := []Key{dir}; len(dirs) > 0; {
+		dir := dirs[len(dirs)-1]
+		dirs = dirs[:len(dirs)-1]
+		tx.children(dir, func(k Key, r *record) bool {
+			tx.deleteNode(k, r, index)
+			paths = append(paths, k.path)
+			if r.dir {
+				dirs = append(dirs, k)
+			}
+			return true
+		})
 	}
-	if _, dead := tx.deleted[place]; dead {
-		return true
-	}
-	return slices.ContainsFunc(tx.hiddenDirs, func(dir Key) bool { return dir.Contains(k) })
+	slices.Sort(paths)
+	return paths
 }
 
-// appendTo appends the removals as the ledger keeps them.
+// containsPath returns a function that reports whether a key is among the sorted paths.
+func containsPath(paths []string) func(Key) bool {
+	return func(k Key) bool {
+		_, found := slices.BinarySearch(paths, k.path)
+		return found
+	}
+}
+
+// appendTo appends the removals in the format of the checkpoint.
 func (r *removals) appendTo(b []byte) []byte {
 	if r == nil {
 		return binary.AppendUvarint(b, 0)

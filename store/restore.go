@@ -11,7 +11,7 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/internal/durable"
-	"github.com/witan-kv/witan/store/internal/badgerguard"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -25,93 +25,71 @@ var ErrBadSnapshot = errors.New("store: bad snapshot")
 // a crash at any moment leaves the one or the other. Restore is not called
 // together with Apply. It ends with ErrStopped when stop is closed.
 func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error {
-	s.restoring.Lock()
-	defer s.restoring.Unlock()
+	s.restoreMu.Lock()
+	defer s.restoreMu.Unlock()
 	seq := s.seq + 1
 	dir := databaseDir(s.opt.Dir, seq)
 	if err := s.fill(dir, r, s.interrupted(stop)); err != nil {
 		return errors.Join(fmt.Errorf("store: restore: %w", err), os.RemoveAll(dir))
 	}
-	db, l, err := s.openLedger(dir)
+	db, c, err := s.openDatabase(dir, s.opt.dbOptions())
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
-	if err := s.switchTo(db, l, seq); err != nil {
-		db.retire(true)
-		<-db.closed
-		return errors.Join(err, db.err)
+	if err := s.switchTo(db, c, seq); err != nil {
+		return errors.Join(err, db.Destroy())
 	}
 	return nil
 }
 
 // switchTo goes on with another database. The one used so far is completed
 // first, for the readers it has, and goes when they are done.
-func (s *Store) switchTo(db *database, l ledger, seq uint64) error {
-	c := &s.commit
-	c.committing.Lock()
-	defer c.committing.Unlock()
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	if err := c.reason(); err != nil {
-		return err
-	}
-	now := s.ledgerLocked()
-	s.writeGeneration(s.kv.rotate(), flushed{head: now.head, ledger: now.encode()})
-	if err := c.reason(); err != nil {
-		return err
-	}
-	if err := writeCurrent(s.opt.Dir, seq); err != nil {
-		return err
-	}
-	old := s.adopt(db, l)
-	if err := s.shrinkHistory(); err != nil {
-		c.fail(err)
-	}
-	s.seq = seq
-	s.mu.Lock()
-	s.retired = append(s.retired, old)
-	s.mu.Unlock()
-	old.retire(true)
-	return nil
+func (s *Store) switchTo(db *mvcc.DB, c checkpoint, seq uint64) error {
+	return s.engine.Quiesce(func() error {
+		if err := writeCurrent(s.opt.Dir, seq); err != nil {
+			return err
+		}
+		s.seq = seq
+		s.use(db, c)
+		if err := s.shrinkHistory(); err != nil {
+			s.engine.Fail(err)
+		}
+		return nil
+	})
 }
 
 // fill makes a database of a snapshot. It is written without syncing each
 // batch, and is on the disk when it is closed.
 func (s *Store) fill(dir string, r io.Reader, interrupted func() error) (err error) {
 	in := newSnapshotReader(r)
-	l, err := in.header()
+	c, err := in.header()
 	if err != nil {
 		return err
 	}
-	if l.group != s.opt.Group || l.groups != s.opt.Groups {
-		return fmt.Errorf("it is of group %d of %d: %w", l.group, l.groups, ErrBadSnapshot)
+	if c.group != s.opt.Group || c.groups != s.opt.Groups {
+		return fmt.Errorf("it is of group %d of %d: %w", c.group, c.groups, ErrBadSnapshot)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	db, err := openDatabase(dir, &s.opt, false)
+	importer, err := mvcc.NewImporter(dir, s.opt.dbOptions())
 	if err != nil {
 		return err
 	}
 	defer func() {
-		db.retire(false)
-		<-db.closed
-		if err = errors.Join(err, db.err); err == nil {
+		if err = errors.Join(err, importer.Close()); err == nil {
 			err = durable.Sync(s.opt.Dir)
 		}
 	}()
-	if err := copyVersions(db, in, &l.head, interrupted); err != nil {
+	if err := copyVersions(importer, in, &c.head, interrupted); err != nil {
 		return err
 	}
-	return db.writeLedger(l.encode())
+	return importer.Commit(c.encode())
 }
 
 // copyVersions writes all versions of a snapshot to the database, and verifies
 // the snapshot by the way.
-func copyVersions(db *database, in *snapshotReader, h *head, interrupted func() error) error {
-	w := db.guard.NewWriter()
-	defer w.Cancel()
-	var events []past // of a stretch
+func copyVersions(importer *mvcc.Importer, in *snapshotReader, h *head, interrupted func() error) error {
 	for n := 0; ; n++ {
 		if n%checkEvery == 0 {
 			if err := interrupted(); err != nil {
@@ -120,33 +98,15 @@ func copyVersions(db *database, in *snapshotReader, h *head, interrupted func() 
 		}
 		m, err := in.next(h)
 		if errors.Is(err, io.EOF) {
-			return errors.Join(db.restoreStretch(w, events), w.Flush())
+			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if m.place[0] != spaceHistory {
-			if err := w.Add(versionEntry(m.place, m.version)); err != nil {
-				return err
-			}
-			continue
-		}
-		p := past{index: m.index, trace: m.value, size: len(m.value)}
-		if events = append(events, p); !p.endsStretch() {
-			continue
-		}
-		if err := db.restoreStretch(w, events); err != nil {
+		if err := importer.Add(m); err != nil {
 			return err
 		}
-		events = events[:0]
 	}
-}
-
-func (d *database) restoreStretch(w *badgerguard.Writer, events []past) error {
-	if len(events) == 0 {
-		return nil
-	}
-	return w.Add(d.stretchEntry(events, metaUnpacked))
 }
 
 // snapshotReader reads what Snapshot.WriteTo has written, and checks it.
@@ -172,67 +132,67 @@ func bad(what string, err error) error {
 }
 
 // header reads everything before the records.
-func (r *snapshotReader) header() (ledger, error) {
+func (r *snapshotReader) header() (checkpoint, error) {
 	magic, err := r.bytes(uint64(len(snapshotMagic)) + 1)
 	if err != nil {
-		return ledger{}, bad("header", err)
+		return checkpoint{}, bad("header", err)
 	}
 	if !BeginsSnapshot([]byte(magic)) {
-		return ledger{}, fmt.Errorf("it begins with %q: %w", magic, ErrBadSnapshot)
+		return checkpoint{}, fmt.Errorf("it begins with %q: %w", magic, ErrBadSnapshot)
 	}
 	raw, err := r.text()
 	if err != nil {
-		return ledger{}, bad("ledger", err)
+		return checkpoint{}, bad("checkpoint", err)
 	}
-	l, err := decodeLedger(raw)
+	c, err := decodeCheckpoint(raw)
 	if err != nil {
-		return ledger{}, bad("ledger", err)
+		return checkpoint{}, bad("checkpoint", err)
 	}
-	return l, nil
+	return c, nil
 }
 
 // next reads one version. io.EOF says that there are no more and that all that
 // was read is what was written.
-func (r *snapshotReader) next(h *head) (mutation, error) {
+func (r *snapshotReader) next(h *head) (mvcc.Mutation, error) {
 	kind, err := r.ReadByte()
 	if err != nil {
-		return mutation{}, bad("record", err)
+		return mvcc.Mutation{}, bad("record", err)
 	}
 	if kind == snapshotEnd {
-		return mutation{}, r.trailer()
+		return mvcc.Mutation{}, r.trailer()
 	}
-	place, err := r.text()
+	key, err := r.text()
 	if err != nil {
-		return mutation{}, bad("record", err)
+		return mvcc.Mutation{}, bad("record", err)
 	}
 	index, err := binary.ReadUvarint(r)
 	if err != nil {
-		return mutation{}, bad("record", err)
+		return mvcc.Mutation{}, bad("record", err)
 	}
-	m := mutation{place, version{index: index, gone: kind == snapshotEmptied}}
+	m := mvcc.Mutation{Key: key, Version: mvcc.Version{Index: index, Tombstone: kind == snapshotEmptied}}
 	if kind == snapshotValue {
-		if m.value, err = r.text(); err != nil {
-			return mutation{}, bad("record", err)
+		if m.Value, err = r.text(); err != nil {
+			return mvcc.Mutation{}, bad("record", err)
 		}
 	}
-	if kind > snapshotEmptied || !validPlace(place) || index > h.frontier || place[0] == spaceHistory && !r.happened(&m) {
-		return mutation{}, bad("record", wire.ErrMalformed)
+	if kind > snapshotEmptied || !validKey(key) || index > h.Frontier || key[0] == mvcc.SpaceHistory && !r.happened(&m) {
+		return mvcc.Mutation{}, bad("record", wire.ErrMalformed)
 	}
 	r.count++
 	return m, nil
 }
 
 // happened tells whether a record of the history follows those before it.
-func (r *snapshotReader) happened(m *mutation) bool {
-	index, ok := historyIndex(m.place)
-	ok = ok && index == m.index && index > r.newest && !m.gone
+func (r *snapshotReader) happened(m *mvcc.Mutation) bool {
+	index, ok := mvcc.ParseHistoryKey(m.Key)
+	ok = ok && index == m.Index && index > r.newest && !m.Tombstone
 	r.newest = index
 	return ok
 }
 
-func validPlace(place string) bool {
-	return len(place) > 1 && len(place) <= MaxKeyBytes+9 &&
-		(place[0] == spaceNode || place[0] == spaceQueue || place[0] == spaceHistory)
+func validKey(key string) bool {
+	return len(key) > 1 && len(key) <= MaxKeyBytes+9 &&
+		(key[0] == mvcc.SpaceNode || key[0] == mvcc.SpaceExpiry || key[0] == mvcc.SpaceHistory)
 }
 
 // trailer checks the count and the checksum.

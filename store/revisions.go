@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// Revision is an event of the history with what was recorded about its command.
+// Revision is an event of the history with the time and the user of its command.
 type Revision struct {
 	Event *Event
 	Time  int64  // Command.Time, Unix milliseconds; 0 if it is not known
 	User  string // Command.User
 }
 
-// RevisionQuery says which part of the past of a key is wanted.
+// RevisionQuery selects a page of a key's revisions.
 type RevisionQuery struct {
 	Before uint64 // only events with a lower index; 0 means all
 	Limit  int    // the most revisions to return, at least 1
 }
 
-// RevisionPage is a part of the past of one key.
+// RevisionPage is one page of a key's revisions.
 type RevisionPage struct {
 	Position
 	Revisions []Revision // newest first
@@ -42,16 +42,16 @@ type match struct {
 // first. The work of a call is bounded, so a page may be short or empty though
 // Next is not 0. The error says that the history cannot be read.
 func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
-	v, err := s.kv.wholeHistory()
+	v, err := s.historyView()
 	if err != nil {
 		return RevisionPage{}, err
 	}
-	defer v.release()
+	defer v.Release()
 	matches, next, err := s.newestMatches(&v, k, q)
 	if err != nil {
 		return RevisionPage{}, s.failIfDamaged(err)
 	}
-	page := RevisionPage{Position: Position{Index: v.head.frontier, RaftIndex: v.head.raftIndex}, Next: next}
+	page := RevisionPage{Position: Position{Index: v.head.Frontier, RaftIndex: v.head.RaftIndex}, Next: next}
 	size := 0
 	for i, m := range matches {
 		if i == q.Limit || size > revisionPageBytes {
@@ -73,19 +73,19 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 // lowest index that it has looked at.
 func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match, next uint64, err error) {
 	h := &v.head
-	if h.count == 0 {
+	if h.Events == 0 {
 		return nil, 0, nil
 	}
-	end := h.newest + 1
+	end := h.Newest + 1
 	if q.Before != 0 {
 		end = min(end, q.Before)
 	}
-	width := ((h.newest-h.oldest)/uint64(h.count) + 1) * revisionRangeEvents
-	for ranges := 0; end > h.oldest && len(matches) <= q.Limit; ranges++ {
+	width := ((h.Newest-h.Oldest)/uint64(h.Events) + 1) * revisionRangeEvents
+	for ranges := 0; end > h.Oldest && len(matches) <= q.Limit; ranges++ {
 		if ranges == revisionRanges {
 			return matches, end, nil
 		}
-		from := end - min(width, end-h.oldest)
+		from := end - min(width, end-h.Oldest)
 		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: k}, Events: q.Limit + 1 - len(matches)})
 		if err != nil {
 			return nil, 0, err
@@ -98,8 +98,8 @@ func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match,
 
 // lastMatches returns the last q.Events events that the query includes, ascending.
 func (s *Store) lastMatches(v *view, q HistoryQuery) (found []match, err error) {
-	l := s.newHistoryScan(v, q)
-	l.onMatch = func(m match) {
+	sc := s.newHistoryScan(v, q)
+	sc.onMatch = func(m match) {
 		if m.ref.key == q.Scope.Key { // so that a long key is in memory once
 			m.ref.key, m.ref.user = q.Scope.Key, strings.Clone(m.ref.user)
 		}
@@ -107,10 +107,10 @@ func (s *Store) lastMatches(v *view, q HistoryQuery) (found []match, err error) 
 			found = found[1:]
 		}
 	}
-	for l.next <= q.To && err == nil {
-		l.scanned = 0
+	for sc.next <= q.To && err == nil {
+		sc.scanned = 0
 		s.filter.slots <- struct{}{}
-		err = l.run()
+		err = sc.run()
 		<-s.filter.slots
 	}
 	return found, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/store/backup"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -26,13 +27,13 @@ type Backup struct {
 func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	b := &Backup{info: info}
 	for _, s := range stores {
-		v, err := s.kv.since(info.Index)
+		v, err := s.viewFrom(info.Index)
 		if err != nil {
 			b.Close()
 			return nil, s.unreadable(err)
 		}
 		at, err := v.batchEnd(info.Index)
-		b.pages = append(b.pages, &pager{store: s, view: v, at: at, from: string(rune(spaceNode)), more: true})
+		b.pages = append(b.pages, &pager{store: s, view: v, at: at, from: mvcc.NodesStart, more: true})
 		if err != nil {
 			b.Close()
 			return nil, s.unreadable(err)
@@ -48,7 +49,7 @@ func (b *Backup) Info() backup.Info { return b.info }
 // Close lets go of the tree.
 func (b *Backup) Close() {
 	for _, p := range b.pages {
-		p.view.release()
+		p.view.Release()
 	}
 	b.pages = nil
 }
@@ -87,7 +88,7 @@ func (b *Backup) lowest(stop <-chan struct{}) (*pager, error) {
 		if err := p.fill(stop); err != nil {
 			return nil, err
 		}
-		if len(p.page) > 0 && (first == nil || p.page[0].place < first.page[0].place) {
+		if len(p.page) > 0 && (first == nil || p.page[0].Key < first.page[0].Key) {
 			first = p
 		}
 	}
@@ -108,7 +109,7 @@ type pager struct {
 	at    uint64
 	from  string // the first place not read yet
 	more  bool   // there may be such places
-	page  []mutation
+	page  []mvcc.Mutation
 }
 
 // fill reads the next page if this one is used up.
@@ -122,14 +123,14 @@ func (p *pager) fill(stop <-chan struct{}) error {
 	p.page = p.page[:0]
 	var size int
 	p.more = false
-	err := p.view.scan(p.from, string(rune(spaceNode+1)), p.at, func(place string, v version) bool {
-		p.page = append(p.page, mutation{place, v})
-		size += len(place) + len(v.value)
+	err := p.view.scanVisible(p.from, mvcc.NodesEnd, p.at, func(key string, v mvcc.Version) bool {
+		p.page = append(p.page, mvcc.Mutation{Key: key, Version: v})
+		size += len(key) + len(v.Value)
 		p.more = size >= pageBytes || len(p.page) >= pageNodes
 		return !p.more
 	})
 	if p.more {
-		p.from = p.page[len(p.page)-1].place + "\x00"
+		p.from = p.page[len(p.page)-1].Key + "\x00"
 	}
 	return p.store.failIfDamaged(err)
 }
@@ -138,11 +139,11 @@ func (p *pager) fill(stop <-chan struct{}) error {
 func (p *pager) take() (backup.Node, error) {
 	m := p.page[0]
 	p.page = p.page[1:]
-	k, ok := parseNodePlace(m.place)
+	k, ok := parseNodeKey(m.Key)
 	if !ok {
 		return backup.Node{}, fmt.Errorf("store: read node: %w", wire.ErrMalformed)
 	}
-	r, err := decodeRecord(m.value, m.index)
+	r, err := decodeRecord(m.Value, m.Index)
 	if err != nil {
 		return backup.Node{}, fmt.Errorf("store: read node: %w", err)
 	}

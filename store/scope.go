@@ -2,17 +2,15 @@ package store
 
 import "strings"
 
-// Scope is what a watcher watches: a key, and with Recursive everything below
-// it but what is hidden there.
+// Scope selects the events of a watcher: those of a key and, with Recursive, those of its
+// descendants that are not hidden.
 type Scope struct {
 	Key       Key
 	Recursive bool
 	Hidden    bool // with Recursive: hidden nodes, too
 }
 
-// Includes reports whether e is shown to who watches s. With concern it is the one
-// statement of etcd's rules, for live events and for the history alike, so that
-// a watcher cannot tell where an event came from.
+// Includes reports whether a watcher of s receives e.
 func (s Scope) Includes(e *Event) bool {
 	switch s.relevance(e.Node.Key, e.Action, e.Refresh) {
 	case relevant:
@@ -24,16 +22,17 @@ func (s Scope) Includes(e *Event) bool {
 	}
 }
 
-// relevance is what a change means for who watches a scope.
+// relevance says whether a scope includes a change.
 type relevance uint8
 
 const (
 	irrelevant        relevance = iota
-	relevant                    // it is shown
-	relevantIfExisted           // it is shown if it took away a node at the scope's key
+	relevant                    // included
+	relevantIfExisted           // included if a node existed at the scope's key
 )
 
-// relevance tells from the key that changed, and how, without a look at any node.
+// relevance classifies a change without reading any node. It is the only implementation of etcd's
+// matching rules, so live events and the history are filtered alike.
 func (s Scope) relevance(changed Key, a Action, refresh bool) relevance {
 	switch {
 	case refresh:
@@ -50,7 +49,6 @@ func (s Scope) relevance(changed Key, a Action, refresh bool) relevance {
 	return irrelevant
 }
 
-// hiddenBelow reports whether a component of k strictly below dir starts with
-// an underscore. dir must contain k. Whether dir itself lies in a hidden
-// directory does not matter: who watches /_x asked for it.
+// hiddenBelow reports whether a component of k strictly below dir starts with an underscore. dir
+// must contain k. dir itself may be hidden: a watcher of /_x has asked for it by name.
 func hiddenBelow(dir, k Key) bool { return strings.Contains(k.path[len(dir.path):], "/_") }

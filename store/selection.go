@@ -1,8 +1,12 @@
 package store
 
-import "strings"
+import (
+	"strings"
 
-// What reading costs beside the bytes that are read, in the unit of Tree.Work.
+	"github.com/witan-kv/witan/store/internal/mvcc"
+)
+
+// The fixed costs of reading, in the unit of Tree.Work.
 const (
 	keyWork  = 256  // for each key that is looked at, also a deleted one
 	scanWork = 1024 // for each iterator that is opened
@@ -27,7 +31,7 @@ type Selection struct {
 func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 	t.selection = s
 	for i := range t.sources {
-		t.sources[i].view.tombstones = s.Progress
+		t.sources[i].view.ScanTombstones = s.Progress
 	}
 	for {
 		dir := &t.open[len(t.open)-1]
@@ -37,7 +41,7 @@ func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 		name, _, _ := strings.Cut(s.After.path[len(dir.dir.path)+1:], "/")
 		child := dir.dir.Child(name)
 		for i := range dir.cursors {
-			dir.cursors[i].next = nodePlace(child) + "\x00"
+			dir.cursors[i].next = mvcc.NodeKey(child.path) + "\x00"
 		}
 		if !t.descends() || child.Hidden() && !s.Hidden {
 			return entered, nil

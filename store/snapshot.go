@@ -7,17 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"sync"
 
-	"github.com/dgraph-io/badger/v4"
-
+	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // A snapshot on the wire:
 //
-//	"WITN" format length ledger
+//	"WITN" format length checkpoint
 //	records, in order of places and newest version first:
 //	    1 length place index length value
 //	    2 length place index                 the place was emptied
@@ -53,10 +51,10 @@ var ErrStopped = errors.New("store: stopped")
 type Snapshot struct {
 	store *Store
 	head  head
-	raw   []byte // the ledger
+	raw   []byte // the checkpoint
 
 	mu       sync.Mutex // held by WriteTo
-	view     view
+	view     mvcc.View
 	released bool
 }
 
@@ -66,36 +64,30 @@ func (s *Store) Snapshot() (*Snapshot, error) {
 	if err := s.Flush(); err != nil {
 		return nil, err
 	}
-	s.commit.committing.Lock()
-	defer s.commit.committing.Unlock()
-	d := s.commit.last()
-	l, err := decodeLedger(string(d.ledger))
-	if err != nil {
-		return nil, fmt.Errorf("store: snapshot: %w", err)
-	}
-	l.trimmed = d.head.oldest
-	v, err := s.kv.hold(historyBase(&d.head))
+	v, flushed, err := s.engine.CheckpointView()
 	if err != nil {
 		return nil, err
 	}
-	snap := &Snapshot{store: s, head: d.head, raw: l.encode(), view: v}
+	c, err := decodeCheckpoint(string(flushed.Record))
+	if err != nil {
+		v.Release()
+		return nil, fmt.Errorf("store: snapshot: %w", err)
+	}
+	c.trimmed = c.head.Oldest
+	snap := &Snapshot{store: s, head: c.head, raw: c.encode(), view: v}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// Close may already have ended the open snapshots, and would wait for this one.
+	if err := s.interrupted(nil)(); err != nil {
+		v.Release()
+		return nil, err
+	}
 	s.snapshots[snap] = struct{}{}
 	return snap, nil
 }
 
-// historyBase returns the index of the oldest tree that is kept: the one
-// before the oldest event.
-func historyBase(h *head) uint64 {
-	if h.count == 0 {
-		return h.frontier
-	}
-	return h.oldest - 1
-}
-
 // Position returns the frontier and the log position of the snapshot.
-func (n *Snapshot) Position() (index, raftIndex uint64) { return n.head.frontier, n.head.raftIndex }
+func (n *Snapshot) Position() (index, raftIndex uint64) { return n.head.Frontier, n.head.RaftIndex }
 
 // WriteTo writes the snapshot for Restore to read. It ends with ErrStopped
 // when stop is closed and with ErrClosed when the store is.
@@ -107,17 +99,12 @@ func (n *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	}
 	sum := wire.NewHash()
 	buffered := bufio.NewWriterSize(w, 1<<18)
-	out := snapshotWriter{w: io.MultiWriter(buffered, sum), head: &n.head, base: historyBase(&n.head)}
+	out := snapshotWriter{w: io.MultiWriter(buffered, sum)}
 	if err := out.header(n.raw); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
 	}
-	if err := out.history(&n.view, n.store.interrupted(stop)); err != nil {
+	if err := n.view.Export(n.head.Bounds, n.store.interrupted(stop), out.record); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", n.store.failIfDamaged(err))
-	}
-	for _, space := range []byte{spaceNode, spaceQueue} {
-		if err := out.space(&n.view, space, n.store.interrupted(stop)); err != nil {
-			return fmt.Errorf("store: write snapshot: %w", n.store.failIfDamaged(err))
-		}
 	}
 	if err := out.end(); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
@@ -153,7 +140,7 @@ func (n *Snapshot) Close() {
 		return
 	}
 	n.released = true
-	n.view.release()
+	n.view.Release()
 	n.store.mu.Lock()
 	delete(n.store.snapshots, n)
 	n.store.mu.Unlock()
@@ -172,19 +159,17 @@ func (s *Store) closeSnapshots() {
 	}
 }
 
-// snapshotWriter picks the versions that belong into a snapshot.
+// snapshotWriter encodes a snapshot.
 type snapshotWriter struct {
 	w     io.Writer
-	head  *head
-	base  uint64 // of versions up to here, only the newest counts
 	count uint64
 	buf   []byte
 }
 
-func (o *snapshotWriter) header(ledger []byte) error {
+func (o *snapshotWriter) header(checkpoint []byte) error {
 	b := append([]byte(snapshotMagic), snapshotFormat)
-	b = binary.AppendUvarint(b, uint64(len(ledger)))
-	_, err := o.w.Write(append(b, ledger...))
+	b = binary.AppendUvarint(b, uint64(len(checkpoint)))
+	_, err := o.w.Write(append(b, checkpoint...))
 	return err
 }
 
@@ -196,82 +181,16 @@ func (o *snapshotWriter) end() error {
 // checkEvery is after how many records a snapshot looks for its stop signal.
 const checkEvery = 256
 
-// history writes the records of the events.
-func (o *snapshotWriter) history(v *view, interrupted func() error) error {
-	var failed error
-	_, err := v.db.history(o.head.oldest, o.head.frontier, func(index uint64, trace string) bool {
-		if o.count%checkEvery == 0 {
-			failed = interrupted()
-		}
-		if failed == nil {
-			failed = o.record(mutation{historyKey(index), version{index: index, value: trace}})
-		}
-		return failed == nil
-	})
-	return errors.Join(err, failed)
-}
-
-// space writes the records of one space.
-func (o *snapshotWriter) space(v *view, space byte, interrupted func() error) error {
-	txn := v.db.badger.NewTransactionAt(firstVersion+o.head.frontier, false)
-	defer txn.Discard()
-	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{space}, AllVersions: true})
-	defer it.Close()
-	var last []byte
-	var below uint64 // versions of last from here on were looked at
-	done := false    // with the versions of last
-	walked := 0
-	for it.Rewind(); it.Valid(); it.Next() {
-		if walked++; walked%checkEvery == 0 {
-			if err := interrupted(); err != nil {
-				return err
-			}
-		}
-		item := it.Item()
-		if last == nil || !bytes.Equal(item.Key(), last) {
-			last, done, below = item.KeyCopy(last), false, math.MaxUint64
-		}
-		if done {
-			continue
-		}
-		var failed error
-		err := itemVersions(item, func(v version) bool {
-			if v.index >= below { // twice on the disk, after a crash
-				return true
-			}
-			var wanted bool
-			below = v.index
-			if wanted, done = o.wants(space, &v); wanted {
-				failed = o.record(mutation{string(last), v})
-			}
-			return !done && failed == nil
-		})
-		if err = errors.Join(err, failed); err != nil {
-			return err
-		}
-	}
-	return interrupted()
-}
-
-// wants tells whether a version belongs into the snapshot, and whether the
-// older ones of its place do not. Versions come newest first.
-func (o *snapshotWriter) wants(space byte, v *version) (wanted, done bool) {
-	if space == spaceNode && v.index > o.base {
-		return true, false
-	}
-	return !v.gone, true
-}
-
-func (o *snapshotWriter) record(m mutation) error {
+func (o *snapshotWriter) record(m mvcc.Mutation) error {
 	kind := byte(snapshotValue)
-	if m.gone {
+	if m.Tombstone {
 		kind = snapshotEmptied
 	}
 	b := append(o.buf[:0], kind)
-	b = wire.AppendText(b, m.place)
-	b = binary.AppendUvarint(b, m.index)
-	if !m.gone {
-		b = wire.AppendText(b, m.value)
+	b = wire.AppendText(b, m.Key)
+	b = binary.AppendUvarint(b, m.Index)
+	if !m.Tombstone {
+		b = wire.AppendText(b, m.Value)
 	}
 	o.buf = b
 	o.count++

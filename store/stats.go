@@ -22,14 +22,14 @@ type Stats struct {
 	ExpireCount             uint64
 }
 
-// outcomes counts outcomes of one operation.
+// outcomes counts the successes and failures of one operation.
 type outcomes struct{ success, fail atomic.Uint64 }
 
-func (t *outcomes) count(ok bool) {
+func (o *outcomes) count(ok bool) {
 	if ok {
-		t.success.Add(1)
+		o.success.Add(1)
 	} else {
-		t.fail.Add(1)
+		o.fail.Add(1)
 	}
 }
 
@@ -74,6 +74,6 @@ func (s *Store) Stats() Stats {
 
 // HistorySize returns how many events the history holds, and the index of the oldest.
 func (s *Store) HistorySize() (events int, oldest uint64) {
-	h := s.kv.current()
-	return h.count, h.oldest
+	h := s.engine.Head()
+	return h.Events, h.Oldest
 }

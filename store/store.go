@@ -4,150 +4,80 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"sync"
-	"time"
 
-	"github.com/dgraph-io/badger/v4"
-	"github.com/rs/zerolog"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// Options says what to open. Dir, Groups and FirstIndex have no defaults.
-type Options struct {
-	Dir    string // of this group alone; made if missing
-	Group  int    // 0…Groups-1
-	Groups int    // key groups of the cluster; this one hands out indexes ≡ Group (mod Groups)
+// ErrClosed means that the store has been closed.
+var ErrClosed = mvcc.ErrClosed
 
-	// FirstIndex is the frontier of a new store: the first event of one group
-	// gets the index after it. A store that has data keeps its own.
-	FirstIndex uint64
-
-	// Must says that there is a store: none at all is a damaged one.
-	Must bool
-	// Rebuild opens a store that was condemned, and makes one if there is none.
-	Rebuild bool
-
-	History       int           // events kept for watchers that ask for the past; 0 means 100,000
-	FlushInterval time.Duration // longest time between Apply and the disk; 0 means 250 ms
-	CacheBytes    int64         // of newest versions kept in memory, roughly; 0 means what DefaultCacheBytes and MemoryBytes allow
-	Logger        zerolog.Logger
-
-	limits limits // defaults but in tests
-
-	// MemoryBytes is how much memory there is for this store, roughly: with less than
-	// 512 MiB its tables in memory and its caches are smaller. 0 means as much as it likes.
-	MemoryBytes int64
-
-	// Room is called before the disk is written, by several goroutines, and may make room on it. It may be nil.
-	Room func()
-}
-
-func (o *Options) makeRoom() {
-	if o.Room != nil {
-		o.Room()
-	}
-}
-
-// The defaults of Options.
-const (
-	DefaultHistory       = 100_000
-	DefaultFlushInterval = 250 * time.Millisecond
-	DefaultCacheBytes    = 128 << 20 // of all groups together
-)
-
-func (o *Options) setDefaults() {
-	if o.limits == (limits{}) {
-		o.limits = limits{removed: defaultRemoved, expired: defaultExpired, swept: defaultSwept}
-	}
-	if o.History == 0 {
-		o.History = DefaultHistory
-	}
-	if o.FlushInterval == 0 {
-		o.FlushInterval = DefaultFlushInterval
-	}
-	if o.CacheBytes == 0 && o.Groups > 0 {
-		o.CacheBytes = DefaultCacheBytes / int64(o.Groups)
-		if o.MemoryBytes != 0 {
-			o.CacheBytes = min(o.CacheBytes, o.MemoryBytes/8)
-		}
-	}
-}
-
-// validate returns everything that is wrong with the options.
-func (o *Options) validate() error {
-	var errs []error
-	if o.Dir == "" {
-		errs = append(errs, errors.New("store: Dir is empty"))
-	}
-	if o.Groups < 1 || o.Group < 0 || o.Group >= o.Groups {
-		errs = append(errs, fmt.Errorf("store: there is no group %d of %d", o.Group, o.Groups))
-	}
-	if o.History < 0 {
-		errs = append(errs, fmt.Errorf("store: History is %d", o.History))
-	}
-	if o.CacheBytes < 0 {
-		errs = append(errs, fmt.Errorf("store: CacheBytes is %d", o.CacheBytes))
-	}
-	if o.MemoryBytes < 0 {
-		errs = append(errs, fmt.Errorf("store: MemoryBytes is %d", o.MemoryBytes))
-	}
-	if o.FlushInterval < 0 {
-		errs = append(errs, fmt.Errorf("store: FlushInterval is %v", o.FlushInterval))
-	}
-	return errors.Join(errs...)
-}
-
-// Store is one replica of one group's key tree. Apply is called by one
-// goroutine at a time; everything else by any number, at any time, after Close
-// too.
+// Store is one replica of one group's key tree. Only one goroutine at a time may apply commands.
+// All other methods are safe for concurrent use, also after Close, unless they say otherwise.
+//
+// Lock order: restoreMu, the engine's flush lock, applyMu, the engine's other locks. So the holder
+// of applyMu must not wait for a flush. mu is taken after Snapshot.mu, and no lock is taken under it.
 type Store struct {
 	opt    Options
-	kv     kv
-	commit flusher
+	engine *mvcc.Engine[head]
 	counts counts
 	filter *historyFilter
 
-	// applyMu is held by Apply, by the committer while it takes a generation,
-	// and by Restore. It guards what follows.
+	// applyMu is the engine's write lock, and guards the fields below.
 	applyMu  sync.Mutex
 	dedup    dedup
 	digest   digest
-	upcoming []uint64   // indexes of the events after the oldest; see nextEvent
-	staged   []mutation // memory of the last step, used again
+	upcoming []uint64        // cached indexes of the events after the oldest; see nextEvent
+	staged   []mvcc.Mutation // buffer that transactions reuse
 
-	removed chan struct{} // wakes the sweeper
+	lock        *os.File       // lock on the directory, held until Close
+	background  sync.WaitGroup // the sweeper and the monitor
+	sweeperWake chan struct{}
+	closing     chan struct{}
+	closeOnce   sync.Once
+	closeErr    error
 
-	lock      *os.File // of the directory, held until the store is closed
-	closing   chan struct{}
-	patrols   sync.WaitGroup
-	closeOnce sync.Once
-	closeErr  error
-
-	restoring sync.Mutex // one Restore at a time; guards seq
+	restoreMu sync.Mutex // serializes Restore
 	seq       uint64     // number of the database in use
 
 	mu        sync.Mutex
-	retired   []*database // replaced by Restore, perhaps still read
-	snapshots map[*Snapshot]struct{}
+	snapshots map[*Snapshot]struct{} // open snapshots, which Close ends
 }
 
-// Open opens the store in o.Dir, or makes one, and starts the committer.
-// Log entries up to Applied are in it; those after are to be applied again.
+// newStore returns a store without a database and without goroutines.
+func newStore(o Options) *Store {
+	s := &Store{
+		opt:         o,
+		filter:      newHistoryFilter(),
+		sweeperWake: make(chan struct{}, 1),
+		closing:     make(chan struct{}),
+		snapshots:   map[*Snapshot]struct{}{},
+	}
+	s.engine = mvcc.New(mvcc.Config[head]{
+		WriteLock:     &s.applyMu,
+		Encode:        s.encodeCheckpoint,
+		BeforeFlush:   o.Room,
+		FlushInterval: o.FlushInterval,
+		Memory:        mvcc.Memory(o.MemoryBytes),
+		CacheBytes:    o.CacheBytes,
+		IndexStride:   uint64(o.Groups),
+		Logger:        o.Logger,
+	})
+	return s
+}
+
+// Open opens or creates the store in o.Dir and starts its background goroutines. The caller must
+// replay the log entries after Applied.
 //
-// An error that is ErrDamaged says that there is a store that cannot be used;
-// other errors (it is in use, no space, it belongs to another group) say
-// nothing about the data.
+// ErrDamaged means that a store exists but cannot be used. Other errors (directory in use, disk
+// full, wrong group) say nothing about the data.
 func Open(o Options) (_ *Store, err error) {
 	o.setDefaults()
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	s := &Store{
-		opt: o, filter: newHistoryFilter(), removed: make(chan struct{}, 1), closing: make(chan struct{}), snapshots: map[*Snapshot]struct{}{},
-	}
-	s.commit.init(&o)
-	s.kv.cache = newNodeCache(o.CacheBytes)
+	s := newStore(o)
 	if s.lock, err = openLock(o.Dir); err != nil {
 		return nil, err
 	}
@@ -165,12 +95,12 @@ func Open(o Options) (_ *Store, err error) {
 		return nil, err
 	}
 	if err := s.shrinkHistory(); err != nil {
-		s.kv.db.retire(false)
+		_ = s.engine.Close()
 		return nil, err
 	}
-	go s.runCommitter()
-	s.patrols.Go(s.runMonitor)
-	s.patrols.Go(s.runSweeper)
+	s.engine.Start()
+	s.background.Go(s.runMonitor)
+	s.background.Go(s.runSweeper)
 	return s, nil
 }
 
@@ -178,183 +108,116 @@ func Open(o Options) (_ *Store, err error) {
 func (s *Store) openCurrent() error {
 	seq, err := s.findDatabase()
 	if errors.Is(err, errNoDatabase) {
-		if s.opt.Must && !s.opt.Rebuild {
+		if s.opt.MustExist && !s.opt.Rebuild {
 			return fmt.Errorf("store: %s holds no store any more: %w", s.opt.Dir, ErrDamaged)
 		}
-		seq, err = 1, s.makeFirst()
+		seq, err = 1, s.createFirst()
 	}
 	if err != nil {
 		return err
 	}
-	db, l, err := s.openLedger(databaseDir(s.opt.Dir, seq))
+	db, c, err := s.openDatabase(databaseDir(s.opt.Dir, seq), s.opt.dbOptions())
 	if err != nil {
 		return err
 	}
 	err = removeOthers(s.opt.Dir, seq)
-	if err == nil && db.outdated {
-		// An older version would skip the log entries that it cannot read. It must
-		// find the new layout, and refuse to start, before the log has any of them.
-		err = db.writeLedger(l.encode())
+	if err == nil {
+		// An older release would skip log entries that it cannot decode. It must find the new
+		// layout, and refuse to start, before the log has any such entry.
+		err = db.UpgradeLayout(c.encode())
 	}
 	if err != nil {
-		db.retire(false)
+		_ = db.Close()
 		return err
 	}
 	s.seq = seq
-	s.adopt(db, l)
+	s.use(db, c)
 	return nil
 }
 
-// openLedger opens a database and reads its ledger.
-func (s *Store) openLedger(dir string) (*database, ledger, error) {
-	o := s.opt.badgerOptions(dir).WithSyncWrites(true)
-	db, l, err := s.openLedgerWith(o)
-	if err != nil || !db.guard.Oversized() {
-		return db, l, err
-	}
-	// Closed, it has no memtables any more.
-	db.retire(false)
-	<-db.closed
-	if db.err != nil {
-		return nil, ledger{}, db.err
-	}
-	return s.openLedgerWith(o)
-}
-
-func (s *Store) openLedgerWith(o badger.Options) (_ *database, _ ledger, err error) {
-	dir := o.Dir
-	if _, err := os.Stat(dir); err != nil {
-		return nil, ledger{}, fmt.Errorf("store: %w: %w", err, ErrDamaged)
-	}
-	db, err := openBadger(o, &s.opt)
-	if err != nil {
-		return nil, ledger{}, err
-	}
-	defer func() {
-		if err != nil {
-			db.retire(false)
-		}
-	}()
-	record, err := db.readLedger()
-	if errors.Is(err, errLayout) {
-		return nil, ledger{}, fmt.Errorf("store: %s: %w", dir, err)
-	}
-	if err != nil {
-		return nil, ledger{}, fmt.Errorf("store: %s: ledger: %w: %w", dir, err, ErrDamaged)
-	}
-	if err := db.guard.VerifyComplete(db.ledger); err != nil {
-		return nil, ledger{}, fmt.Errorf("store: %s: %w", dir, err)
-	}
-	l, err := decodeLedger(record)
-	if err != nil {
-		return nil, ledger{}, fmt.Errorf("store: %s: %w: %w", dir, err, ErrDamaged)
-	}
-	if l.group != s.opt.Group || l.groups != s.opt.Groups {
-		return nil, ledger{}, fmt.Errorf("store: %s is of group %d of %d, not of group %d of %d",
-			dir, l.group, l.groups, s.opt.Group, s.opt.Groups)
-	}
-	return db, l, db.dropUnvouched(l.head.frontier)
-}
-
-// makeFirst makes the first database. CURRENT names it when it is complete.
-func (s *Store) makeFirst() error {
-	l := ledger{group: s.opt.Group, groups: s.opt.Groups, head: head{frontier: s.opt.FirstIndex}}
-	db, err := openDatabase(databaseDir(s.opt.Dir, 1), &s.opt, true)
-	if err != nil {
-		return err
-	}
-	err = db.writeLedger(l.encode())
-	db.retire(false)
-	if err = errors.Join(err, db.err); err != nil {
+// createFirst creates the first database. CURRENT names it only when it is complete.
+func (s *Store) createFirst() error {
+	c := checkpoint{group: s.opt.Group, groups: s.opt.Groups}
+	c.head.Frontier = s.opt.FirstIndex
+	if err := mvcc.CreateDB(databaseDir(s.opt.Dir, 1), s.opt.dbOptions(), c.encode()); err != nil {
 		return err
 	}
 	return writeCurrent(s.opt.Dir, 1)
 }
 
-// adopt goes on with a database and returns the one used so far, nil at first.
-// Nothing is being applied or committed.
-func (s *Store) adopt(db *database, l ledger) *database {
-	s.dedup, s.upcoming = l.repeats, nil
-	s.commit.trimmed = l.trimmed
-	old := s.kv.replace(db, l.head)
-	s.commit.reached(flushed{head: l.head, ledger: l.encode()}, s.commit.pending.Load())
-	signal(s.removed)
-	return old
-}
-
-// shrinkHistory applies a lower Options.History than the store was used with.
-func (s *Store) shrinkHistory() error {
-	v, err := s.kv.latest()
+// openDatabase opens a database of this group, and recovers it to its checkpoint.
+func (s *Store) openDatabase(dir string, o mvcc.DBOptions) (*mvcc.DB, checkpoint, error) {
+	db, record, err := mvcc.OpenDB(dir, o)
 	if err != nil {
-		return err
+		return nil, checkpoint{}, err
 	}
-	defer v.release()
-	h := v.head
-	if err := s.trimHistory(&v, &h, nil); err != nil {
-		return err
+	c, err := decodeCheckpoint(record)
+	switch {
+	case err != nil:
+		err = fmt.Errorf("store: %s: %w: %w", dir, err, ErrDamaged)
+	case c.group != s.opt.Group || c.groups != s.opt.Groups:
+		err = fmt.Errorf("store: %s is of group %d of %d, not of group %d of %d",
+			dir, c.group, c.groups, s.opt.Group, s.opt.Groups)
+	default:
+		err = db.DropTornSegments(c.head.Frontier)
 	}
-	s.kv.publish(nil, h)
-	return nil
+	if err != nil {
+		_ = db.Close()
+		return nil, checkpoint{}, err
+	}
+	return db, c, nil
 }
 
-// Applied returns the position of the last log entry that is on the disk.
-func (s *Store) Applied() uint64 { return s.commit.last().head.raftIndex }
+// use continues from a database and its checkpoint. No command or flush may be in progress.
+func (s *Store) use(db *mvcc.DB, c checkpoint) {
+	s.dedup, s.upcoming = c.dedup, nil
+	s.engine.Use(db, mvcc.Checkpoint[head]{Head: c.head, Trimmed: c.trimmed, Record: c.encode()})
+	s.wakeSweeper()
+}
 
-// Frontier returns the highest index that the group can no longer go below.
-func (s *Store) Frontier() uint64 { return s.kv.current().frontier }
+// Applied returns the position of the last log entry that is durable in the store.
+func (s *Store) Applied() uint64 { return s.engine.Checkpoint().Head.RaftIndex }
 
-// Position returns the frontier and the log position of the last command
-// applied, on the disk or not.
+// Frontier returns the group's current index. Every later event has a higher one.
+func (s *Store) Frontier() uint64 { return s.engine.Head().Frontier }
+
+// Position returns the frontier and the log position of the last command, durable or not.
 func (s *Store) Position() (index, raftIndex uint64) {
-	h := s.kv.current()
-	return h.frontier, h.raftIndex
+	h := s.engine.Head()
+	return h.Frontier, h.RaftIndex
 }
 
 // Clock returns the group clock in nanoseconds and how many nodes have a TTL.
 // While there are none the clock need not run.
 func (s *Store) Clock() (now int64, keys int) {
-	h := s.kv.current()
-	return h.clock, h.timed
+	h := s.engine.Head()
+	return h.clock, h.withTTL
 }
 
 // Digest returns the running hash of everything applied up to the log
 // position. Replicas with equal positions have equal hashes.
 func (s *Store) Digest() (raftIndex, index, hash uint64) {
-	h := s.kv.current()
-	return h.raftIndex, h.frontier, h.hash
+	h := s.engine.Head()
+	return h.RaftIndex, h.Frontier, h.hash
 }
 
-// WaitForBacklog waits until the disk has caught up with what was applied, nearly, or ctx ends. Whoever is
-// about to bring much should wait for it: when too much is pending Apply waits, for small changes too.
-func (s *Store) WaitForBacklog(ctx context.Context) error { return s.commit.calm(ctx) }
+// WaitForBacklog waits until little remains to be flushed, or returns the cause if ctx ends first.
+// Call it before proposing a large command: a full backlog blocks small commands too.
+func (s *Store) WaitForBacklog(ctx context.Context) error { return s.engine.WaitForBacklog(ctx) }
 
-// Failed is closed when the store is broken: it can no longer be written, or
-// Apply could not read it. Err says why.
-func (s *Store) Failed() <-chan struct{} { return s.commit.failed }
+// Failed returns a channel that is closed when the store cannot be written or is found to be
+// unreadable. Err returns the cause.
+func (s *Store) Failed() <-chan struct{} { return s.engine.Failed() }
 
 // Err returns why the store takes no more commands, ErrClosed after Close, or
 // nil.
-func (s *Store) Err() error { return s.commit.reason() }
+func (s *Store) Err() error { return s.engine.Err() }
 
 // Flush returns when everything that was applied before the call is durable.
-func (s *Store) Flush() error {
-	c := &s.commit
-	target := s.kv.current().raftIndex
-	signal(c.urgent)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	// Restore may go back, so that the target is never reached any more.
-	for c.flushed.head.raftIndex < min(target, s.kv.current().raftIndex) {
-		if c.err != nil {
-			return c.err
-		}
-		c.moved.Wait()
-	}
-	return nil
-}
+func (s *Store) Flush() error { return s.engine.Sync() }
 
-// Close writes what is pending, waits for readers and closes the database.
-// Snapshots that are being written end with ErrClosed.
+// Close flushes, waits for readers and closes the database. Snapshots that are being written end
+// with ErrClosed. Further calls return the same result.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.shutDown() })
 	return s.closeErr
@@ -362,28 +225,12 @@ func (s *Store) Close() error {
 
 func (s *Store) shutDown() error {
 	close(s.closing)
-	s.patrols.Wait()
-	close(s.commit.stop)
-	<-s.commit.stopped
-	err := s.commit.reason()
-	s.commit.committing.Lock() // a Restore switches before this, or not at all
-	s.commit.finish()
-	s.kv.close()
-	s.commit.committing.Unlock()
+	s.background.Wait()
+	failure := s.engine.Stop()
 	s.closeSnapshots()
-
-	s.mu.Lock()
-	all := append(s.retired, s.kv.db)
-	s.mu.Unlock()
-	s.kv.db.retire(false)
-	for _, db := range all {
-		<-db.closed
-		err = errors.Join(err, db.err)
-		if errors.Is(db.err, ErrDamaged) { // since patrol has ended
-			s.markCorrupt(db.err)
-		}
+	err := s.engine.Close()
+	if errors.Is(err, ErrDamaged) { // the monitor is no longer there to notice it
+		s.markCorrupt(err)
 	}
-	return errors.Join(err, s.lock.Close())
+	return errors.Join(failure, err, s.lock.Close())
 }
-
-var _ io.Closer = (*Store)(nil)

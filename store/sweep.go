@@ -3,37 +3,28 @@ package store
 import (
 	"errors"
 	"time"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// limits bound what one step may do, so that other writes need not wait long for it.
-type limits struct {
-	removed int // nodes below a directory that are removed with it at once
-	expired int // notes of the expiry queue that one OpAdvance sees to
-	swept   int // places that one step of the sweeper looks at
-}
-
-// A thousand nodes take some ten milliseconds. removed and expired decide what Apply
-// does, and are the same on all members for good: another value needs another
-// format of commands.
-const (
-	defaultRemoved = 1024
-	defaultExpired = 1024
-	defaultSwept   = 512
-
-	// removedBytes is how much the nodes may hold that are removed with a directory at once.
-	removedBytes = 4 << 20
-)
-
-// sweepPause is between two steps of the sweeper. They take a few milliseconds.
+// sweepPause is the pause between two steps of the sweeper. A step takes a few milliseconds.
 const sweepPause = 10 * time.Millisecond
 
-// runSweeper empties what removals have left behind.
+// wakeSweeper tells the sweeper that there may be a new removal. It does not block.
+func (s *Store) wakeSweeper() {
+	select {
+	case s.sweeperWake <- struct{}{}:
+	default:
+	}
+}
+
+// runSweeper deletes the keys that removals mask (see removals.go), until the store closes.
 func (s *Store) runSweeper() {
 	timer := time.NewTimer(sweepPause)
 	defer timer.Stop()
 	for {
 		select {
-		case <-s.removed:
+		case <-s.sweeperWake:
 		case <-s.closing:
 			return
 		}
@@ -48,230 +39,203 @@ func (s *Store) runSweeper() {
 	}
 }
 
-// sweep does a step of what is to be swept, and reports whether there is more.
+// sweep does one step, and reports whether work remains.
 func (s *Store) sweep() (more bool) {
-	if s.commit.reason() != nil {
+	if s.engine.Err() != nil {
 		return false
 	}
-	if s.commit.pending.Load() > s.commit.full/8 {
-		return true // what is pending is written first, or writers would have to wait for room
+	if s.engine.Busy() {
+		return true // let the flusher catch up, so that writers are not blocked
 	}
-	m, ok := s.kv.current().removals.unswept()
+	m, ok := s.engine.Head().removals.unswept()
 	if !ok {
 		return false
 	}
-	if m.next >= queueEnd {
+	if m.next >= mvcc.ExpiryEnd {
 		return s.finishSweep(m)
 	}
-	found, err := s.findHidden(m)
+	found, err := s.findMasked(m)
 	if errors.Is(err, ErrClosed) {
 		return false
 	}
 	if err != nil {
-		_ = s.broken(s.failIfDamaged(err))
+		_ = s.fail(s.failIfDamaged(err))
 		return false
 	}
-	return s.deleteHidden(m, found)
+	return s.deleteMasked(m, found)
 }
 
-// sweepBatch is what a step of the sweeper finds: places that a removal hides.
+// sweepBatch holds the masked keys that one step of the sweeper has found.
 type sweepBatch struct {
 	removal removal
 	view    *view
-	drops   uint64 // of generations, before the search
-	places  []string
+	keys    []string
 	next    string // where to go on
 	err     error
 }
 
-// findHidden looks for the next places to be emptied. It holds nobody up, because there may be a million
-// between them that were emptied before. No place becomes hidden later; one that is found may be written again.
-func (s *Store) findHidden(m removal) (*sweepBatch, error) {
-	drops := s.kv.dropped()
-	v, err := s.kv.latest()
+// findMasked finds the next keys to delete. It does not hold applyMu, because it may have to pass a
+// million tombstones. The removal cannot mask further keys later, but a key that was found may be
+// written again before deleteMasked runs.
+func (s *Store) findMasked(m removal) (*sweepBatch, error) {
+	v, err := s.currentView()
 	if err != nil {
 		return nil, err
 	}
-	defer v.release()
-	h := &sweepBatch{removal: m, view: &v, drops: drops}
-	if m.next[0] == spaceNode {
-		h.next = h.findNodes(s.opt.limits.swept)
+	defer v.Release()
+	b := &sweepBatch{removal: m, view: &v}
+	if m.next[0] == mvcc.SpaceNode {
+		b.next = b.findNodes(s.opt.limits.swept)
 	} else {
-		h.next = h.findExpiryEntries(s.opt.limits.swept)
+		b.next = b.findExpiryEntries(s.opt.limits.swept)
 	}
-	return h, h.err
+	return b, b.err
 }
 
-// deleteHidden empties what was found, and reports whether there is more to be swept.
-func (s *Store) deleteHidden(m removal, found *sweepBatch) (more bool) {
+// deleteMasked deletes the found keys that have not been written since, and reports whether work
+// remains.
+func (s *Store) deleteMasked(m removal, found *sweepBatch) (more bool) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	tx := s.begin(0)
-	if now, ok := tx.head.removals.unswept(); !ok || now != m || tx.view.db != found.view.db {
-		return ok // a Restore has come in between
+	if now, ok := tx.head.removals.unswept(); !ok || now != m || tx.view.DB() != found.view.DB() {
+		return ok // Restore has replaced the tree meanwhile
 	}
-	for _, place := range found.places {
-		still, err := found.stillHidden(&tx.view, place)
+	for _, key := range found.keys {
+		changed, err := tx.view.ChangedSince(&found.view.View, []byte(key))
 		tx.fail(err)
-		if still {
-			tx.stageTombstone(place, tx.head.frontier)
+		if !changed {
+			tx.stageTombstone(key, tx.head.Frontier)
 		}
 	}
 	if tx.err != nil {
-		_ = s.broken(s.failIfDamaged(tx.err))
+		_ = s.fail(s.failIfDamaged(tx.err))
 		return false
 	}
 	m.next = found.next
 	tx.head.removals = tx.head.removals.replace(m)
-	s.publishSwept(&tx)
+	s.publish(&tx)
 	return true
 }
 
-// stillHidden reports whether nothing was written to a place since it was found. What was is in
-// memory, unless a generation has been dropped meanwhile.
-func (h *sweepBatch) stillHidden(now *view, place string) (bool, error) {
-	p, known, moment := now.known([]byte(place), now.head.frontier)
-	if known {
-		return !p.gone && p.index < h.removal.index, nil
-	}
-	if moment.drops == h.drops {
-		return true, nil
-	}
-	_, index, found, err := now.getStored([]byte(place), now.head.frontier)
-	return found && index < h.removal.index, err
-}
-
-func (h *sweepBatch) fail(err error) {
-	if h.err == nil {
-		h.err = err
+func (b *sweepBatch) fail(err error) {
+	if b.err == nil {
+		b.err = err
 	}
 }
 
-// publishSwept is publish for changes that nobody can see.
-func (s *Store) publishSwept(tx *txn) {
-	s.commit.note(s.kv.publish(tx.staged, tx.head))
-	clear(tx.staged)
-	s.staged = tx.staged[:0]
-}
-
-// queueEnd is behind all notes of the expiry queue.
-const queueEnd = string(rune(spaceQueue + 1))
-
-// seekCost is how many places a scan costs that finds none.
+// seekCost is the cost of starting a scan, counted in keys.
 const seekCost = 16
 
-// findNodes finds about so many nodes, or looks in some directories in vain, and returns
-// where to go on: the expiry queue after the last one.
-//
-// Places sort by the length of the parent's path first. So what is below a
-// directory is in as many runs as there are such lengths.
-func (h *sweepBatch) findNodes(left int) (next string) {
-	m := &h.removal
+// findNodes collects masked nodes until the budget, counted in keys, is spent. It returns the key
+// at which to continue; after the last node that is the start of the expiry queue. A subtree
+// occupies several key ranges; see mvcc.DescendantRange.
+func (b *sweepBatch) findNodes(budget int) (next string) {
+	m := &b.removal
 	next = m.next
-	for ; left > 0; left -= seekCost {
-		from, to := descendantRange(m.dir, parentLength(next))
+	for ; budget > 0; budget -= seekCost {
+		from, to := mvcc.DescendantRange(m.dir.path, mvcc.ParentLength(next))
 		rest := ""
-		h.fail(h.view.scanStored(max(from, next), to, h.view.head.frontier, 0, func(place string, v version) bool {
-			if left <= 0 {
-				rest = place
+		b.fail(b.view.Scan(max(from, next), to, b.view.head.Frontier, 0, func(key string, v mvcc.Version) bool {
+			if budget <= 0 {
+				rest = key
 				return false
 			}
-			left -= 1 + len(v.value)/4096
-			if v.index < m.index {
-				h.places = append(h.places, place)
+			budget -= 1 + len(v.Value)/4096
+			if v.Index < m.index {
+				b.keys = append(b.keys, key)
 			}
 			return true
 		}))
-		if rest != "" || h.err != nil {
+		if rest != "" || b.err != nil {
 			return rest
 		}
-		if next = h.nextRun(m.dir, parentLength(next)+1); next == "" {
-			return string(rune(spaceQueue))
+		if next = b.nextRange(m.dir, mvcc.ParentLength(next)+1); next == "" {
+			return mvcc.ExpiryStart
 		}
 	}
 	return next
 }
 
-// nextRun returns where nodes below dir may be whose parents' paths have the given
-// length or more, "" if there are none.
-func (h *sweepBatch) nextRun(dir Key, length int) string {
-	from, _ := descendantRange(dir, length)
+// nextRange returns the start of the next range that may hold descendants of dir whose parent's
+// path has at least the given length, or "" if there is none.
+func (b *sweepBatch) nextRange(dir Key, length int) string {
+	from, _ := mvcc.DescendantRange(dir.path, length)
 	found := ""
-	h.fail(h.view.scanStored(from, string(rune(spaceNode+1)), h.view.head.frontier, 0, func(place string, _ version) bool {
-		found = place
+	b.fail(b.view.Scan(from, mvcc.NodesEnd, b.view.head.Frontier, 0, func(key string, _ mvcc.Version) bool {
+		found = key
 		return false
 	}))
 	if found == "" {
 		return ""
 	}
-	from, to := descendantRange(dir, parentLength(found))
+	from, to := mvcc.DescendantRange(dir.path, mvcc.ParentLength(found))
 	if found >= to {
-		from, _ = descendantRange(dir, parentLength(found)+1)
+		from, _ = mvcc.DescendantRange(dir.path, mvcc.ParentLength(found)+1)
 	}
 	return from
 }
 
-// findExpiryEntries looks at so many notes of the expiry queue, and returns where to go on.
-func (h *sweepBatch) findExpiryEntries(left int) (next string) {
-	if h.view.head.timed == 0 {
-		return queueEnd
+// findExpiryEntries is findNodes for the expiry queue.
+func (b *sweepBatch) findExpiryEntries(budget int) (next string) {
+	if b.view.head.withTTL == 0 {
+		return mvcc.ExpiryEnd
 	}
-	m := &h.removal
-	next = queueEnd
-	h.fail(h.view.scanStored(m.next, queueEnd, h.view.head.frontier, 0, func(place string, v version) bool {
-		if left--; left < 0 {
-			next = place
+	m := &b.removal
+	next = mvcc.ExpiryEnd
+	b.fail(b.view.Scan(m.next, mvcc.ExpiryEnd, b.view.head.Frontier, 0, func(key string, v mvcc.Version) bool {
+		if budget--; budget < 0 {
+			next = key
 			return false
 		}
-		if v.index < m.index && m.dir.Contains(Key{path: parentOf(place)}) {
-			h.places = append(h.places, place)
+		if v.Index < m.index && m.dir.Contains(Key{path: mvcc.ParentPath(key)}) {
+			b.keys = append(b.keys, key)
 		}
 		return true
 	}))
 	return next
 }
 
-// finishSweep says that a removal hides nothing any more. Until then nodes that it has hidden
-// were counted as having a TTL. How many they were is not counted while they are swept,
-// because what a crash leaves of that cannot be told from what was not begun.
+// finishSweep marks a removal as swept, and corrects head.withTTL, which has included the masked
+// nodes until now. They cannot be subtracted step by step: a torn flush may keep a step's
+// tombstones and lose its count.
 func (s *Store) finishSweep(m removal) (more bool) {
 	surplus, err := s.countSurplus()
 	if errors.Is(err, ErrClosed) {
 		return false
 	}
 	if err != nil {
-		_ = s.broken(s.failIfDamaged(err))
+		_ = s.fail(s.failIfDamaged(err))
 		return false
 	}
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	tx := s.begin(0)
 	if now, ok := tx.head.removals.unswept(); !ok || now != m {
-		return ok // a Restore has come in between
+		return ok // Restore has replaced the tree meanwhile
 	}
-	m.next, m.swept = "", tx.head.frontier
-	tx.head.timed -= surplus
+	m.next, m.swept = "", tx.head.Frontier
+	tx.head.withTTL -= surplus
 	tx.head.removals = tx.head.removals.replace(m)
-	s.publishSwept(&tx)
+	s.publish(&tx)
 	_, more = tx.head.removals.unswept()
 	return more
 }
 
-// countSurplus returns by how much the number of nodes with a TTL is above that of
-// notes in the expiry queue.
+// countSurplus returns head.withTTL minus the number of entries in the expiry queue.
 func (s *Store) countSurplus() (int, error) {
-	v, err := s.kv.latest()
+	v, err := s.currentView()
 	if err != nil {
 		return 0, err
 	}
-	defer v.release()
-	surplus := v.head.timed
+	defer v.Release()
+	surplus := v.head.withTTL
 	if surplus == 0 {
 		return 0, nil
 	}
 	interrupted := s.interrupted(nil)
 	var stopped error
-	err = v.scanStored(string(rune(spaceQueue)), queueEnd, v.head.frontier, 0, func(string, version) bool {
+	err = v.Scan(mvcc.ExpiryStart, mvcc.ExpiryEnd, v.head.Frontier, 0, func(string, mvcc.Version) bool {
 		if surplus--; surplus%checkEvery == 0 {
 			stopped = interrupted()
 		}

@@ -4,68 +4,75 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// txn is the work of one Apply: what it reads, and what it will have changed
-// when it is published. Nothing of it is seen before, and all of it at once.
+// txn is the transaction of one command. It reads the tree as it was before the command, and stages
+// changes that become visible atomically when it is published.
 type txn struct {
 	store  *Store
-	view   view // the tree before the step
-	head   head // as it will be
-	staged []mutation
-	old    bool // the command is one of before, and done as it was then
+	view   view // the tree before the command
+	head   head // the head after the command
+	staged []mvcc.Mutation
+	old    bool // Command.Old
 
 	time  int64       // Command.Time
 	user  string      // Command.User
 	batch *batchState // nil unless the command is a batch
 
-	// Places emptied by this step, for the expiry of several nodes. It reads what
-	// it has written, and all it writes is removals.
+	// An OpAdvance removes several nodes and must see its own removals. Other commands leave these
+	// two fields nil.
 	deleted    map[string]struct{}
-	hiddenDirs []Key // directories that it has removed with a removal noted
+	maskedDirs []Key // directories that were removed lazily
 
 	err error // the first read that failed; nothing is published then
 }
 
-// prior is the node that a change finds.
+// prior is the state of a node before a change.
 type prior struct {
 	record
 	found bool
 }
 
-// begin starts the work of one command. The caller holds applyMu.
+// begin starts a transaction, with the frontier raised to floor. The caller holds applyMu.
 func (s *Store) begin(floor uint64) txn {
-	h := s.kv.current()
-	tx := txn{store: s, view: view{kv: &s.kv, db: s.kv.db, head: h}, head: h, staged: s.staged[:0]}
-	tx.head.frontier = max(h.frontier, floor)
+	v, h := s.engine.WriterView()
+	tx := txn{store: s, view: view{v, h}, head: h, staged: s.staged[:0]}
+	tx.head.Frontier = max(h.Frontier, floor)
 	return tx
 }
 
-// publish makes the step visible to readers and due to be written.
-func (s *Store) publish(tx *txn) {
+// commit folds the transaction into the running hash and publishes it.
+func (s *Store) commit(tx *txn) {
 	for i := range tx.staged {
 		tx.head.hash = s.digest.version(tx.head.hash, &tx.staged[i])
 	}
 	tx.head.hash = s.digest.position(&tx.head)
-	s.commit.note(s.kv.publish(tx.staged, tx.head))
+	s.publish(tx)
+}
+
+// publish makes the transaction visible without changing the running hash.
+func (s *Store) publish(tx *txn) {
+	s.engine.Publish(tx.staged, tx.head)
 	clear(tx.staged)
 	s.staged = tx.staged[:0]
 }
 
-// nextIndex returns the index that the next event gets: the lowest of this group's
-// numbers above the frontier (design §3).
+// nextIndex returns the index of the next event: the lowest of this group's indexes above the
+// frontier (design §3).
 func (tx *txn) nextIndex() uint64 {
 	groups, group := uint64(tx.store.opt.Groups), uint64(tx.store.opt.Group)
-	n := tx.head.frontier + 1
+	n := tx.head.Frontier + 1
 	return n + (group+groups-n%groups)%groups
 }
 
-// refuse returns the answer to a client's mistake.
+// refuse returns an error for the client, at the current frontier.
 func (tx *txn) refuse(code Code, cause string) *Error {
-	return &Error{Code: code, Cause: cause, Index: tx.head.frontier}
+	return &Error{Code: code, Cause: cause, Index: tx.head.Frontier}
 }
 
-// checkKey refuses keys that no node may have.
+// checkKey refuses the root, and keys that exceed the limits.
 func (tx *txn) checkKey(k Key) *Error {
 	if k.IsRoot() {
 		return tx.refuse(CodeRootReadOnly, "/")
@@ -85,10 +92,10 @@ func (tx *txn) get(k Key) (r record, found bool) {
 	if tx.batch != nil {
 		return tx.getInBatch(k)
 	}
-	if tx.deleted != nil && tx.isDeleted(nodePlace(k), k) {
+	if tx.deleted != nil && tx.isDeleted(mvcc.NodeKey(k.path), k) {
 		return record{}, false
 	}
-	r, found, err := tx.view.record(k, tx.view.head.frontier)
+	r, found, err := tx.view.record(k, tx.view.head.Frontier)
 	tx.fail(err)
 	return r, found
 }
@@ -99,8 +106,8 @@ func (tx *txn) fail(err error) {
 	}
 }
 
-// missing says why there is no node at k: the nearest ancestor that exists tells
-// which component is the first to be missing or to be no directory.
+// missing returns the error for a missing node. It names the first component of k that is missing
+// or is not a directory.
 func (tx *txn) missing(k Key) *Error {
 	first, e := tx.firstMissing(k)
 	if e != nil {
@@ -109,8 +116,8 @@ func (tx *txn) missing(k Key) *Error {
 	return tx.refuse(CodeKeyNotFound, first.String())
 }
 
-// firstMissing returns the first node that is missing on the way to k, which is
-// not there, or the answer that something on the way is no directory.
+// firstMissing returns the first missing node on the path to k, which does not exist. It returns an
+// error if an ancestor is a file.
 func (tx *txn) firstMissing(k Key) (Key, *Error) {
 	above := record{dir: true}
 	ancestor, first := k.nearest(func(parent Key) bool {
@@ -126,8 +133,8 @@ func (tx *txn) firstMissing(k Key) (Key, *Error) {
 	return first, nil
 }
 
-// makeParents makes the directories that k lacks, as part of the next event.
-// They are permanent and get no event of their own (contract §1.8).
+// makeParents creates the missing ancestors of k at the index of the next event. They have no TTL
+// and no event of their own (contract §1.8).
 func (tx *txn) makeParents(k Key) *Error {
 	first, e := tx.firstMissing(k)
 	if e != nil {
@@ -146,7 +153,7 @@ func (tx *txn) makeParents(k Key) *Error {
 	return nil
 }
 
-// change makes the event that turns old into r.
+// change stages the replacement of old by r, and returns its event.
 func (tx *txn) change(action Action, k Key, r record, old prior, refresh bool) *Event {
 	index := tx.nextIndex()
 	tx.put(k, r, old, index)
@@ -159,9 +166,9 @@ func (tx *txn) change(action Action, k Key, r record, old prior, refresh bool) *
 	return e
 }
 
-// put stages a node and its note in the expiry queue.
+// put stages a node and updates its entry in the expiry queue.
 func (tx *txn) put(k Key, r record, old prior, index uint64) {
-	tx.stage(nodePlace(k), version{index: index, value: r.encode(index)})
+	tx.stage(mvcc.NodeKey(k.path), mvcc.Version{Index: index, Value: r.encode(index)})
 	if old.hasTTL && r.hasTTL && old.deadline == r.deadline {
 		return
 	}
@@ -169,20 +176,17 @@ func (tx *txn) put(k Key, r record, old prior, index uint64) {
 		tx.unqueue(k, &old.record, index)
 	}
 	if r.hasTTL {
-		tx.stage(queueKey(r.deadline, k), version{index: index, value: queued})
-		tx.head.timed++
+		tx.stage(mvcc.ExpiryKey(r.deadline, k.path), mvcc.Version{Index: index, Value: expiryValue})
+		tx.head.withTTL++
 	}
 }
 
-// queued is what is behind a place of the expiry queue; the place says it all.
-const queued = "\x01"
-
 func (tx *txn) unqueue(k Key, r *record, index uint64) {
-	tx.stageTombstone(queueKey(r.deadline, k), index)
-	tx.head.timed--
+	tx.stageTombstone(mvcc.ExpiryKey(r.deadline, k.path), index)
+	tx.head.withTTL--
 }
 
-// remove makes the event that takes the node r away, with all below it.
+// remove stages the removal of a node and its descendants, and returns its event.
 func (tx *txn) remove(action Action, k Key, r record) *Event {
 	index := tx.nextIndex()
 	tx.deleteNode(k, &r, index)
@@ -201,66 +205,38 @@ func (tx *txn) remove(action Action, k Key, r record) *Event {
 	return e
 }
 
-// containsPath returns what tells whether a key is among the paths, which are in order.
-func containsPath(paths []string) func(Key) bool {
-	return func(k Key) bool {
-		_, found := slices.BinarySearch(paths, k.path)
-		return found
-	}
-}
-
-// deleteAllBelow removes everything below the directory dir and returns the paths
-// in order. It is for old commands: with a million nodes it takes seconds.
-func (tx *txn) deleteAllBelow(dir Key, index uint64) []string {
-	var gone []string
-	for dirs := []Key{dir}; len(dirs) > 0; {
-		dir := dirs[len(dirs)-1]
-		dirs = dirs[:len(dirs)-1]
-		tx.children(dir, func(k Key, r *record) bool {
-			tx.deleteNode(k, r, index)
-			gone = append(gone, k.path)
-			if r.dir {
-				dirs = append(dirs, k)
-			}
-			return true
-		})
-	}
-	slices.Sort(gone)
-	return gone
-}
-
 func (tx *txn) deleteNode(k Key, r *record, index uint64) {
-	tx.stageTombstone(nodePlace(k), index)
+	tx.stageTombstone(mvcc.NodeKey(k.path), index)
 	if r.hasTTL {
 		tx.unqueue(k, r, index)
 	}
 }
 
-func (tx *txn) hasChildren(dir Key) (any bool) {
+func (tx *txn) hasChildren(dir Key) (found bool) {
 	tx.children(dir, func(Key, *record) bool {
-		any = true
+		found = true
 		return false
 	})
-	return any
+	return found
 }
 
 // children calls each for the nodes in dir, in order, until it returns false.
 func (tx *txn) children(dir Key, each func(Key, *record) bool) {
-	prefix := childrenPrefix(dir)
-	tx.scanBelow(dir, prefix, after(prefix), func(place string, v version) bool {
-		r, err := decodeRecord(v.value, v.index)
+	prefix, end := mvcc.ChildRange(dir.path)
+	tx.scanBelow(dir, prefix, end, func(key string, v mvcc.Version) bool {
+		r, err := decodeRecord(v.Value, v.Index)
 		if err != nil {
 			tx.fail(fmt.Errorf("store: read node: %w", err))
 			return false
 		}
-		k := dir.Child(place[len(prefix):])
-		return tx.isDeleted(place, k) || each(k, &r)
+		k := dir.Child(key[len(prefix):])
+		return tx.isDeleted(key, k) || each(k, &r)
 	})
 }
 
 // scanBelow calls each for the nodes in [from, to), which are all below dir, in
 // order, until it returns false.
-func (tx *txn) scanBelow(dir Key, from, to string, each func(string, version) bool) {
+func (tx *txn) scanBelow(dir Key, from, to string, each func(string, mvcc.Version) bool) {
 	if tx.batch != nil {
 		tx.scanInBatch(dir, from, to, each)
 	} else {
@@ -268,41 +244,41 @@ func (tx *txn) scanBelow(dir Key, from, to string, each func(string, version) bo
 	}
 }
 
-// scanBefore is scanBelow in the tree as it was before the step.
-func (tx *txn) scanBefore(dir Key, from, to string, each func(string, version) bool) {
+// scanBefore is scanBelow in the tree as it was before the transaction.
+func (tx *txn) scanBefore(dir Key, from, to string, each func(string, mvcc.Version) bool) {
 	h := &tx.view.head
-	tx.fail(tx.view.scanSince(from, to, h.frontier, h.removals.since(dir.path, h.frontier), each))
+	tx.fail(tx.view.scanVisibleSince(from, to, h.Frontier, h.removals.since(dir.path, h.Frontier), each))
 }
 
-func (tx *txn) stage(place string, v version) {
-	tx.staged = append(tx.staged, mutation{place, v})
+func (tx *txn) stage(key string, v mvcc.Version) {
+	tx.staged = append(tx.staged, mvcc.Mutation{Key: key, Version: v})
 }
 
-func (tx *txn) stageTombstone(place string, index uint64) {
-	tx.stage(place, version{index: index, gone: true})
+func (tx *txn) stageTombstone(key string, index uint64) {
+	tx.stage(key, mvcc.Version{Index: index, Tombstone: true})
 	if tx.deleted != nil {
-		tx.deleted[place] = struct{}{}
+		tx.deleted[key] = struct{}{}
 	}
 }
 
-// recordEvent enters the event in the history and moves the frontier to it.
+// recordEvent adds the event to the history and moves the frontier to it.
 func (tx *txn) recordEvent(e *Event) {
 	t := eventRef{action: e.Action, refresh: e.Refresh, clock: tx.head.clock, key: e.Node.Key, time: tx.time, user: tx.user}
-	t.continues = tx.batch != nil && tx.head.newest != tx.view.head.newest
-	tx.stage(historyKey(e.Index), version{index: e.Index, value: t.encode()})
+	t.continues = tx.batch != nil && tx.head.Newest != tx.view.head.Newest
+	tx.stage(mvcc.HistoryKey(e.Index), mvcc.Version{Index: e.Index, Value: t.encode()})
 	h := &tx.head
-	h.frontier, h.newest = e.Index, e.Index
-	if h.count == 0 {
-		h.oldest = e.Index
+	h.Frontier, h.Newest = e.Index, e.Index
+	if h.Events == 0 {
+		h.Oldest = e.Index
 	}
-	h.count++
+	h.Events++
 	tx.fail(tx.store.trimHistory(&tx.view, h, tx.staged))
 }
 
-// eventAt returns the event with the given index if it is still known.
+// eventAt returns the event with the given index, or nil if it is not in the history.
 func (tx *txn) eventAt(index uint64) *Event {
 	h := &tx.view.head
-	if index < h.oldest || index > h.newest {
+	if index < h.Oldest || index > h.Newest {
 		return nil
 	}
 	events, err := tx.store.readEvents(&tx.view, index, index, 1)
@@ -311,4 +287,15 @@ func (tx *txn) eventAt(index uint64) *Event {
 		return nil
 	}
 	return events[0]
+}
+
+// isDeleted reports whether this OpAdvance has already removed the node.
+func (tx *txn) isDeleted(key string, k Key) bool {
+	if tx.deleted == nil {
+		return false
+	}
+	if _, dead := tx.deleted[key]; dead {
+		return true
+	}
+	return slices.ContainsFunc(tx.maskedDirs, func(dir Key) bool { return dir.Contains(k) })
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/witan-kv/witan/store/internal/badgerguard"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // Report is what Verify found in a store.
@@ -18,7 +18,7 @@ type Report struct {
 }
 
 // Verify reads everything in the store of o, which is not in use, and checks
-// it: checksums, the tree, the expiry queue, the history and what the ledger
+// it: checksums, the tree, the expiry queue, the history and what the checkpoint
 // says of them. The error joins what is wrong; one that is ErrDamaged among
 // them says that the store should be rebuilt from the other members.
 func Verify(o Options) (_ Report, err error) {
@@ -26,8 +26,7 @@ func Verify(o Options) (_ Report, err error) {
 	if err := o.validate(); err != nil {
 		return Report{}, err
 	}
-	s := &Store{opt: o, closing: make(chan struct{}), snapshots: map[*Snapshot]struct{}{}}
-	s.commit.init(&o)
+	s := newStore(o)
 	lock, err := openLock(o.Dir)
 	if err != nil {
 		return Report{}, err
@@ -37,26 +36,22 @@ func Verify(o Options) (_ Report, err error) {
 	if err != nil {
 		return Report{}, err
 	}
-	// Nothing is compacted while it is being looked at.
-	options := badgerguard.BadgerOptions(databaseDir(o.Dir, seq)).WithNumCompactors(0).WithVerifyValueChecksum(true)
-	db, l, err := s.openLedgerWith(options)
+	options := o.dbOptions()
+	options.Inspect = true
+	db, saved, err := s.openDatabase(databaseDir(o.Dir, seq), options)
 	if err != nil {
 		return Report{}, err
 	}
-	defer func() {
-		db.retire(false)
-		<-db.closed
-		err = errors.Join(err, db.err)
-	}()
-	if err := db.guard.VerifyChecksums(); err != nil {
+	s.use(db, saved)
+	defer func() { err = errors.Join(err, s.engine.Close()) }()
+	if err := db.Guard.VerifyChecksums(); err != nil {
 		return Report{}, err
 	}
-	s.adopt(db, l)
-	v, err := s.kv.latest()
+	v, err := s.currentView()
 	if err != nil {
 		return Report{}, err
 	}
-	defer v.release()
+	defer v.Release()
 	c := checker{store: s, view: &v, dirs: map[uint64]struct{}{xxhash.Sum64String(""): {}}}
 	return c.run()
 }
@@ -93,7 +88,7 @@ func (c *checker) fault(format string, args ...any) {
 
 func (c *checker) run() (Report, error) {
 	h := &c.view.head
-	c.report = Report{Index: h.frontier, RaftIndex: h.raftIndex, Hash: h.hash, Seed: h.seed}
+	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.hash, Seed: h.seed}
 	for _, check := range []func() error{c.nodes, c.queue, c.history} {
 		if err := check(); err != nil {
 			return c.report, errors.Join(errors.Join(c.faults...), fmt.Errorf("%w: %w", err, ErrDamaged))
@@ -105,19 +100,19 @@ func (c *checker) run() (Report, error) {
 // nodes checks the tree. Directories come before what is in them.
 func (c *checker) nodes() error {
 	h := &c.view.head
-	err := c.view.scan(string(rune(spaceNode)), string(rune(spaceNode+1)), h.frontier, func(place string, v version) bool {
-		k, ok := parseNodePlace(place)
-		r, err := decodeRecord(v.value, v.index)
+	err := c.view.scanVisible(mvcc.NodesStart, mvcc.NodesEnd, h.Frontier, func(key string, v mvcc.Version) bool {
+		k, ok := parseNodeKey(key)
+		r, err := decodeRecord(v.Value, v.Index)
 		if !ok || err != nil {
-			c.fault("the node at %q cannot be read", place)
+			c.fault("the node at %q cannot be read", key)
 			return true
 		}
 		c.node(k, &r)
 		return true
 	})
 	_, hiding := h.removals.unswept() // hidden nodes are counted until they are swept
-	if c.report.WithTTL != h.timed && (!hiding || c.report.WithTTL > h.timed) {
-		c.fault("%d nodes have a TTL, the ledger says %d", c.report.WithTTL, h.timed)
+	if c.report.WithTTL != h.withTTL && (!hiding || c.report.WithTTL > h.withTTL) {
+		c.fault("%d nodes have a TTL, the checkpoint says %d", c.report.WithTTL, h.withTTL)
 	}
 	return err
 }
@@ -132,14 +127,14 @@ func (c *checker) node(k Key, r *record) {
 		c.report.Directories++
 		c.dirs[xxhash.Sum64String(k.path)] = struct{}{}
 	}
-	if r.created > r.modified || r.modified > h.frontier {
-		c.fault("%s was created at %d and modified at %d, the group is at %d", k, r.created, r.modified, h.frontier)
+	if r.created > r.modified || r.modified > h.Frontier {
+		c.fault("%s was created at %d and modified at %d, the group is at %d", k, r.created, r.modified, h.Frontier)
 	}
 	if !r.hasTTL {
 		return
 	}
 	c.report.WithTTL++
-	if _, _, found, err := c.view.get([]byte(queueKey(r.deadline, k)), h.frontier); err != nil || !found {
+	if _, found, err := c.view.getVisible([]byte(mvcc.ExpiryKey(r.deadline, k.path)), h.Frontier); err != nil || !found {
 		c.fault("%s is to expire and is not in the queue for it (%v)", k, err)
 	}
 }
@@ -148,18 +143,19 @@ func (c *checker) node(k Key, r *record) {
 func (c *checker) queue() error {
 	h := &c.view.head
 	notes := 0
-	err := c.view.scan(string(rune(spaceQueue)), string(rune(spaceQueue+1)), h.frontier, func(place string, _ version) bool {
+	err := c.view.scanVisible(mvcc.ExpiryStart, mvcc.ExpiryEnd, h.Frontier, func(key string, _ mvcc.Version) bool {
 		notes++
-		deadline, k, ok := parseQueueKey(place)
+		deadline, path, ok := mvcc.ParseExpiryKey(key)
+		k := Key{path: path}
 		if !ok {
-			c.fault("the note at %q cannot be read", place)
+			c.fault("the note at %q cannot be read", key)
 			return true
 		}
-		r, found, err := c.view.record(k, h.frontier)
+		r, found, err := c.view.record(k, h.Frontier)
 		if err != nil || !found || !r.hasTTL || r.deadline != deadline {
 			c.fault("%s is in the expiry queue and is not to expire then (%v)", k, err)
 		}
-		if deadline < h.sweep {
+		if deadline < h.nextDue {
 			c.fault("%s should have expired already and never will", k)
 		}
 		return true
@@ -178,8 +174,8 @@ func (c *checker) history() error {
 	h := &c.view.head
 	group, groups := uint64(c.store.opt.Group), uint64(c.store.opt.Groups)
 	var first, last uint64
-	for from := h.oldest; h.count > 0 && from <= h.newest; {
-		events, err := c.store.readEvents(c.view, from, h.frontier, historyPage)
+	for from := h.Oldest; h.Events > 0 && from <= h.Newest; {
+		events, err := c.store.readEvents(c.view, from, h.Frontier, historyPage)
 		if err != nil {
 			return err
 		}
@@ -198,12 +194,12 @@ func (c *checker) history() error {
 		c.report.Events += len(events)
 		from = last + 1
 	}
-	if c.report.Events != h.count || h.count > 0 && (first != h.oldest || last != h.newest) {
-		c.fault("the history has %d events from %d to %d, the ledger says %d from %d to %d",
-			c.report.Events, first, last, h.count, h.oldest, h.newest)
+	if c.report.Events != h.Events || h.Events > 0 && (first != h.Oldest || last != h.Newest) {
+		c.fault("the history has %d events from %d to %d, the checkpoint says %d from %d to %d",
+			c.report.Events, first, last, h.Events, h.Oldest, h.Newest)
 	}
-	if h.newest > h.frontier {
-		c.fault("the newest event is %d, the group is at %d", h.newest, h.frontier)
+	if h.Newest > h.Frontier {
+		c.fault("the newest event is %d, the group is at %d", h.Newest, h.Frontier)
 	}
 	return nil
 }

@@ -2,15 +2,18 @@ package store
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
-	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
+	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 // filled makes a store with a bit of everything, closed.
@@ -49,52 +52,60 @@ func TestVerify(t *testing.T) {
 
 // TestVerifyFinds damages what a store is made of, a place at a time.
 func TestVerifyFinds(t *testing.T) {
+	const laterCommit = 1000 // a Badger version above those of the stored segments
 	k := ParseKey("/a/c")
 	for name, damage := range map[string]struct {
-		change func(s *Store, h *head) []mutation
+		change func(s *Store, h *head) []mvcc.Mutation
 		want   string
 	}{
-		"a directory is gone": {func(*Store, *head) []mutation {
-			return []mutation{{nodePlace(ParseKey("/a")), version{index: 7, gone: true}}}
+		"a directory is gone": {func(*Store, *head) []mvcc.Mutation {
+			return []mvcc.Mutation{{Key: mvcc.NodeKey("/a"), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is in no directory"},
-		"a note is gone": {func(s *Store, _ *head) []mutation {
-			return []mutation{{queueKey(noteOf(s, k), k), version{index: 7, gone: true}}}
+		"a note is gone": {func(s *Store, _ *head) []mvcc.Mutation {
+			return []mvcc.Mutation{{Key: mvcc.ExpiryKey(noteOf(s, k), k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is not in the queue"},
-		"a node is gone": {func(*Store, *head) []mutation {
-			return []mutation{{nodePlace(k), version{index: 7, gone: true}}}
+		"a node is gone": {func(*Store, *head) []mvcc.Mutation {
+			return []mvcc.Mutation{{Key: mvcc.NodeKey(k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is not to expire then"},
-		"the clock is ahead of the queue": {func(_ *Store, h *head) []mutation {
-			h.sweep = 1 << 60
+		"the clock is ahead of the queue": {func(_ *Store, h *head) []mvcc.Mutation {
+			h.nextDue = 1 << 60
 			return nil
 		}, "never will"},
-		"an event is gone": {func(s *Store, _ *head) []mutation {
-			events := eventsOnDisk(t, s)
-			writeEntry(t, s, s.kv.db.stretchEntry(append(events[:2:2], events[3:]...), metaWindowEnd))
+		"an event is gone": {func(s *Store, _ *head) []mvcc.Mutation {
+			var segment []byte
+			var last uint64
+			for _, e := range slices.Delete(eventsOnDisk(t, s), 2, 3) {
+				segment = wire.AppendText(binary.AppendUvarint(segment, e.Index-last), e.Value)
+				last = e.Index
+			}
+			writeEntry(t, s, badgerguard.Entry{Key: mvcc.HistoryKey(7), Version: laterCommit, Value: segment})
 			return nil
-		}, "the ledger says 4 from 4 to 7"},
-		"a stretch of the history is gone": {func(s *Store, _ *head) []mutation {
-			writeEntry(t, s, badgerguard.Entry{Key: historyKey(7), Version: s.kv.db.ledger + 1, Delete: true})
+		}, "the checkpoint says 4 from 4 to 7"},
+		"a segment of the history is gone": {func(s *Store, _ *head) []mvcc.Mutation {
+			writeEntry(t, s, badgerguard.Entry{Key: mvcc.HistoryKey(7), Version: laterCommit, Delete: true})
 			return nil
 		}, "has 0 events"},
-		"a stretch of the history is none": {func(s *Store, _ *head) []mutation {
-			writeEntry(t, s, badgerguard.Entry{Key: historyKey(7), Version: s.kv.db.ledger + 1, Value: []byte("\x07\xff")})
+		"a segment of the history is none": {func(s *Store, _ *head) []mvcc.Mutation {
+			writeEntry(t, s, badgerguard.Entry{Key: mvcc.HistoryKey(7), Version: laterCommit, Value: []byte("\x07\xff")})
 			return nil
 		}, "read history: malformed"},
-		"a node is of the future": {func(*Store, *head) []mutation {
+		"a node is of the future": {func(*Store, *head) []mvcc.Mutation {
 			r := record{created: 99, modified: 99}
-			return []mutation{{nodePlace(ParseKey("/x")), version{index: 7, value: r.encode(7)}}}
+			return []mvcc.Mutation{{Key: mvcc.NodeKey("/x"), Version: mvcc.Version{Index: 7, Value: r.encode(7)}}}
 		}, "was created at 99"},
-		"a node is no node": {func(*Store, *head) []mutation {
-			return []mutation{{nodePlace(ParseKey("/x")), version{index: 7, value: "\xff"}}}
+		"a node is no node": {func(*Store, *head) []mvcc.Mutation {
+			return []mvcc.Mutation{{Key: mvcc.NodeKey("/x"), Version: mvcc.Version{Index: 7, Value: "\xff"}}}
 		}, "cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := filled(t)
 			s := openFor(t, o)
-			h := s.kv.current()
+			h := s.engine.Head()
 			staged := damage.change(s, &h)
-			h.raftIndex++ // so that it is written
-			s.kv.publish(staged, h)
+			h.RaftIndex++ // so that it is written
+			s.applyMu.Lock()
+			s.engine.Publish(staged, h)
+			s.applyMu.Unlock()
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -106,34 +117,13 @@ func TestVerifyFinds(t *testing.T) {
 	}
 }
 
-// eventsOnDisk returns the history as the database has it.
-func eventsOnDisk(t testing.TB, s *Store) (events []past) {
-	t.Helper()
-	_, err := s.kv.db.history(0, math.MaxUint64, func(index uint64, trace string) bool {
-		events = append(events, past{index: index, trace: trace})
-		return true
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return events
-}
-
-func writeEntry(t testing.TB, s *Store, e badgerguard.Entry) {
-	t.Helper()
-	batch := s.kv.db.guard.NewWriter()
-	if err := errors.Join(batch.Add(e), batch.Flush()); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func noteOf(s *Store, k Key) int64 {
-	v, err := s.kv.latest()
+	v, err := s.currentView()
 	if err != nil {
 		panic(err)
 	}
-	defer v.release()
-	r, _, err := v.record(k, v.head.frontier)
+	defer v.Release()
+	r, _, err := v.record(k, v.head.Frontier)
 	if err != nil {
 		panic(err)
 	}
@@ -173,12 +163,9 @@ func TestReseed(t *testing.T) {
 			if torn {
 				// One that the log of a quorum had, and this member's has not.
 				mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a/ghost"), Value: "boo"})
-				s.commit.committing.Lock()
-				if err := s.kv.db.write(s.kv.rotate(), nil); err != nil {
+				if err := s.Tear(func() bool { return true }); err != nil {
 					t.Fatal(err)
 				}
-				s.commit.fail(errors.New("power cut"))
-				s.commit.committing.Unlock()
 				if err := s.Close(); err == nil {
 					t.Fatal("the store closed as if nothing had happened")
 				}

@@ -30,11 +30,12 @@ const (
 	noIO    = "it runs on the goroutine that applies the log and must never wait"
 )
 
+const (
+	badger     = "github.com/dgraph-io/badger/"
+	dragonboat = "github.com/lni/dragonboat/"
+)
+
 func rooms() map[string]room {
-	const (
-		badger     = "github.com/dgraph-io/badger/"
-		dragonboat = "github.com/lni/dragonboat/"
-	)
 	return map[string]room{
 		"cmd/witan": {
 			ours:   []string{"cluster/offline", "cmd/witan/internal/s3", "cmd/witan/internal/workdir", "httpapi", "httpapi/audit", "httpapi/observe", "httpapi/tracing", "cluster", "cluster/discovery", "httpapi/gateway", "httpapi/tlsconn", "httpapi/admission", "httpapi/httpserver"},
@@ -182,16 +183,19 @@ func rooms() map[string]room {
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "tests drive members through what cluster exports",
 		},
-		"store/internal/wire":        {reason: "it knows bytes only"},
-		"store/internal/badgerguard": {ours: []string{"store/internal/wire"}, reason: "it knows Badger's files, not what the keys mean"},
-		"store/backup":               {ours: []string{"store/internal/wire"}, not: map[string]string{badger: noStore}, reason: "tools read backups without a database"},
 		"store": {
-			ours: []string{"store/internal/wire", "store/internal/badgerguard", "store/backup"},
-			not: map[string]string{
-				dragonboat: noRaft, "net": noHTTP, "net/http": noHTTP, "math/rand": noClock, "math/rand/v2": noClock, "crypto/rand": noClock,
-			},
+			ours:   []string{"store/backup", "store/internal/mvcc", "store/internal/badgerguard", "store/internal/wire"},
+			not:    storeBans(badger),
 			reason: "it is pure: it returns what happened and calls nobody",
 		},
+		"store/internal/mvcc": {
+			ours:   []string{"store/internal/badgerguard", "store/internal/wire"},
+			not:    storeBans(),
+			reason: "it keeps versions and does not know the rules of the tree",
+		},
+		"store/internal/badgerguard": {ours: []string{"store/internal/wire"}, not: storeBans(), reason: "it knows Badger's files, not what the keys mean"},
+		"store/internal/wire":        {not: storeBans(badger), reason: "it knows bytes only"},
+		"store/backup":               {ours: []string{"store/internal/wire"}, not: storeBans(badger), reason: "tools read backups without a database"},
 		"watch": {
 			ours:   []string{"store"},
 			not:    map[string]string{badger: noStore, dragonboat: noRaft, "net": noIO, "net/http": noIO, "os": noIO, "io": noIO},
@@ -210,6 +214,17 @@ func rooms() map[string]room {
 			reason: "scripts see the server from outside, as users do",
 		},
 	}
+}
+
+// storeBans returns the imports that no package in or below store may have, and the given ones.
+func storeBans(storage ...string) map[string]string {
+	bans := map[string]string{
+		dragonboat: noRaft, "net": noHTTP, "net/http": noHTTP, "math/rand": noClock, "math/rand/v2": noClock, "crypto/rand": noClock,
+	}
+	for _, path := range storage {
+		bans[path] = "only mvcc and badgerguard know what the tree is kept in"
+	}
+	return bans
 }
 
 // listed is what `go list -json` says of a package.
@@ -263,7 +278,7 @@ func roomOf(rules map[string]room, path string) string {
 // TestStoreHasNoClock looks for the functions that read one.
 func TestStoreHasNoClock(t *testing.T) {
 	for _, p := range packages(t) {
-		if p.ImportPath != module+"store" {
+		if !strings.HasPrefix(p.ImportPath+"/", module+"store/") {
 			continue
 		}
 		for _, file := range p.GoFiles {

@@ -2,8 +2,11 @@ package store
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // TestRemovalIsOneStep checks that removing a directory costs the same whether
@@ -15,11 +18,11 @@ func TestRemovalIsOneStep(t *testing.T) {
 			mustApply(t, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprint("/d/", i)), Value: "v"})
 		}
 		s.applyMu.Lock() // keeps the sweeper out
-		st := s.begin(0)
-		r, _ := st.get(ParseKey("/d"))
-		st.remove(ActionDelete, ParseKey("/d"), r)
-		if len(st.staged) != 2 { // the directory, and its event
-			t.Errorf("%d versions are made to remove %d nodes", len(st.staged), nodes)
+		tx := s.begin(0)
+		r, _ := tx.get(ParseKey("/d"))
+		tx.remove(ActionDelete, ParseKey("/d"), r)
+		if len(tx.staged) != 2 { // the directory, and its event
+			t.Errorf("%d versions are made to remove %d nodes", len(tx.staged), nodes)
 		}
 		s.applyMu.Unlock()
 		if err := s.Close(); err != nil {
@@ -38,11 +41,16 @@ func TestOldRemoval(t *testing.T) {
 		mustApply(t, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprint("/d/", i)), Value: "v"})
 	}
 	mustApply(t, s, Command{Old: true, Op: OpDelete, Key: ParseKey("/d"), Recursive: true})
-	h := s.kv.current()
+	v, err := s.currentView()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Release()
+	h := v.head
 	if h.removals != nil {
 		t.Error("it has left nodes to be swept")
 	}
-	if _, _, found, err := (&view{kv: &s.kv, db: s.kv.db, head: h}).getStored([]byte(nodePlace(ParseKey("/d/7"))), h.frontier); found || err != nil {
+	if _, found, err := v.Get([]byte(mvcc.NodeKey("/d/7")), h.Frontier); found || err != nil {
 		t.Errorf("a node is still stored: %v", err)
 	}
 }
@@ -50,38 +58,35 @@ func TestOldRemoval(t *testing.T) {
 // TestSweptPlaceIsWrittenAgain writes to places between the moment in which the sweeper finds them and
 // the one in which it empties them, with what was written still in memory, and on the disk only.
 func TestSweptPlaceIsWrittenAgain(t *testing.T) {
+	large := strings.Repeat("x", 200<<10) // too large for the node cache
 	for _, flushed := range []bool{false, true} {
 		s := openFor(t, Options{})
 		for i := range 2000 {
 			mustApply(t, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprint("/d/", i)), Value: "old"})
 		}
-		busy := s.commit.full/8 + 1
-		s.commit.pending.Add(busy) // keeps the sweeper out
+		close(s.closing) // stops the sweeper, so that the test can take its steps
+		s.background.Wait()
+		s.closing = make(chan struct{})
 		mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d"), Recursive: true})
-		s.commit.committing.Lock()
-		m, _ := s.kv.current().removals.unswept()
+		m, _ := s.engine.Head().removals.unswept()
 		s.applyMu.Lock() // the search does not need it: nobody waits for that
-		found, err := s.findHidden(m)
+		found, err := s.findMasked(m)
 		s.applyMu.Unlock()
-		if err != nil || len(found.places) == 0 || found.places[0] != nodePlace(ParseKey("/d/0")) {
-			t.Fatalf("found %d places: %v", len(found.places), err)
+		if err != nil || len(found.keys) == 0 || found.keys[0] != mvcc.NodeKey("/d/0") {
+			t.Fatalf("found %d places: %v", len(found.keys), err)
 		}
-		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/0"), Value: "new"})
-		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/1"), Value: "new"})
+		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/0"), Value: large})
+		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/1"), Value: large})
 		mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d/1")})
-		s.commit.committing.Unlock()
 		if flushed {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			s.kv.mu.Lock()
-			s.kv.cache = newNodeCache(0) // as if many other places had come since
-			s.kv.mu.Unlock()
 		}
-		s.deleteHidden(m, found)
-		s.commit.pending.Add(-busy)
+		s.deleteMasked(m, found)
+		s.background.Go(s.runSweeper)
 		waitFor(t, s.Swept)
-		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != "new" {
+		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
 			t.Errorf("flushed %v: what is new is not what there is: %v", flushed, refused)
 		}
 		mustClose(t, s)

@@ -1,0 +1,47 @@
+package mvcc
+
+// Head is the writer's state beside the versions: a small struct that embeds [Bounds]. The engine
+// publishes it atomically with the versions and gives each reader a copy. It is a type parameter
+// so that neither step allocates.
+type Head interface {
+	comparable
+	bounds() Bounds
+}
+
+// Bounds is the part of a [Head] that the engine interprets. It decides which versions are visible,
+// and which may be discarded.
+type Bounds struct {
+	RaftIndex uint64 // log position of the last command applied
+	Frontier  uint64 // highest visible index; every later event is above it
+
+	// Invariant: the history holds exactly the events in [Oldest, Newest], and Events is their
+	// number. All three are 0 before the first event.
+	Oldest, Newest uint64
+	Events         int
+	Truncated      bool // events before Oldest have been dropped
+
+	// LoadedAt is the first frontier of a store that was loaded from a backup, and otherwise 0. No
+	// event up to this index is known.
+	LoadedAt uint64
+}
+
+func (b Bounds) bounds() Bounds { return b }
+
+// HistoryStart returns the lowest index from which the history is complete.
+func (b Bounds) HistoryStart() uint64 {
+	switch {
+	case b.Truncated:
+		return b.Oldest
+	case b.LoadedAt > 0:
+		return b.LoadedAt + 1
+	}
+	return 0
+}
+
+// Base returns the lowest index whose versions must be kept: the index before the oldest event.
+func (b Bounds) Base() uint64 {
+	if b.Events == 0 {
+		return b.Frontier
+	}
+	return b.Oldest - 1
+}

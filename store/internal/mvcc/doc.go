@@ -1,0 +1,16 @@
+// Package mvcc keeps the versions of a store's keys, recent ones in memory and the rest in Badger.
+//
+// A version is the value of a key from one index on. A single writer adds versions with
+// [Engine.Publish]. Any number of readers each take a [View], and read at any index that it covers.
+//
+//	Publish ─▶ active memtable ─▶ immutable memtable ─ flusher ─▶ DB (packs, segments, checkpoint)
+//	                                                      └─────▶ node cache
+//
+// Publish does no I/O. The flusher writes the memtable a few times a second, and then a
+// [Checkpoint]. After a crash only the versions that the checkpoint covers are visible. The writer
+// must then publish the lost versions again, with the same indexes and values.
+//
+// The package defines the keys of the database (keys.go), but does not interpret values or the
+// checkpoint record. Its memtables are not Badger's: Badger has its own, one level further down.
+// store/DESIGN.md has the reasons for this design, and the measurements.
+package mvcc

@@ -1,0 +1,108 @@
+package mvcc
+
+import (
+	"slices"
+	"sync"
+)
+
+// versionsPerLock is the most versions that are inserted under one hold of layers.mu, so that a
+// large change does not block readers for long.
+const versionsPerLock = 1024
+
+// layers holds the sources of versions, in the order in which readers consult them.
+//
+// Invariant: a memtable is dropped only when its versions are in db. So a reader that looks in
+// memory first and in db second misses nothing, even if a flush ends in between.
+type layers struct {
+	mu        sync.RWMutex
+	active    *Memtable
+	immutable *Memtable // being flushed, or nil
+	cache     nodeCache
+	db        *DB
+
+	bounds  Bounds // of the published head
+	flushed uint64 // index of the newest event that is in no memtable
+	epoch   uint64 // incremented whenever a memtable is dropped
+	closed  bool
+}
+
+// resetLocked switches to another database and empties the layers above it.
+func (l *layers) resetLocked(db *DB, b Bounds, cacheBytes int64) {
+	l.active, l.immutable, l.cache, l.db = NewMemtable(), nil, newNodeCache(cacheBytes), db
+	l.bounds, l.flushed = b, b.Newest
+	l.epoch++
+}
+
+// addLocked adds versions to the active memtable, and returns its growth in bytes.
+func (l *layers) addLocked(mutations []Mutation) int64 {
+	before := l.active.bytes
+	for _, m := range mutations {
+		l.active.Add(m)
+	}
+	return l.active.bytes - before
+}
+
+// rotate makes the active memtable immutable and returns it. The caller holds Engine.flushMu and
+// Config.WriteLock.
+func (l *layers) rotate() *Memtable {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.immutable, l.active = l.active, NewMemtable()
+	return l.immutable
+}
+
+// dropImmutable drops the flushed memtable, after copying the newest version of each of its nodes
+// to the cache. flushed is the index of the newest event on disk.
+func (l *layers) dropImmutable(flushed uint64) {
+	var nodes []*chain
+	for key, c := range l.immutable.chains {
+		if key[0] == SpaceNode {
+			nodes = append(nodes, c)
+		}
+	}
+	for chunk := range slices.Chunk(nodes, versionsPerLock) {
+		l.mu.Lock()
+		for _, c := range chunk {
+			l.cache.put(c.key, c.newest())
+		}
+		l.mu.Unlock()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.immutable, l.flushed = nil, flushed
+	l.epoch++
+}
+
+// fillCache caches a version that was the newest one in db during the given epoch, unless the key
+// may have been written since. Within one epoch such a write is still in a memtable.
+func (l *layers) fillCache(key []byte, v Version, db *DB, epoch uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.db != db || l.epoch != epoch || l.active.chains[string(key)] != nil ||
+		l.immutable != nil && l.immutable.chains[string(key)] != nil {
+		return
+	}
+	l.cache.put(string(key), v)
+}
+
+func (l *layers) viewLocked() View {
+	return View{layers: l, db: l.db, frontier: l.bounds.Frontier, epoch: l.epoch}
+}
+
+// pinLocked returns a view that keeps the versions from low on. They must still exist.
+func (l *layers) pinLocked(low uint64) (View, error) {
+	if l.closed {
+		return View{}, ErrClosed
+	}
+	l.db.pin(low)
+	v := l.viewLocked()
+	v.low = low
+	return v, nil
+}
+
+// close makes all later calls of pinLocked fail.
+func (l *layers) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closed = true
+}

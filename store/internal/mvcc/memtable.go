@@ -1,0 +1,136 @@
+package mvcc
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/tidwall/btree"
+)
+
+// Version is the value of a key from one index on.
+type Version struct {
+	Index     uint64
+	Value     string
+	Tombstone bool // the key was deleted; Value is empty
+}
+
+// Mutation is one version of one key.
+type Mutation struct {
+	Key string
+	Version
+}
+
+// chain holds a memtable's versions of one key, oldest first.
+type chain struct {
+	key      string
+	versions []Version
+	first    [1]Version // initial storage of versions: most keys change once per flush
+}
+
+func (c *chain) newest() Version { return c.versions[len(c.versions)-1] }
+
+// at returns the newest version that is not newer than index.
+func (c *chain) at(index uint64) (Version, bool) {
+	for i := len(c.versions) - 1; i >= 0; i-- {
+		if c.versions[i].Index <= index {
+			return c.versions[i], true
+		}
+	}
+	return Version{}, false
+}
+
+// Memtable holds versions in memory, indexed for lookups and for scans. It only grows, and is
+// dropped as a whole. It is not safe for concurrent use.
+type Memtable struct {
+	chains map[string]*chain
+	order  *btree.BTreeG[*chain] // the same chains, sorted by key
+	events []event               // ascending; append-only, so readers may keep subslices
+	size   int                   // bytes of the versions since the last event
+	bytes  int64
+}
+
+// NewMemtable returns an empty memtable.
+func NewMemtable() *Memtable {
+	return &Memtable{
+		chains: make(map[string]*chain),
+		order: btree.NewBTreeGOptions(func(a, b *chain) bool { return a.key < b.key },
+			btree.Options{NoLocks: true}),
+	}
+}
+
+// Approximate bytes of memory beside keys and values: for the first version of a key, and for each
+// further version or event.
+const (
+	keyOverhead     = 160
+	versionOverhead = 48
+)
+
+// Add adds a version, which must be newer than the other versions of its key. A mutation with a
+// [HistoryKey] adds an event, and must follow the versions that the event made.
+func (t *Memtable) Add(m Mutation) {
+	t.size += len(m.Key) + len(m.Value)
+	t.bytes += int64(len(m.Value)) + versionOverhead
+	if m.Key[0] == SpaceHistory {
+		t.events = append(t.events, event{index: m.Index, value: m.Value, size: t.size})
+		t.size = 0
+		return
+	}
+	c := t.chains[m.Key]
+	if c == nil {
+		c = &chain{key: m.Key}
+		c.first[0] = m.Version
+		c.versions = c.first[:]
+		t.chains[m.Key] = c
+		t.order.Set(c)
+		t.bytes += int64(len(m.Key)) + keyOverhead - versionOverhead
+	} else {
+		c.versions = append(c.versions, m.Version)
+	}
+}
+
+// Newest returns the newest version of key, which may be a tombstone.
+func (t *Memtable) Newest(key string) (Version, bool) {
+	c := t.chains[key]
+	if c == nil {
+		return Version{}, false
+	}
+	return c.newest(), true
+}
+
+// Range returns the newest version of each key in [from, to), in key order, including tombstones.
+func (t *Memtable) Range(from, to string) []Mutation {
+	all, _ := t.collect(from, to, math.MaxUint64, math.MaxInt)
+	return all
+}
+
+// eventsFrom returns the events from the given index on.
+func (t *Memtable) eventsFrom(index uint64) []event {
+	i, _ := slices.BinarySearchFunc(t.events, index, func(p event, index uint64) int { return cmp.Compare(p.index, index) })
+	return t.events[i:]
+}
+
+// collect returns the versions at index of at most limit keys in [from, to), in key order,
+// including tombstones. If more is true, the result is complete only up to its last key.
+func (t *Memtable) collect(from, to string, index uint64, limit int) (out []Mutation, more bool) {
+	if len(t.chains) == 0 {
+		return out, false
+	}
+	t.order.Ascend(&chain{key: from}, func(c *chain) bool {
+		if c.key >= to {
+			return false
+		}
+		v, ok := c.at(index)
+		if !ok {
+			return true
+		}
+		if limit == 0 {
+			more = true
+			return false
+		}
+		limit--
+		out = append(out, Mutation{c.key, v})
+		return true
+	})
+	return out, more
+}

@@ -1,0 +1,106 @@
+package mvcc
+
+import (
+	"bytes"
+	"math"
+)
+
+// View reads at a range of indexes, up to the frontier at the time it was taken. Until it is
+// released, those versions are not discarded and its database is not closed. It holds no Badger
+// iterator between calls. A View is not safe for concurrent use.
+type View struct {
+	// ScanTombstones makes Scan also report the tombstones that it passes on disk, so that the
+	// caller can bound its work.
+	ScanTombstones bool
+
+	layers   *layers
+	db       *DB
+	low      uint64 // lowest index that is pinned
+	frontier uint64
+	epoch    uint64 // layers.epoch when the view was taken
+	window   window // cached by searchEnd
+}
+
+// Release ends the view. It must be called exactly once.
+func (v *View) Release() { v.db.unpin(v.low) }
+
+// DB returns the database that the view reads.
+func (v *View) DB() *DB { return v.db }
+
+// Get returns the version of key that was current at index at. found is false if the key did not
+// exist then.
+func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
+	version, ok, miss := v.getFromMemory(key, at)
+	if ok {
+		return version, !version.Tombstone, nil
+	}
+	// The clone keeps key from escaping, so that callers can build it on their stack.
+	version, err = v.db.get(bytes.Clone(key), at, v.searchEnd(at, miss.flushed))
+	if err == nil {
+		err = v.db.Guard.ReadErr()
+	}
+	if err != nil || version.Tombstone {
+		return Version{}, false, err
+	}
+	if key[0] == SpaceNode && miss.frontier == at {
+		v.layers.fillCache(key, version, v.db, miss.epoch)
+	}
+	return version, true, nil
+}
+
+// ChangedSince reports whether key, which existed at the frontier of an earlier view of the same
+// database, has been written or deleted since. It reads the disk only if a flush has ended in
+// between. The earlier view may have been released.
+func (v *View) ChangedSince(earlier *View, key []byte) (bool, error) {
+	if _, ok, miss := v.getFromMemory(key, v.frontier); !ok && miss.epoch == earlier.epoch {
+		return false, nil
+	}
+	version, found, err := v.Get(key, v.frontier)
+	return !found || version.Index > earlier.frontier, err
+}
+
+// memoryMiss is the state of the layers at the time when a lookup in memory found nothing.
+type memoryMiss struct {
+	frontier, flushed, epoch uint64
+}
+
+// getFromMemory looks in the memtables and in the node cache. A view of a replaced database skips
+// them: all its versions were flushed before the replacement.
+func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) {
+	l := v.layers
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if l.db != v.db {
+		return Version{}, false, memoryMiss{flushed: math.MaxUint64}
+	}
+	for _, t := range []*Memtable{l.active, l.immutable} {
+		if t == nil {
+			continue
+		}
+		if c := t.chains[string(key)]; c != nil {
+			if version, ok := c.at(at); ok {
+				return version, true, memoryMiss{}
+			}
+		}
+	}
+	if version, ok := l.cache.get(key); ok && version.Index <= at {
+		return version, true, memoryMiss{}
+	}
+	return Version{}, false, memoryMiss{frontier: l.bounds.Frontier, flushed: l.flushed, epoch: l.epoch}
+}
+
+// searchEnd returns the highest index of a Badger entry that may hold a version that was current
+// at index at (see pack.go). flushed is layers.flushed at the time when the memtables did not have
+// the version: only a flush before that time can have packed it together with a newer one.
+func (v *View) searchEnd(at, flushed uint64) uint64 {
+	if at >= flushed {
+		return at
+	}
+	if at < v.window.from || at > v.window.to {
+		v.window = v.db.windowAt(at)
+	}
+	if !v.window.packed {
+		return at
+	}
+	return v.window.to
+}

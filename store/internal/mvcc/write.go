@@ -1,0 +1,69 @@
+package mvcc
+
+import (
+	"fmt"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
+)
+
+// write makes a memtable durable, and deletes the segments that end at the indexes in trim. A crash
+// may keep any subset of the entries, so they count only after the next checkpoint.
+func (d *DB) write(t *Memtable, trim []uint64) error {
+	w := d.Guard.NewWriter()
+	defer w.Cancel()
+	if err := d.entries(t, trim, w.Add); err != nil {
+		return fmt.Errorf("store: write: %w", err)
+	}
+	if err := w.Flush(); err != nil {
+		return fmt.Errorf("store: write: %w", err)
+	}
+	return d.collectValueLog(t)
+}
+
+// collectValueLog reports how much of a memtable went to Badger's value log, which may trigger a
+// garbage collection of that log.
+func (d *DB) collectValueLog(t *Memtable) error {
+	if t.bytes < int64(d.Guard.ValueThreshold()) {
+		return nil
+	}
+	var big int64
+	for _, c := range t.chains {
+		for _, v := range c.versions {
+			if len(v.Value) >= d.Guard.ValueThreshold() {
+				big += int64(len(v.Value))
+			}
+		}
+	}
+	return d.Guard.CollectValueLog(big)
+}
+
+// entries calls each for the Badger entries of a flush, except the checkpoint.
+func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) error) error {
+	for _, end := range trim {
+		if err := each(badgerguard.Entry{Key: HistoryKey(end), Version: d.commit + 1, Delete: true}); err != nil {
+			return err
+		}
+	}
+	var ends []uint64
+	err := cutSegments(t.events, func(segment []event) error {
+		last := &segment[len(segment)-1]
+		var meta byte
+		if last.endsWindow() || last == &t.events[len(t.events)-1] {
+			meta, ends = metaWindowEnd, append(ends, last.index)
+		}
+		return each(d.segmentEntry(segment, meta))
+	})
+	if err != nil {
+		return err
+	}
+	for key, c := range t.chains {
+		if err := pack(key, c.versions, ends, each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func versionEntry(key string, v Version) badgerguard.Entry {
+	return badgerguard.Entry{Key: key, Version: firstVersion + v.Index, Value: []byte(v.Value), Delete: v.Tombstone}
+}

@@ -1,0 +1,117 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/store/internal/badgerguard"
+	"github.com/witan-kv/witan/store/internal/mvcc"
+)
+
+// Options configures a Store. Dir and Groups are required.
+type Options struct {
+	Dir    string // directory for this group only; created if missing
+	Group  int    // 0…Groups-1
+	Groups int    // key groups of the cluster; this one hands out indexes ≡ Group (mod Groups)
+
+	// FirstIndex is the frontier of a new store; its first event gets a higher index. An existing
+	// store ignores it.
+	FirstIndex uint64
+
+	// MustExist makes Open return ErrDamaged instead of creating a store.
+	MustExist bool
+	// Rebuild opens a store even if it is marked corrupt, and overrides MustExist.
+	Rebuild bool
+
+	History       int           // number of events to keep; 0 means DefaultHistory
+	FlushInterval time.Duration // longest wait before a flush; 0 means DefaultFlushInterval
+	CacheBytes    int64         // size of the node cache; 0 derives it from Groups and MemoryBytes
+	Logger        zerolog.Logger
+
+	limits limits // set only by tests
+
+	// MemoryBytes is the approximate memory available to this store. Below 512 MiB its memtables
+	// and caches shrink in proportion. 0 means no limit.
+	MemoryBytes int64
+
+	// Room, if not nil, is called before writes to the disk and may free space. It must be safe for
+	// concurrent use.
+	Room func()
+}
+
+// The defaults of Options.
+const (
+	DefaultHistory       = 100_000
+	DefaultFlushInterval = 250 * time.Millisecond
+	DefaultCacheBytes    = 128 << 20 // of all groups together
+)
+
+func (o *Options) setDefaults() {
+	if o.limits == (limits{}) {
+		o.limits = limits{removed: defaultRemoved, expired: defaultExpired, swept: defaultSwept}
+	}
+	if o.History == 0 {
+		o.History = DefaultHistory
+	}
+	if o.FlushInterval == 0 {
+		o.FlushInterval = DefaultFlushInterval
+	}
+	if o.CacheBytes == 0 && o.Groups > 0 {
+		o.CacheBytes = DefaultCacheBytes / int64(o.Groups)
+		if o.MemoryBytes != 0 {
+			o.CacheBytes = min(o.CacheBytes, o.MemoryBytes/8)
+		}
+	}
+}
+
+// validate returns all errors in the options, joined.
+func (o *Options) validate() error {
+	var errs []error
+	if o.Dir == "" {
+		errs = append(errs, errors.New("store: Dir is empty"))
+	}
+	if o.Groups < 1 || o.Group < 0 || o.Group >= o.Groups {
+		errs = append(errs, fmt.Errorf("store: there is no group %d of %d", o.Group, o.Groups))
+	}
+	if o.History < 0 {
+		errs = append(errs, fmt.Errorf("store: History is %d", o.History))
+	}
+	if o.CacheBytes < 0 {
+		errs = append(errs, fmt.Errorf("store: CacheBytes is %d", o.CacheBytes))
+	}
+	if o.MemoryBytes < 0 {
+		errs = append(errs, fmt.Errorf("store: MemoryBytes is %d", o.MemoryBytes))
+	}
+	if o.FlushInterval < 0 {
+		errs = append(errs, fmt.Errorf("store: FlushInterval is %v", o.FlushInterval))
+	}
+	return errors.Join(errs...)
+}
+
+func (o *Options) dbOptions() mvcc.DBOptions {
+	return mvcc.DBOptions{
+		Options: badgerguard.Options{Logger: o.Logger, Room: o.Room},
+		Memory:  mvcc.Memory(o.MemoryBytes),
+	}
+}
+
+// limits bounds the work of one transaction, so that other writes do not wait long.
+type limits struct {
+	removed int // descendants above which a directory is removed lazily
+	expired int // entries of the expiry queue that one OpAdvance handles
+	swept   int // keys that one step of the sweeper examines
+}
+
+// A thousand nodes take about ten milliseconds. All limits but defaultSwept affect the results of
+// Apply, so changing them needs a new command format.
+const (
+	defaultRemoved = 1024
+	defaultExpired = 1024
+	defaultSwept   = 512
+
+	// removedBytes is the size of the descendants above which a directory is removed lazily.
+	removedBytes = 4 << 20
+)
