@@ -40,7 +40,7 @@ func (c *Config) Options(group int) store.Options {
 // Later, a missing store is store.ErrDamaged.
 func (c *Config) Open(group int) (*store.Store, error) {
 	o := c.Options(group)
-	o.Must = c.Identity.Started
+	o.MustExist = c.Identity.Started
 	return store.Open(o)
 }
 

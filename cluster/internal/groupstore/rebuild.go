@@ -45,7 +45,7 @@ func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*sto
 	if err := store.Quarantine(o.Dir); err != nil {
 		return nil, err
 	}
-	o.Must, o.Rebuild = true, true
+	o.MustExist, o.Rebuild = true, true
 	if st, err = store.Open(o); err != nil {
 		return nil, err
 	}
