@@ -21,7 +21,7 @@ const logsPage = "docs/logs.md"
 // passesOn lists the files that log variable texts: warnings about settings, and messages of
 // libraries. The page explains those as groups.
 func passesOn() []string {
-	return []string{"cmd/witan/run.go", "cluster/logger.go", "httpapi/httpserver/server.go", "store/internal/badgerguard/logger.go"}
+	return []string{"cmd/witan/run.go", "cluster/internal/raftlog/logger.go", "httpapi/httpserver/server.go", "store/internal/badgerguard/logger.go"}
 }
 
 // TestLogsPage looks up every warning and error in the source on the page, and
