@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// TestOtherLayout opens what another version has written.
+// TestOtherLayout checks that an unknown layout is refused, and is not reported as damage.
 func TestOtherLayout(t *testing.T) {
 	o := filled(t)
 	s := openFor(t, o)
@@ -28,7 +28,8 @@ func TestOtherLayout(t *testing.T) {
 	}
 }
 
-// TestOlderLayoutIsUpgraded wants the present layout on the disk before any command is applied.
+// TestOlderLayoutIsUpgraded checks that Open writes the current layout before any command is
+// applied.
 func TestOlderLayoutIsUpgraded(t *testing.T) {
 	o := filled(t)
 	s := openFor(t, o)

@@ -7,8 +7,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestDepth checks that a key that is too deep is refused by every operation, and
-// that a log from before the limit gives what it gave.
+// TestDepth checks that every operation refuses a key that is too deep, except in the old command
+// format.
 func TestDepth(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	defer func() { r.close() }()
@@ -37,8 +37,8 @@ func TestDepth(t *testing.T) {
 	}
 }
 
-// TestMissingDeep reads and writes where nothing is, with paths for which work that
-// grows with the square of their length would take many minutes.
+// TestMissingDeep reads and writes missing keys that are so long that quadratic work would take
+// minutes.
 func TestMissingDeep(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	defer func() { r.close() }()

@@ -1,13 +1,24 @@
 // Package store keeps etcd v2's key tree as a deterministic state machine on disk.
 //
-// A Store is one replica of one group's tree. It is told what happened, in log
-// order, by Apply, and gives back events; the same log makes the same tree, the
-// same events and the same running hash on every replica, because nothing in
-// here reads a clock, a random number or the order of a Go map. Reads go on
-// beside Apply and see the tree as it was right after one index.
+// A [Store] is one replica of one group's tree. [Store.ApplyEntry] takes each [Command] of the raft
+// log in order, and returns an [Event] or the [Error] that refuses it. The same log gives the same
+// tree, events and running hash on every replica. Time is an input too: keys expire only when an
+// [OpAdvance] moves the group clock.
 //
-// Everything applied is first held in memory and written to Badger within a
-// quarter of a second by a goroutine, the committer; until then the raft log is
-// the durable record. Two more goroutines look for damage on the disk, and sweep
-// what was below removed directories. DESIGN.md says why, and what the layers are.
+// # Reading
+//
+// Reads run concurrently with commands, and each sees the tree at one index. [Store.Read] reads the
+// current tree, [Store.ReadAt] an earlier one, and [Store.ReadHistory] the events in between. The
+// store knows no watchers; its caller passes the events on.
+//
+// # Durability
+//
+// Applied changes are held in memory until the next flush, by default for about 250 ms. Until then
+// the raft log is their durable record: after [Open], replay the entries after [Store.Applied].
+// [Store.Snapshot] and [Store.Restore] copy a whole store to another replica.
+//
+// Beside Badger's goroutines, an open store runs three: the flusher, the sweeper, which deletes the
+// contents of large removed directories, and the monitor, which checks the database for damage.
+//
+// DESIGN.md has a map of the files and subpackages, and the reasons for the design.
 package store

@@ -6,8 +6,7 @@ import "errors"
 // reading of the group clock.
 const Spread = spread
 
-// SetLimits makes steps small: how many nodes are removed with a directory at once, how many
-// expire at once, and how many places are swept at once.
+// SetLimits lowers the limits, so that small tests reach them.
 func (o *Options) SetLimits(removed, expired, swept int) { o.limits = limits{removed, expired, swept} }
 
 // Swept reports whether nothing is left of removed directories.

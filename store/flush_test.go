@@ -13,10 +13,9 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// TestTornBatch leaves the versions of a batch on the disk without the checkpoint
-// that vouches for them, as a power cut between the two does. They must not be
-// seen, and replaying the log must give what it gives without them.
-func TestTornBatch(t *testing.T) {
+// TestTornFlush cuts the power between the versions and their checkpoint. The versions must stay
+// invisible, and replaying the log must give the same hash.
+func TestTornFlush(t *testing.T) {
 	dir := t.TempDir()
 	s := openFor(t, Options{Dir: dir})
 	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a/b"), Value: "1"})
@@ -36,7 +35,7 @@ func TestTornBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err == nil {
-		t.Fatal("the store closed as if nothing had happened")
+		t.Fatal("Close did not report the failure")
 	}
 
 	s = openFor(t, Options{Dir: dir})
@@ -46,10 +45,10 @@ func TestTornBatch(t *testing.T) {
 	}
 	e, _, refused := s.Get(Key{}, true)
 	if refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Nodes[0].Value != "1" {
-		t.Fatalf("leftovers are seen: %v %v", e, refused)
+		t.Fatalf("torn versions are visible: %v %v", e, refused)
 	}
 	if events, err := s.Events(0, math.MaxUint64, 10); err != nil || len(events) != 1 {
-		t.Fatalf("leftovers in the history: %v %v", events, err)
+		t.Fatalf("torn events in the history: %v %v", events, err)
 	}
 	for _, c := range torn {
 		mustApply(t, s, c)
@@ -59,8 +58,8 @@ func TestTornBatch(t *testing.T) {
 	}
 }
 
-// TestCommitterFails closes Badger under the committer.
-func TestCommitterFails(t *testing.T) {
+// TestFlushFails closes Badger under the flusher.
+func TestFlushFails(t *testing.T) {
 	s := openFor(t, Options{})
 	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a"), Value: "v"})
 	if err := s.engine.DB().Guard.Badger.Close(); err != nil {
@@ -72,19 +71,19 @@ func TestCommitterFails(t *testing.T) {
 	select {
 	case <-s.Failed():
 	default:
-		t.Error("nobody is told")
+		t.Error("Failed is not closed")
 	}
 	if r := s.Apply(9, &Command{Op: OpTick}); r.Failure == nil || !errors.Is(r.Failure, s.Err()) {
 		t.Errorf("apply: %v", r.Failure)
 	}
 	if e, _, refused := s.Get(ParseKey("/a"), false); refused != nil || e.Node.Value != "v" {
-		t.Errorf("what is in memory is not read: %v", refused)
+		t.Errorf("an unflushed key is unreadable: %v", refused)
 	}
 	if s.Applied() != 0 {
 		t.Errorf("applied %d", s.Applied())
 	}
 	if err := s.Close(); err == nil {
-		t.Error("closed without a word")
+		t.Error("Close did not report the failure")
 	}
 }
 
@@ -92,6 +91,7 @@ func TestCommitterFails(t *testing.T) {
 // time, and that what is kept stays exact, compactions included.
 func TestHistoryLeavesTheDisk(t *testing.T) {
 	const history, events = 100, 5000
+	const slack = 1500 // events are deleted in bulk, and only in whole segments
 	o := Options{Dir: t.TempDir(), History: history}
 	s := openFor(t, o)
 	defer func() { s.Close() }()
@@ -106,7 +106,7 @@ func TestHistoryLeavesTheDisk(t *testing.T) {
 		if i%50 == 0 {
 			s.engine.Flush()
 		}
-		if i%1000 == 500 || i == events-2 { // closing makes a table of what is in Badger's memory
+		if i%1000 == 500 || i == events-2 { // closing turns Badger's memtable into a table
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -117,7 +117,7 @@ func TestHistoryLeavesTheDisk(t *testing.T) {
 	if err := s.engine.DB().Guard.Badger.Flatten(1); err != nil {
 		t.Fatal(err)
 	}
-	if left := len(eventsOnDisk(t, s)); left < history || left > history+1512 {
+	if left := len(eventsOnDisk(t, s)); left < history || left > history+slack {
 		t.Errorf("%d events are on the disk, %d should be kept", left, history)
 	}
 	if left := countVersions(s, mvcc.SpaceNode); left > history+2000 {
@@ -139,7 +139,7 @@ func TestHistoryLeavesTheDisk(t *testing.T) {
 	}
 }
 
-// countVersions counts what Badger keeps of one space, emptied places included.
+// countVersions counts Badger's entries in one key space, including tombstones.
 func countVersions(s *Store, space byte) (n int) {
 	txn := s.engine.DB().Guard.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()

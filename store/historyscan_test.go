@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A watcher that looks back for a quiet key reads next to nothing of what
-// happened to others, once somebody has looked back over the same part.
+// TestQuietKeysSkipTheHistory checks that a second scan for a quiet key skips nearly all events of
+// other keys.
 func TestQuietKeysSkipTheHistory(t *testing.T) {
 	const events = 20_000
 	s := openFor(t, Options{})
@@ -35,22 +35,22 @@ func TestQuietKeysSkipTheHistory(t *testing.T) {
 		{Scope{Key: ParseKey("/quiet"), Recursive: true}, 1},
 		{Scope{Key: ParseKey("/quiet/a/b"), Recursive: false}, 1},
 	} {
-		if _, _, err := lookBackOver(s, c.scope, last); err != nil { // which learns
+		if _, _, err := scanHistory(s, c.scope, last); err != nil { // builds the filter
 			t.Fatal(err)
 		}
-		found, traces, err := lookBackOver(s, c.scope, last)
+		found, scanned, err := scanHistory(s, c.scope, last)
 		if err != nil || found != c.want {
 			t.Errorf("%v: %d events, %v; want %d", c.scope, found, err, c.want)
 		}
-		if most := 3 * s.filter.size; traces > most && c.scope.Key.String() != "/busy/1/below" {
-			t.Errorf("%v: looked at %d events of %d, want at most %d", c.scope, traces, events, most)
+		if most := 3 * s.filter.size; scanned > most && c.scope.Key.String() != "/busy/1/below" {
+			t.Errorf("%v: looked at %d events of %d, want at most %d", c.scope, scanned, events, most)
 		}
 	}
 }
 
-// lookBackOver reads the whole history for a scope, and returns how many events
-// it found and how many it has looked at.
-func lookBackOver(s *Store, scope Scope, last uint64) (found, traces int, err error) {
+// scanHistory reads the whole history for a scope, and returns how many events matched and how many
+// were examined.
+func scanHistory(s *Store, scope Scope, last uint64) (found, scanned int, err error) {
 	v, err := s.viewFromEvent(0)
 	if err != nil {
 		return 0, 0, err
@@ -61,7 +61,7 @@ func lookBackOver(s *Store, scope Scope, last uint64) (found, traces int, err er
 		if err := l.run(); err != nil {
 			return 0, 0, err
 		}
-		found, traces, q.From = found+len(l.events), traces+l.scanned, l.next
+		found, scanned, q.From = found+len(l.events), scanned+l.scanned, l.next
 	}
-	return found, traces, nil
+	return found, scanned, nil
 }

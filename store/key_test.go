@@ -33,8 +33,8 @@ func TestParseKey(t *testing.T) {
 	}
 }
 
-// Whatever the short cut for clean paths, the key is the cleaned path, and
-// parsing it again changes nothing.
+// TestParseKeyIsClean checks that ParseKey agrees with path.Clean, also on its fast path, and is
+// idempotent.
 func TestParseKeyIsClean(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw := rapid.StringMatching(`[/.a_]{0,12}`).Draw(t, "raw")
@@ -94,8 +94,7 @@ func TestKeyCheck(t *testing.T) {
 	}
 }
 
-// Whatever exists of the way to a key, nearest finds where it ends, and does not
-// look at more than a path's length of places over and over.
+// TestNearest checks that nearest finds the deepest existing ancestor with few lookups.
 func TestNearest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "bb", "a long name of a directory"}), 1, 300).Draw(t, "names")

@@ -57,8 +57,8 @@ func killOptions(dir string) store.Options {
 	return store.Options{Dir: dir, Groups: 1, FirstIndex: 3, History: 500, FlushInterval: 3 * time.Millisecond}
 }
 
-// runChild applies the log to the store in dir and says what it has done,
-// until it is killed.
+// runChild applies the log to the store in dir until it is killed. After each entry it prints the
+// applied and the durable position.
 func runChild(dir string) {
 	s, err := store.Open(killOptions(dir))
 	if err != nil {
@@ -74,9 +74,8 @@ func runChild(dir string) {
 	}
 }
 
-// TestKill kills a process that applies, again and again, and checks that the
-// store opens at a position it had been told of, no lower than what was said
-// to be durable, and in exactly the state of that position.
+// TestKill repeatedly kills a process that applies a log. The store must reopen between the last
+// durable and the last applied position, in exactly the state of that position.
 func TestKill(t *testing.T) {
 	dir := t.TempDir()
 	reference := newReplica(t, t.TempDir(), killOptions(""))
@@ -105,7 +104,7 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// killOnce runs a child, kills it after some lines, and returns what it said last.
+// killOnce runs a child, kills it after some lines of output, and returns its last positions.
 func killOnce(t *testing.T, dir string, lines int) (applied, flushed uint64) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -135,7 +134,7 @@ func killOnce(t *testing.T, dir string, lines int) (applied, flushed uint64) {
 		}
 	}
 	_ = cmd.Wait() // it was killed
-	// The child may have applied one entry more than it could tell of.
+	// The child may have applied one more entry than it printed.
 	return applied + 1, flushed
 }
 

@@ -54,8 +54,8 @@ func savedNodes(t *testing.T, s *store.Store) int {
 	return len(nodes)
 }
 
-// TestBigRemoval removes a directory with more in it than goes at once, makes it anew at once,
-// and looks at it from all sides while what was in it is swept, and afterwards.
+// TestBigRemoval removes a directory lazily, creates it again at once, and checks all kinds of
+// reads during and after the sweep.
 func TestBigRemoval(t *testing.T) {
 	const nodes = 5000
 	r := newReplica(t, t.TempDir(), oneGroup(5*time.Millisecond))

@@ -50,7 +50,7 @@ func (r *replica) newDir() string {
 	return dir
 }
 
-// remove closes the store and removes what it has left behind.
+// remove closes the store and deletes its directories.
 func (r *replica) remove() {
 	r.close()
 	for _, dir := range r.dirs {
@@ -65,7 +65,7 @@ func (r *replica) must(err error) {
 	}
 }
 
-// open opens the store and replays what of the log is not in it.
+// open opens the store and replays the log entries that it lacks.
 func (r *replica) open() {
 	s, err := store.Open(r.opt)
 	r.must(err)
@@ -87,7 +87,7 @@ func (r *replica) reopen() {
 	r.open()
 }
 
-// crash goes on with what a process that is killed now leaves behind.
+// crash continues from the files that killing the process now would leave.
 func (r *replica) crash() {
 	left := r.newDir()
 	r.must(copyTree(left, r.opt.Dir))
@@ -96,7 +96,7 @@ func (r *replica) crash() {
 	r.open()
 }
 
-// tear goes on with what a power cut in the middle of a commit leaves behind.
+// tear continues from the files that a power cut during a flush would leave.
 func (r *replica) tear(keep func() bool) {
 	r.must(r.Tear(keep))
 	if err := r.Store.Close(); err == nil {
@@ -105,8 +105,8 @@ func (r *replica) tear(keep func() bool) {
 	r.open()
 }
 
-// copyTree copies what is in the files as other processes see them, at one
-// moment: it begins again when Badger's own work changes them meanwhile.
+// copyTree makes a consistent copy of an open store's files. It starts again if Badger changes them
+// meanwhile.
 func copyTree(to, from string) error {
 	for {
 		before := listing(from)
@@ -120,8 +120,8 @@ func copyTree(to, from string) error {
 	}
 }
 
-// listing tells whether a directory has changed: which files there are, how
-// long those that are written by appending, and what the witness says of the others.
+// listing returns a summary that changes when the directory does: the file names, the lengths of
+// append-only files, and the high-water mark.
 func listing(dir string) string {
 	var b strings.Builder
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -197,8 +197,8 @@ func (r *replica) move() {
 	r.must(s.Restore(&b, nil))
 }
 
-// apply appends the command to the log and applies it. The command goes
-// through its encoding, as in life.
+// apply appends the command to the log and applies it. As in production, the command is encoded and
+// decoded first.
 func (r *replica) apply(c store.Command) store.Result {
 	r.t.Helper()
 	decoded, err := store.Decode(c.Encode())

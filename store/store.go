@@ -17,7 +17,7 @@ var ErrClosed = mvcc.ErrClosed
 // All other methods are safe for concurrent use, also after Close, unless they say otherwise.
 //
 // Lock order: restoreMu, the engine's flush lock, applyMu, the engine's other locks. So the holder
-// of applyMu must not wait for a flush. mu is taken after Snapshot.mu, and no lock is taken under it.
+// of applyMu must not wait for a flush. Snapshot.mu is taken before mu.
 type Store struct {
 	opt    Options
 	engine *mvcc.Engine[head]

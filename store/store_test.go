@@ -142,7 +142,7 @@ func TestExpireMany(t *testing.T) {
 		}
 		step := int64(store.Tick)
 		if r.Overdue() {
-			step = 1 // what is left over does not wait for the clock
+			step = 1 // overdue nodes need no further tick
 		}
 		res := r.apply(store.Command{Op: store.OpAdvance, Clock: now, Step: step})
 		for _, e := range res.Expired {
@@ -188,8 +188,8 @@ func TestReadersBesideApply(t *testing.T) {
 			}
 		})
 	}
-	// Two files change together in one event only as a directory: /pair is
-	// removed and made again, so that every tree has both files or neither.
+	// /pair is created and removed with its contents in one event each, so every tree has all of it
+	// or nothing.
 	for i := range entries / 2 {
 		r.apply(set("/pair/sub/value", fmt.Sprint(i)))
 		r.apply(store.Command{Op: store.OpDelete, Key: store.ParseKey("/pair"), Recursive: true})
@@ -230,7 +230,7 @@ func checkEvents(t *testing.T, s *store.Store) {
 	events, err := s.Events(last-min(last, 100), last, 50)
 	var cleared *store.Error
 	if errors.As(err, &cleared) {
-		return // others were faster
+		return // the history has moved on
 	}
 	if err != nil {
 		t.Error(err)
@@ -257,8 +257,8 @@ func checkSnapshot(t *testing.T, r *replica) {
 	}
 }
 
-// TestSnapshotIsOneMoment restores a snapshot that was written while the store
-// went on, and compares it with the moment it was taken at.
+// TestSnapshotIsOneMoment checks that commands applied while a snapshot is written do not appear in
+// it.
 func TestSnapshotIsOneMoment(t *testing.T) {
 	o := oneGroup(time.Millisecond)
 	o.History = 50
@@ -303,7 +303,7 @@ func TestSnapshotIsOneMoment(t *testing.T) {
 	}
 }
 
-// TestBadSnapshots gives Restore everything but a good snapshot.
+// TestBadSnapshots checks that Restore refuses invalid snapshots.
 func TestBadSnapshots(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	defer func() { r.close() }()
@@ -479,7 +479,7 @@ func TestEntriesInOrder(t *testing.T) {
 	}
 }
 
-// TestDamage opens what is left of stores that lost something.
+// TestDamage opens stores with missing or corrupt files.
 func TestDamage(t *testing.T) {
 	db := func(dir, pattern string) []string {
 		files, err := filepath.Glob(filepath.Join(dir, "db-*", pattern))
@@ -533,7 +533,7 @@ func flipFromEnd(path string, offset int) error {
 	return os.WriteFile(path, b, 0o600)
 }
 
-// TestNotDamaged opens stores that something is in the way of.
+// TestNotDamaged checks that obstacles which leave the data intact are not reported as damage.
 func TestNotDamaged(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	r.apply(set("/a", "v"))
@@ -546,7 +546,7 @@ func TestNotDamaged(t *testing.T) {
 	if _, err := store.Open(other); err == nil || errors.Is(err, store.ErrDamaged) {
 		t.Errorf("opened as another group: %v", err)
 	}
-	// What a Restore that was cut short left behind is removed.
+	// The remains of an interrupted Restore are deleted.
 	stray := filepath.Join(r.opt.Dir, "db-2")
 	if err := os.MkdirAll(filepath.Join(stray, "x"), 0o700); err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ type sweepBatch struct {
 	removal removal
 	view    *view
 	keys    []string
-	next    string // where to go on
+	next    string // key at which the next step continues
 	err     error
 }
 

@@ -31,8 +31,8 @@ func TestRemovalIsOneStep(t *testing.T) {
 	}
 }
 
-// TestOldRemoval checks that an old command empties every place, as it did: the
-// running hash is made of that.
+// TestOldRemoval checks that a command of the old format writes every tombstone at once. The
+// running hash depends on that.
 func TestOldRemoval(t *testing.T) {
 	s := openFor(t, Options{Dir: t.TempDir(), FlushInterval: time.Hour})
 	defer s.Close()
@@ -55,9 +55,9 @@ func TestOldRemoval(t *testing.T) {
 	}
 }
 
-// TestSweptPlaceIsWrittenAgain writes to places between the moment in which the sweeper finds them and
-// the one in which it empties them, with what was written still in memory, and on the disk only.
-func TestSweptPlaceIsWrittenAgain(t *testing.T) {
+// TestSweepKeepsRewrittenKeys writes keys after the sweeper has found them and before it deletes
+// them. The new versions are once in the memtable, and once only on disk.
+func TestSweepKeepsRewrittenKeys(t *testing.T) {
 	large := strings.Repeat("x", 200<<10) // too large for the node cache
 	for _, flushed := range []bool{false, true} {
 		s := openFor(t, Options{})
@@ -69,11 +69,11 @@ func TestSweptPlaceIsWrittenAgain(t *testing.T) {
 		s.closing = make(chan struct{})
 		mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d"), Recursive: true})
 		m, _ := s.engine.Head().removals.unswept()
-		s.applyMu.Lock() // the search does not need it: nobody waits for that
+		s.applyMu.Lock() // the search must not need this lock
 		found, err := s.findMasked(m)
 		s.applyMu.Unlock()
 		if err != nil || len(found.keys) == 0 || found.keys[0] != mvcc.NodeKey("/d/0") {
-			t.Fatalf("found %d places: %v", len(found.keys), err)
+			t.Fatalf("found %d keys: %v", len(found.keys), err)
 		}
 		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/0"), Value: large})
 		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/1"), Value: large})
@@ -87,7 +87,7 @@ func TestSweptPlaceIsWrittenAgain(t *testing.T) {
 		s.background.Go(s.runSweeper)
 		waitFor(t, s.Swept)
 		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
-			t.Errorf("flushed %v: what is new is not what there is: %v", flushed, refused)
+			t.Errorf("flushed %v: /d does not hold exactly the rewritten key: %v", flushed, refused)
 		}
 		mustClose(t, s)
 	}

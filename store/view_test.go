@@ -18,9 +18,8 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// What is remembered of the newest versions is never older than what was
-// applied, however reads, writes and commits meet.
-func TestRecentIsNeverStale(t *testing.T) {
+// TestCachedReadsAreNeverStale races reads against writes and flushes.
+func TestCachedReadsAreNeverStale(t *testing.T) {
 	s := openFor(t, Options{FlushInterval: 100 * time.Microsecond, History: 50})
 	defer mustClose(t, s)
 	const keys, rounds = 8, 20_000
@@ -66,8 +65,9 @@ func TestRecentIsNeverStale(t *testing.T) {
 	}
 }
 
-// Old versions are read from the disk, whatever is remembered.
-func TestRecentKnowsItsIndex(t *testing.T) {
+// TestOldReadsBypassTheCache checks that a read at an old index does not get a newer, cached
+// version.
+func TestOldReadsBypassTheCache(t *testing.T) {
 	s := openFor(t, Options{})
 	defer mustClose(t, s)
 	for i := range 20 {
@@ -129,10 +129,13 @@ func TestViewOfReplacedDatabase(t *testing.T) {
 	}
 }
 
-// TestOldViews reads through views of all ages, whatever was committed, torn or
-// compacted since they began.
+// TestOldViews reads through views of all ages, between flushes, power cuts and compactions.
 func TestOldViews(t *testing.T) {
-	for seed := range uint64(4) {
+	seeds := uint64(4)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			testOldViews(t, rand.New(rand.NewPCG(seed, 1)))
 		})
@@ -225,7 +228,7 @@ func testOldViews(t *testing.T, random *rand.Rand) {
 	}
 }
 
-// compareView reads at many of the indexes that a view may read at, in both ways.
+// compareView compares lookups and scans with the model, at a sample of the view's indexes.
 func compareView(t *testing.T, random *rand.Rand, v *view, low uint64, trees map[uint64]map[string]string) {
 	t.Helper()
 	want := trees[low]

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Whatever is put in, what comes out is the newest of its key, and what was
-// put in lately comes out.
+// TestNodeCacheEviction checks that a hit is always the newest version, and that the last insertion
+// is a hit unless it is too large.
 func TestNodeCacheEviction(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	r, newest, order := newNodeCache(3*slabBytes), map[string]Version{}, []string{}
@@ -42,8 +42,8 @@ func TestNodeCacheEviction(t *testing.T) {
 	}
 }
 
-// Two keys with one hash do not get each other's versions. There are some
-// among so many.
+// TestNodeCacheCollisions inserts enough keys for hashes to collide. No key may get the version of
+// another.
 func TestNodeCacheCollisions(t *testing.T) {
 	const keys = 300_000
 	r := newNodeCache(128 << 20)

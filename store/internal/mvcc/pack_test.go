@@ -8,8 +8,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
-// TestPack checks which entries the versions of one place make, and that each
-// version is in them.
+// TestPack checks how the versions of one key are divided into entries.
 func TestPack(t *testing.T) {
 	live := func(index uint64) Version { return Version{Index: index, Value: fmt.Sprint("v", index)} }
 	tombstone := func(index uint64) Version { return Version{Index: index, Tombstone: true} }
@@ -25,7 +24,7 @@ func TestPack(t *testing.T) {
 		{[]Version{live(5), live(6), tombstone(7)}, "6(6 5) -7"},
 		{[]Version{tombstone(5), live(6)}, "6(6 -5)"},
 		{[]Version{live(4), tombstone(5), live(6), tombstone(9), live(15), tombstone(20), live(25), live(31)}, "6(6 -5 4) -9 15 -20 25 31"},
-		{[]Version{live(31), live(32)}, "32(32 31)"}, // of no event
+		{[]Version{live(31), live(32)}, "32(32 31)"}, // after the last window
 	} {
 		var got []string
 		err := pack("n", c.versions, []uint64{10, 20, 30}, func(e badgerguard.Entry) error {
@@ -60,8 +59,7 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// FuzzPack checks that no bytes make the decoder of packs panic, and that it
-// tells everything of what it accepts.
+// FuzzPack checks that decodePack never panics, and that accepted input survives a round trip.
 func FuzzPack(f *testing.F) {
 	f.Add(string(encodePack([]Version{{Index: 4, Value: "a"}, {Index: 9, Tombstone: true}, {Index: 11, Value: "b"}})), uint64(11))
 	f.Add("", uint64(3))

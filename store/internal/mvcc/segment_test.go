@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestCutSegments checks that however late a generation begins, what an earlier
-// one has of a segment's end begins no later, and that stretches stay small.
+// TestCutSegments checks that segments stay small, and that of two segments with the same end, the
+// one from the earlier flush begins no later.
 func TestCutSegments(t *testing.T) {
 	var all []event
 	for i := range uint64(3000) {
@@ -42,8 +42,8 @@ func TestCutSegments(t *testing.T) {
 	}
 }
 
-// FuzzSegment checks that no bytes make the decoder of the history panic, and
-// that it tells every event of what it accepts.
+// FuzzSegment checks that decodeSegment never panics, and that accepted input survives a round
+// trip.
 func FuzzSegment(f *testing.F) {
 	f.Add(string(encodeSegment([]event{{index: 4, value: "a"}, {index: 300}, {index: 301, value: "bc"}})), uint64(301))
 	f.Add("", uint64(0))

@@ -52,7 +52,7 @@ func TestReplicasAgree(t *testing.T) {
 	}
 }
 
-// TestDigestTellsDifferences checks that the running hash sees what it should.
+// TestDigestTellsDifferences checks that different logs give different hashes.
 func TestDigestTellsDifferences(t *testing.T) {
 	base := store.Command{Op: store.OpSet, Key: store.ParseKey("/a"), Value: "v"}
 	changes := map[string]func(c *store.Command){
