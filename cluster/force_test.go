@@ -165,7 +165,7 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 		"one store is done": func() {
 			st, err := store.Open(store.Options{Dir: filepath.Join(dir, "group-0"), Groups: 2})
 			if err == nil {
-				err = errors.Join(st.Reseed(seed.Seed), st.Close())
+				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -89,8 +89,8 @@ func readBackup(b []byte) (info backup.Info, nodes []backup.Node, sum string, er
 	}
 }
 
-// seed makes new stores of a backup.
-func seed(t tester, root string, file []byte, groups int, first uint64) []*replica {
+// bulkLoad creates new stores from a backup.
+func bulkLoad(t tester, root string, file []byte, groups int, first uint64) []*replica {
 	t.Helper()
 	var replicas []*replica
 	var loaders []*store.BulkLoader
@@ -107,7 +107,7 @@ func seed(t tester, root string, file []byte, groups int, first uint64) []*repli
 		replicas[0].must(loaders[route(store.ParseKey(nodes[i].Key), groups)].Add(&nodes[i]))
 	}
 	for g, s := range loaders {
-		replicas[g].must(s.Finish("seed"))
+		replicas[g].must(s.Finish("lineage"))
 		_, err := store.Verify(replicas[g].opt)
 		replicas[g].must(err)
 		replicas[g].open()
@@ -115,8 +115,8 @@ func seed(t tester, root string, file []byte, groups int, first uint64) []*repli
 	return replicas
 }
 
-// TestBackupRoundTrip takes a backup of random trees while they go on
-// changing, and makes stores of other numbers of groups of it.
+// TestBackupRoundTrip backs up random trees while they change, and loads each backup into a
+// random number of groups.
 func TestBackupRoundTrip(t *testing.T) {
 	fewChecks(t, "12")
 	root := t.TempDir()
@@ -158,7 +158,7 @@ func TestBackupRoundTrip(t *testing.T) {
 			rt.Fatalf("%+v with %d nodes, want %d", info, len(nodes), len(want))
 		}
 		first := at + 1000
-		restored := seed(rt, root, file.Bytes(), rapid.SampledFrom([]int{1, 3, 4}).Draw(rt, "to"), first)
+		restored := bulkLoad(rt, root, file.Bytes(), rapid.SampledFrom([]int{1, 3, 4}).Draw(rt, "to"), first)
 		for _, r := range restored {
 			defer r.remove()
 		}
@@ -219,12 +219,12 @@ func (c *changes) one(t *rapid.T) {
 	r.apply(cmd)
 }
 
-// checkRestored goes on with restored stores as a cluster would.
+// checkRestored uses the restored stores as a cluster would.
 func checkRestored(t tester, restored []*replica, first uint64) {
 	t.Helper()
 	for _, r := range restored {
-		if raft, index, _ := r.Digest(); raft != 0 || index != first || r.Seed() != "seed" {
-			t.Fatalf("restored at %d, log %d, seed %q", index, raft, r.Seed())
+		if raft, index, _ := r.Digest(); raft != 0 || index != first || r.Lineage() != "lineage" {
+			t.Fatalf("restored at %d, log %d, lineage %q", index, raft, r.Lineage())
 		}
 		if _, err := r.Events(first, math.MaxUint64, 10); !isCleared(err) {
 			t.Fatalf("watching from before: %v", err)
@@ -252,8 +252,8 @@ func checkRestored(t tester, restored []*replica, first uint64) {
 			t.Fatalf("%d events after %d", len(events), len(expired))
 		}
 		r.reopen()
-		if r.Seed() != "seed" {
-			t.Fatalf("the seed is lost at a restart")
+		if r.Lineage() != "lineage" {
+			t.Fatalf("the lineage is lost at a restart")
 		}
 		for i := range 30 { // more than the history holds
 			r.apply(set("/after", fmt.Sprint(i)))
@@ -274,7 +274,7 @@ func isCleared(err error) bool {
 	return errors.As(err, &refused) && refused.Code == store.CodeEventIndexCleared
 }
 
-// smallBackup is a backup that names everything the format has.
+// smallBackup returns a backup that uses every field of a node.
 func smallBackup(t testing.TB) []byte {
 	t.Helper()
 	r := newReplica(t, t.TempDir(), oneGroup(never))
@@ -326,7 +326,7 @@ func TestBackupFormat(t *testing.T) {
 	}
 }
 
-// TestBackupChunks writes more than fits into one chunk, and swaps two.
+// TestBackupChunks writes several chunks, and then removes one.
 func TestBackupChunks(t *testing.T) {
 	r := newReplica(t, t.TempDir(), oneGroup(never))
 	defer r.close()

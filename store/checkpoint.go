@@ -21,7 +21,7 @@ type head struct {
 	nextDue    int64 // no entry of the expiry queue has an earlier deadline
 
 	removals *removals // directories that were removed lazily
-	seed     string    // name of the backup or copy that the tree started from, or ""
+	lineage  string    // name of the backup or copy that the tree started from, or ""
 }
 
 // The first byte of a checkpoint record. Format 2 adds the origin of a copied tree, and format 3
@@ -50,7 +50,7 @@ func (s *Store) encodeCheckpoint(h head, trimmed uint64) []byte {
 func (c *checkpoint) encode() []byte {
 	h := &c.head
 	format := byte(checkpointFormat)
-	if h.seed != "" || h.LoadedAt != 0 {
+	if h.lineage != "" || h.LoadedAt != 0 {
 		format = checkpointFormatLineage
 	}
 	if h.wallOffset != 0 || h.removals != nil {
@@ -70,7 +70,7 @@ func (c *checkpoint) encode() []byte {
 		b = append(b, 0)
 	}
 	if format >= checkpointFormatLineage {
-		b = wire.AppendText(binary.AppendUvarint(b, h.LoadedAt), h.seed)
+		b = wire.AppendText(binary.AppendUvarint(b, h.LoadedAt), h.lineage)
 	}
 	if format >= checkpointFormatRemovals {
 		b = h.removals.appendTo(binary.AppendVarint(b, h.wallOffset))
@@ -93,7 +93,7 @@ func decodeCheckpoint(s string) (checkpoint, error) {
 	c.trimmed = in.Uvarint()
 	h.Truncated = in.Byte() == 1
 	if format >= checkpointFormatLineage {
-		h.LoadedAt, h.seed = in.Uvarint(), in.Text()
+		h.LoadedAt, h.lineage = in.Uvarint(), in.Text()
 	}
 	if format >= checkpointFormatRemovals {
 		h.wallOffset, h.removals = in.Varint(), readRemovals(&in)

@@ -4,8 +4,8 @@ package store
 
 import "fmt"
 
-// Compact lets Badger merge the levels of its tables now.
-// Builds for the torture suite have it, releases do not.
+// Compact makes Badger compact all tables into one level. It exists only in builds for the
+// torture suite.
 func (s *Store) Compact() error {
 	v, err := s.currentView()
 	if err != nil {

@@ -17,16 +17,16 @@ import (
 // it and rebuild the replica from its log, a snapshot or its peers. It must not start empty.
 var ErrDamaged = badgerguard.ErrDamaged
 
-// damagedFile stands in the directory of a store that must not be used again,
-// and says why.
+// damagedFile marks the directory of a store that must not be used again. It holds the reason.
 const damagedFile = "DAMAGED"
 
-// MarkCorrupt makes every later Open of the store in dir fail with ErrDamaged, but for one with Options.Rebuild.
+// MarkCorrupt makes every later Open of the store in dir fail with ErrDamaged, unless
+// Options.Rebuild is set.
 func MarkCorrupt(dir, reason string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
-	// Not durable.WriteFile: on a full disk an empty file must remain, which is mark enough.
+	// durable.WriteFile would leave no file on a full disk. Even an empty file works as a mark.
 	path := filepath.Join(dir, damagedFile)
 	if err := os.WriteFile(path, []byte(reason+"\n"), 0o600); err != nil {
 		return fmt.Errorf("store: %w", err)
@@ -34,7 +34,7 @@ func MarkCorrupt(dir, reason string) error {
 	return errors.Join(durable.Sync(path), durable.Sync(dir))
 }
 
-// ClearCorrupt undoes Condemn, when the store has been rebuilt.
+// ClearCorrupt undoes MarkCorrupt after the store has been rebuilt.
 func (s *Store) ClearCorrupt() error {
 	if err := os.Remove(filepath.Join(s.opt.Dir, damagedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
@@ -54,9 +54,8 @@ func checkCorruptMark(dir string) error {
 	return fmt.Errorf("store: %s: %.300s: %w", filepath.Join(dir, damagedFile), reason, ErrDamaged)
 }
 
-// failIfDamaged looks at why a read failed and returns that. If the store is damaged, it takes no
-// more commands and is not opened again: reads must not go on beside it, and
-// only another replica can tell what was there.
+// failIfDamaged returns err, the result of a read. If err indicates damage, it also stops the
+// store and marks it as corrupt, because only another replica still has the lost data.
 func (s *Store) failIfDamaged(err error) error {
 	if !errors.Is(err, ErrDamaged) && !errors.Is(err, wire.ErrMalformed) {
 		return err
@@ -67,22 +66,23 @@ func (s *Store) failIfDamaged(err error) error {
 	return err
 }
 
+// markCorrupt logs the damage and marks the directory.
 func (s *Store) markCorrupt(reason error) {
 	s.opt.Logger.Error().Err(reason).Msg("the store is damaged; it is not used again, and rebuilt at the next start")
 	if err := MarkCorrupt(s.opt.Dir, reason.Error()); err != nil {
-		s.opt.Logger.Error().Err(err).Msg("that the store is damaged cannot be written down")
+		s.opt.Logger.Error().Err(err).Msg("cannot mark the store as damaged")
 	}
 }
 
-// Quarantine moves a damaged store out of the way, to dir.damaged, and leaves
-// one in its place that can only be opened with Options.Rebuild. What an
-// earlier rebuild has left unfinished goes; what was damaged last is kept.
+// Quarantine renames the closed store in dir to dir.damaged, replacing an older one, and leaves a
+// directory that can be opened only with Options.Rebuild. If dir holds an unfinished rebuild, it
+// is deleted instead, and dir.damaged is kept.
 func Quarantine(dir string) error {
 	reason, err := os.ReadFile(filepath.Join(dir, damagedFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
 	}
-	if string(reason) == unfinished+"\n" {
+	if string(reason) == rebuildingReason+"\n" {
 		err = os.RemoveAll(dir)
 	} else if err = os.RemoveAll(dir + ".damaged"); err == nil {
 		err = os.Rename(dir, dir+".damaged")
@@ -90,13 +90,15 @@ func Quarantine(dir string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: %w", err)
 	}
-	if err := MarkCorrupt(dir, unfinished); err != nil {
+	if err := MarkCorrupt(dir, rebuildingReason); err != nil {
 		return err
 	}
 	return durable.Sync(filepath.Dir(dir))
 }
 
-const unfinished = "it is being rebuilt, which has not been finished"
+// rebuildingReason is the reason that Quarantine writes. It is compared with files on disk, so the
+// text must not change.
+const rebuildingReason = "it is being rebuilt, which has not been finished"
 
 // runMonitor polls the database until it fails or the store is closed.
 func (s *Store) runMonitor() {

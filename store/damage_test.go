@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
-// bitRot is what happens to a file on a disk while nobody looks.
+// bitRot is one way to damage a file. If do returns nil, the file is removed.
 type bitRot struct {
 	name string
 	do   func(*rand.Rand, []byte) []byte
@@ -46,11 +46,11 @@ func bitRots() []bitRot {
 	}
 }
 
-// TestBitRot damages every kind of file of a store that was killed, and of one that was closed. It must be refused as
-// damaged, or be what it was: no key is missing in silence.
+// TestBitRot damages each file of a killed store and of a closed store. Open must return
+// ErrDamaged or the unchanged content.
 func TestBitRot(t *testing.T) {
 	for _, killed := range []bool{true, false} {
-		o, whole, hash := aged(t, killed)
+		o, whole, hash := populated(t, killed)
 		files, err := os.ReadDir(filepath.Join(o.Dir, "db-1"))
 		if err != nil {
 			t.Fatal(err)
@@ -58,10 +58,13 @@ func TestBitRot(t *testing.T) {
 		refused := 0
 		for i, f := range files {
 			for j, rot := range bitRots() {
+				if testing.Short() && (i+j)%4 != 0 {
+					continue
+				}
 				name := fmt.Sprintf("killed=%v/%s/%s", killed, f.Name(), rot.name)
 				t.Run(name, func(t *testing.T) {
 					rng := rand.New(rand.NewPCG(uint64(i), uint64(j))) //nolint:gosec // must be repeatable
-					if !rotten(t, o, filepath.Join("db-1", f.Name()), rng, rot) {
+					if !corruptFile(t, o, filepath.Join("db-1", f.Name()), rng, rot) {
 						t.Skip("nothing was damaged")
 					}
 					s, err := Open(o)
@@ -86,8 +89,9 @@ func TestBitRot(t *testing.T) {
 	}
 }
 
-// aged makes a store with tables and logs in a directory, killed or closed, and returns what is in it.
-func aged(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
+// populated creates a killed or closed store with tables and logs, and returns its content. It
+// keeps an intact copy for restored.
+func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
 	t.Helper()
 	o = Options{Dir: filepath.Join(t.TempDir(), "live"), Groups: 1, FirstIndex: 3}
 	s := openFor(t, o)
@@ -122,7 +126,7 @@ func aged(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// Copies of what is after the ends of logs would be nothing but zeros.
+	// Cut most of the zeros at the end of the logs, so that the damage hits data.
 	for _, pattern := range []string{"*.vlog", "*.mem"} {
 		logs, err := filepath.Glob(filepath.Join(o.Dir, "db-1", pattern))
 		if err != nil {
@@ -145,10 +149,10 @@ func aged(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) {
 	return o, dump, hash
 }
 
-// TestManifestGoneAfterPowerCut: what the witness knew was lost with the power, and the manifest afterwards. Badger would go
-// on with what its log has (storm 3×4, seed 9552).
+// A power cut loses the high-water mark, and then the manifest is lost too. Badger would continue
+// with only the content of its log (torture seed 9552).
 func TestManifestGoneAfterPowerCut(t *testing.T) {
-	o, _, _ := aged(t, true)
+	o, _, _ := populated(t, true)
 	for _, name := range []string{"WITNESS", "MANIFEST"} {
 		if err := os.Remove(filepath.Join(o.Dir, "db-1", name)); err != nil {
 			t.Fatal(err)
@@ -181,7 +185,7 @@ func copied(t *testing.T, dir string) string {
 	return to
 }
 
-// restored puts what was kept beside a directory in its place.
+// restored replaces dir with the intact copy that populated has made.
 func restored(t *testing.T, dir string) string {
 	t.Helper()
 	if err := os.RemoveAll(dir); err != nil {
@@ -193,8 +197,8 @@ func restored(t *testing.T, dir string) string {
 	return dir
 }
 
-// rotten damages a file and reports whether it did.
-func rotten(t *testing.T, o Options, file string, rng *rand.Rand, rot bitRot) bool {
+// corruptFile damages a file and reports whether it did.
+func corruptFile(t *testing.T, o Options, file string, rng *rand.Rand, rot bitRot) bool {
 	t.Helper()
 	path := filepath.Join(o.Dir, file)
 	before, err := os.ReadFile(path)
@@ -216,9 +220,9 @@ func rotten(t *testing.T, o Options, file string, rng *rand.Rand, rot bitRot) bo
 	return !bytes.Equal(before, after)
 }
 
-// TestRotUnderway damages the tables of a store in use. The store must stop by itself and not be opened again.
-func TestRotUnderway(t *testing.T) {
-	o, _, _ := aged(t, false)
+// TestScrubFindsBitRot damages the tables of a store in use. The store must stop by itself and not be opened again.
+func TestScrubFindsBitRot(t *testing.T) {
+	o, _, _ := populated(t, false)
 	s := openFor(t, o)
 	tables, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.sst"))
 	if err != nil || len(tables) == 0 {
@@ -244,8 +248,8 @@ func TestRotUnderway(t *testing.T) {
 	}
 }
 
-// TestCondemned rebuilds a store that must not be used.
-func TestCondemned(t *testing.T) {
+// A store that is marked as corrupt opens only for a rebuild, until the mark is cleared.
+func TestMarkCorrupt(t *testing.T) {
 	o := Options{Dir: t.TempDir(), Groups: 1, MustExist: true}
 	if _, err := Open(o); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("no store where one must be: %v", err)
@@ -277,9 +281,9 @@ func TestCondemned(t *testing.T) {
 	}
 }
 
-// TestStrayTable opens a store beside what a crash has left of a table that was being made.
+// An unfinished table that a crash has left is not damage.
 func TestStrayTable(t *testing.T) {
-	o, whole, _ := aged(t, false)
+	o, whole, _ := populated(t, false)
 	if err := os.WriteFile(filepath.Join(o.Dir, "db-1", "000999.sst"), make([]byte, 1<<16), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -297,9 +301,8 @@ func pollFor(s *Store, d time.Duration) {
 	}
 }
 
-// TestFailureKeptByBadger: the store stops when Badger fails in something it does not report, within
-// a patrol, and before the checkpoint vouches for anything.
-func TestFailureKeptByBadger(t *testing.T) {
+// A failure that Badger only logs stops the store before it writes another checkpoint.
+func TestLoggedFailureStopsTheStore(t *testing.T) {
 	s, err := Open(Options{Dir: t.TempDir(), Groups: 1})
 	if err != nil {
 		t.Fatal(err)

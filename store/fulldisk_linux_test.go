@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestFullDisk fills the disk under a store. The store fails with a word about it, and has everything when there is room again.
+// TestFullDisk fills the disk under a store. The store must fail with ENOSPC, and recover all its
+// data once there is space again.
 func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=64m"); err != nil {
@@ -49,10 +50,10 @@ func TestFullDisk(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	_ = s.Close() // says again that it has failed
+	_ = s.Close() // returns the same failure
 	s = openFor(t, o)
 	defer s.Close()
-	for n := int(s.Applied()); n <= written; n++ { // as the log brings it again
+	for n := int(s.Applied()); n <= written; n++ { // replay the raft log
 		write(n)
 	}
 	if !bytes.Equal(dumpOf(t, s), whole) {

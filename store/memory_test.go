@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// A process that was killed leaves memtables as large as it liked them; the
-// next one may have less memory.
+// A killed process may leave a larger memtable than the next process is configured for.
 func TestLessMemoryAfterACrash(t *testing.T) {
 	t.Parallel()
 	o := Options{Dir: t.TempDir()}

@@ -1,65 +1,37 @@
 package store
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"sync"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
-	"github.com/witan-kv/witan/store/internal/wire"
+	"github.com/witan-kv/witan/store/internal/snapshot"
 )
 
-// A snapshot on the wire:
-//
-//	"WITN" format length checkpoint
-//	records, in order of places and newest version first:
-//	    1 length place index length value
-//	    2 length place index                 the place was emptied
-//	0 count
-//	CRC-32C of all that, 4 bytes little-endian
-//
-// Lengths, indexes and the count are varints. Beside the tree it holds what
-// the events of the history are made of: the versions from the one before the
-// oldest event on, and the removals among them.
-const (
-	snapshotMagic     = "WITN"
-	snapshotFormat    = 2
-	snapshotFormatOld = 1 // read too: its history has no times, users or batches
+// BeginsSnapshot reports whether b, the first bytes of a file, contains the start of a snapshot.
+// Other headers may precede it.
+func BeginsSnapshot(b []byte) bool { return snapshot.ContainsMagic(b) }
 
-	snapshotEnd     = 0
-	snapshotValue   = 1
-	snapshotEmptied = 2
-)
-
-// BeginsSnapshot reports whether the beginning of a file holds that of a
-// snapshot, behind what others have written in front of it.
-func BeginsSnapshot(b []byte) bool {
-	return bytes.Contains(b, append([]byte(snapshotMagic), snapshotFormat)) ||
-		bytes.Contains(b, append([]byte(snapshotMagic), snapshotFormatOld))
-}
-
-// ErrStopped says that writing or reading a snapshot was stopped by its caller.
+// ErrStopped means that the caller has stopped a snapshot, a restore or a backup.
 var ErrStopped = errors.New("store: stopped")
 
-// Snapshot is the whole store as it was at one log position. Taking one costs
-// a flush; writing it goes on beside Apply and reads. What it holds is kept on
-// the disk until it is closed.
+// Snapshot is the whole store at one raft index: the tree, the history, and the old versions that
+// the history refers to. It can be written concurrently with Apply and reads. Its versions stay
+// on disk until it is closed.
 type Snapshot struct {
 	store *Store
 	head  head
 	raw   []byte // the checkpoint
 
-	mu       sync.Mutex // held by WriteTo
+	mu       sync.Mutex // held during WriteTo; taken before Store.mu
 	view     mvcc.View
 	released bool
 }
 
-// Snapshot returns the store as it is, everything applied before the call
-// included. The caller closes it.
+// Snapshot flushes the store and returns a snapshot that includes all commands applied before the
+// call. The caller must close it.
 func (s *Store) Snapshot() (*Snapshot, error) {
 	if err := s.Flush(); err != nil {
 		return nil, err
@@ -87,38 +59,33 @@ func (s *Store) Snapshot() (*Snapshot, error) {
 }
 
 // Position returns the frontier and the log position of the snapshot.
-func (n *Snapshot) Position() (index, raftIndex uint64) { return n.head.Frontier, n.head.RaftIndex }
+func (snap *Snapshot) Position() (index, raftIndex uint64) {
+	return snap.head.Frontier, snap.head.RaftIndex
+}
 
-// WriteTo writes the snapshot for Restore to read. It ends with ErrStopped
-// when stop is closed and with ErrClosed when the store is.
-func (n *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.released {
+// WriteTo writes the snapshot in the format that Restore reads. It returns ErrStopped if stop is
+// closed, and ErrClosed if the store or the snapshot is closed.
+func (snap *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
+	snap.mu.Lock()
+	defer snap.mu.Unlock()
+	if snap.released {
 		return ErrClosed
 	}
-	sum := wire.NewHash()
-	buffered := bufio.NewWriterSize(w, 1<<18)
-	out := snapshotWriter{w: io.MultiWriter(buffered, sum)}
-	if err := out.header(n.raw); err != nil {
+	out, err := snapshot.NewWriter(w, snap.raw)
+	if err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
 	}
-	if err := n.view.Export(n.head.Bounds, n.store.interrupted(stop), out.record); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", n.store.failIfDamaged(err))
+	if err := snap.view.Export(snap.head.Bounds, snap.store.interrupted(stop), out.Add); err != nil {
+		return fmt.Errorf("store: write snapshot: %w", snap.store.failIfDamaged(err))
 	}
-	if err := out.end(); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", err)
-	}
-	if _, err := buffered.Write(binary.LittleEndian.AppendUint32(nil, sum.Sum32())); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", err)
-	}
-	if err := buffered.Flush(); err != nil {
+	if err := out.Finish(); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
 	}
 	return nil
 }
 
-// interrupted returns a function that tells why not to go on, if so.
+// interrupted returns a function that reports ErrStopped once stop is closed, and ErrClosed once
+// the store is closing.
 func (s *Store) interrupted(stop <-chan struct{}) func() error {
 	return func() error {
 		select {
@@ -132,68 +99,29 @@ func (s *Store) interrupted(stop <-chan struct{}) func() error {
 	}
 }
 
-// Close lets go of the snapshot. It waits for a WriteTo that goes on.
-func (n *Snapshot) Close() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.released {
+// Close waits for a running WriteTo and releases the snapshot. It may be called more than once.
+func (snap *Snapshot) Close() {
+	snap.mu.Lock()
+	defer snap.mu.Unlock()
+	if snap.released {
 		return
 	}
-	n.released = true
-	n.view.Release()
-	n.store.mu.Lock()
-	delete(n.store.snapshots, n)
-	n.store.mu.Unlock()
+	snap.released = true
+	snap.view.Release()
+	snap.store.mu.Lock()
+	delete(snap.store.snapshots, snap)
+	snap.store.mu.Unlock()
 }
 
-// closeSnapshots closes the snapshots that their owners have not.
+// closeSnapshots closes all snapshots that are still open.
 func (s *Store) closeSnapshots() {
 	s.mu.Lock()
 	var open []*Snapshot
-	for n := range s.snapshots {
-		open = append(open, n)
+	for snap := range s.snapshots {
+		open = append(open, snap)
 	}
 	s.mu.Unlock()
-	for _, n := range open {
-		n.Close()
+	for _, snap := range open {
+		snap.Close()
 	}
-}
-
-// snapshotWriter encodes a snapshot.
-type snapshotWriter struct {
-	w     io.Writer
-	count uint64
-	buf   []byte
-}
-
-func (o *snapshotWriter) header(checkpoint []byte) error {
-	b := append([]byte(snapshotMagic), snapshotFormat)
-	b = binary.AppendUvarint(b, uint64(len(checkpoint)))
-	_, err := o.w.Write(append(b, checkpoint...))
-	return err
-}
-
-func (o *snapshotWriter) end() error {
-	_, err := o.w.Write(binary.AppendUvarint([]byte{snapshotEnd}, o.count))
-	return err
-}
-
-// checkEvery is after how many records a snapshot looks for its stop signal.
-const checkEvery = 256
-
-func (o *snapshotWriter) record(m mvcc.Mutation) error {
-	kind := byte(snapshotValue)
-	if m.Tombstone {
-		kind = snapshotEmptied
-	}
-	b := append(o.buf[:0], kind)
-	b = wire.AppendText(b, m.Key)
-	b = binary.AppendUvarint(b, m.Index)
-	if !m.Tombstone {
-		b = wire.AppendText(b, m.Value)
-	}
-	o.buf = b
-	o.count++
-	_, err := o.w.Write(b)
-	return err
 }

@@ -30,15 +30,14 @@ func FuzzSnapshot(f *testing.F) {
 	f.Add(good.Bytes()[:good.Len()/2])
 	f.Add([]byte("WITN\x01\xff\xff\xff\xff\x0f"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		in := newSnapshotReader(bytes.NewReader(b))
-		l, err := in.header()
+		in, c, err := openSnapshot(bytes.NewReader(b))
 		for err == nil {
-			_, err = in.next(&l.head)
+			_, err = in.Next(c.head.Frontier)
 		}
 		switch {
 		case errors.Is(err, ErrBadSnapshot):
 		case errors.Is(err, io.EOF):
-			if len(b) < 4 || !bytes.HasPrefix(b, []byte(snapshotMagic)) {
+			if len(b) < 4 || !bytes.HasPrefix(b, []byte("WITN")) {
 				t.Fatal("accepted what is no snapshot")
 			}
 		default:

@@ -9,18 +9,17 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// Report is what Verify found in a store.
+// Report summarises the content of a verified store.
 type Report struct {
 	Nodes, Directories, WithTTL int // Nodes counts files and directories
 	Events                      int // in the history
 	Index, RaftIndex, Hash      uint64
-	Seed                        string
+	Lineage                     string
 }
 
-// Verify reads everything in the store of o, which is not in use, and checks
-// it: checksums, the tree, the expiry queue, the history and what the checkpoint
-// says of them. The error joins what is wrong; one that is ErrDamaged among
-// them says that the store should be rebuilt from the other members.
+// Verify reads a whole store, which must not be open. It checks the checksums, the tree, the
+// expiry queue, the history, and their counts in the checkpoint. The error joins all faults
+// found. If it wraps ErrDamaged, the store should be rebuilt from the other members.
 func Verify(o Options) (_ Report, err error) {
 	o.setDefaults()
 	if err := o.validate(); err != nil {
@@ -56,7 +55,7 @@ func Verify(o Options) (_ Report, err error) {
 	return c.run()
 }
 
-// currentDatabase is findDatabase for those who only look.
+// currentDatabase is like findDatabase, but reports a missing database as ErrDamaged.
 func (s *Store) currentDatabase() (uint64, error) {
 	seq, err := s.findDatabase()
 	if errors.Is(err, errNoDatabase) {
@@ -65,7 +64,7 @@ func (s *Store) currentDatabase() (uint64, error) {
 	return seq, err
 }
 
-// checker collects what is wrong with the content of a store.
+// checker collects the inconsistencies in a store.
 type checker struct {
 	store  *Store
 	view   *view
@@ -74,21 +73,21 @@ type checker struct {
 	faults []error
 }
 
-// manyFaults is after how many faults no more are told one by one.
-const manyFaults = 20
+// maxFaults limits the number of faults that are reported individually.
+const maxFaults = 20
 
 func (c *checker) fault(format string, args ...any) {
 	switch {
-	case len(c.faults) < manyFaults:
+	case len(c.faults) < maxFaults:
 		c.faults = append(c.faults, fmt.Errorf("store: group %d: %s: %w", c.store.opt.Group, fmt.Sprintf(format, args...), ErrDamaged))
-	case len(c.faults) == manyFaults:
+	case len(c.faults) == maxFaults:
 		c.faults = append(c.faults, fmt.Errorf("store: group %d: there is more", c.store.opt.Group))
 	}
 }
 
 func (c *checker) run() (Report, error) {
 	h := &c.view.head
-	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.hash, Seed: h.seed}
+	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.hash, Lineage: h.lineage}
 	for _, check := range []func() error{c.nodes, c.queue, c.history} {
 		if err := check(); err != nil {
 			return c.report, errors.Join(errors.Join(c.faults...), fmt.Errorf("%w: %w", err, ErrDamaged))
@@ -97,7 +96,7 @@ func (c *checker) run() (Report, error) {
 	return c.report, errors.Join(c.faults...)
 }
 
-// nodes checks the tree. Directories come before what is in them.
+// nodes checks the tree. The scan returns a directory before its children.
 func (c *checker) nodes() error {
 	h := &c.view.head
 	err := c.view.scanVisible(mvcc.NodesStart, mvcc.NodesEnd, h.Frontier, func(key string, v mvcc.Version) bool {
@@ -110,7 +109,7 @@ func (c *checker) nodes() error {
 		c.node(k, &r)
 		return true
 	})
-	_, hiding := h.removals.unswept() // hidden nodes are counted until they are swept
+	_, hiding := h.removals.unswept() // masked nodes are counted until they are swept
 	if c.report.WithTTL != h.withTTL && (!hiding || c.report.WithTTL > h.withTTL) {
 		c.fault("%d nodes have a TTL, the checkpoint says %d", c.report.WithTTL, h.withTTL)
 	}
@@ -139,16 +138,16 @@ func (c *checker) node(k Key, r *record) {
 	}
 }
 
-// queue checks that whatever is to expire is there, and will be found.
+// queue checks that each entry of the expiry queue matches a node and has not been skipped.
 func (c *checker) queue() error {
 	h := &c.view.head
-	notes := 0
+	entries := 0
 	err := c.view.scanVisible(mvcc.ExpiryStart, mvcc.ExpiryEnd, h.Frontier, func(key string, _ mvcc.Version) bool {
-		notes++
+		entries++
 		deadline, path, ok := mvcc.ParseExpiryKey(key)
 		k := Key{path: path}
 		if !ok {
-			c.fault("the note at %q cannot be read", key)
+			c.fault("the expiry entry %q cannot be read", key)
 			return true
 		}
 		r, found, err := c.view.record(k, h.Frontier)
@@ -160,8 +159,8 @@ func (c *checker) queue() error {
 		}
 		return true
 	})
-	if notes != c.report.WithTTL {
-		c.fault("the expiry queue has %d notes for %d nodes with a TTL", notes, c.report.WithTTL)
+	if entries != c.report.WithTTL {
+		c.fault("the expiry queue has %d entries for %d nodes with a TTL", entries, c.report.WithTTL)
 	}
 	return err
 }
@@ -169,7 +168,7 @@ func (c *checker) queue() error {
 // historyPage is how many events are read at once.
 const historyPage = 1024
 
-// history checks that every event that watchers may ask for can be told.
+// history checks that every event in the history can be read.
 func (c *checker) history() error {
 	h := &c.view.head
 	group, groups := uint64(c.store.opt.Group), uint64(c.store.opt.Groups)

@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// filled makes a store with a bit of everything, closed.
+// filled creates a closed store with files, directories, a TTL and a history.
 func filled(t *testing.T) Options {
 	t.Helper()
 	o := Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3}
@@ -50,7 +50,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// TestVerifyFinds damages what a store is made of, a place at a time.
+// TestVerifyFinds corrupts one record at a time.
 func TestVerifyFinds(t *testing.T) {
 	const laterCommit = 1000 // a Badger version above those of the stored segments
 	k := ParseKey("/a/c")
@@ -61,8 +61,8 @@ func TestVerifyFinds(t *testing.T) {
 		"a directory is gone": {func(*Store, *head) []mvcc.Mutation {
 			return []mvcc.Mutation{{Key: mvcc.NodeKey("/a"), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is in no directory"},
-		"a note is gone": {func(s *Store, _ *head) []mvcc.Mutation {
-			return []mvcc.Mutation{{Key: mvcc.ExpiryKey(noteOf(s, k), k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
+		"an expiry entry is gone": {func(s *Store, _ *head) []mvcc.Mutation {
+			return []mvcc.Mutation{{Key: mvcc.ExpiryKey(deadlineOf(s, k), k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is not in the queue"},
 		"a node is gone": {func(*Store, *head) []mvcc.Mutation {
 			return []mvcc.Mutation{{Key: mvcc.NodeKey(k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
@@ -117,7 +117,7 @@ func TestVerifyFinds(t *testing.T) {
 	}
 }
 
-func noteOf(s *Store, k Key) int64 {
+func deadlineOf(s *Store, k Key) int64 {
 	v, err := s.currentView()
 	if err != nil {
 		panic(err)
@@ -130,7 +130,7 @@ func noteOf(s *Store, k Key) int64 {
 	return r.deadline
 }
 
-// TestVerifyFindsFlippedBits alters a table where the keys are.
+// TestVerifyFindsFlippedBits flips a bit in a data block of each table.
 func TestVerifyFindsFlippedBits(t *testing.T) {
 	o := filled(t)
 	tables, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.sst"))
@@ -152,16 +152,15 @@ func TestVerifyFindsFlippedBits(t *testing.T) {
 	}
 }
 
-// TestReseed lets a store begin another log with what it has. Versions that a
-// torn commit has left behind must not turn up in it.
-func TestReseed(t *testing.T) {
+// A new lineage keeps the tree. Versions left by an interrupted flush must not appear in it.
+func TestStartLineage(t *testing.T) {
 	for name, torn := range map[string]bool{"closed in order": false, "after a torn commit": true} {
 		t.Run(name, func(t *testing.T) {
 			o := filled(t)
 			s := openFor(t, o)
 			before := dumpOf(t, s)
 			if torn {
-				// One that the log of a quorum had, and this member's has not.
+				// This command will not be in the new log.
 				mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a/ghost"), Value: "boo"})
 				if err := s.Tear(func() bool { return true }); err != nil {
 					t.Fatal(err)
@@ -172,19 +171,19 @@ func TestReseed(t *testing.T) {
 				s = openFor(t, o)
 			}
 			for range 2 { // the second time nothing is left to do
-				if err := s.Reseed("again"); err != nil {
+				if err := s.StartLineage("again"); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if s.Applied() != 0 || s.Seed() != "again" {
-				t.Fatalf("applied %d, seed %q", s.Applied(), s.Seed())
+			if s.Applied() != 0 || s.Lineage() != "again" {
+				t.Fatalf("applied %d, lineage %q", s.Applied(), s.Lineage())
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
 			s = openFor(t, o)
-			if s.Applied() != 0 || s.Seed() != "again" || !bytes.Equal(dumpOf(t, s), before) {
-				t.Fatalf("after a restart: applied %d, seed %q", s.Applied(), s.Seed())
+			if s.Applied() != 0 || s.Lineage() != "again" || !bytes.Equal(dumpOf(t, s), before) {
+				t.Fatalf("after a restart: applied %d, lineage %q", s.Applied(), s.Lineage())
 			}
 			for range 3 {
 				mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/other"), Value: "v"})

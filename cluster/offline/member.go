@@ -140,7 +140,7 @@ func (m *member) applyUpTo(ctx context.Context, group int, last uint64) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if st.Seed() != m.id.Lineage {
+		if st.Lineage() != m.id.Lineage {
 			return keyspace.ErrOtherLineage
 		}
 		_, err := st.ApplyEntry(index, decodeEntry(data), nil)

@@ -153,5 +153,5 @@ func startLineage(o store.Options, lineage string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(st.Reseed(lineage), st.Close())
+	return errors.Join(st.StartLineage(lineage), st.Close())
 }

@@ -56,8 +56,8 @@ func verifyStores(c *Config, id *datadir.Identity) (groups []GroupReport, _ erro
 		if err != nil {
 			faults = append(faults, err)
 		}
-		if err == nil && found.Seed != id.Lineage && found.RaftIndex > 0 {
-			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Seed, id.Lineage))
+		if err == nil && found.Lineage != id.Lineage && found.RaftIndex > 0 {
+			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Lineage, id.Lineage))
 		}
 	}
 	return groups, errors.Join(faults...)

@@ -183,8 +183,9 @@ func rooms() map[string]room {
 			not:    map[string]string{badger: noStore, dragonboat: noRaft},
 			reason: "tests drive members through what cluster exports",
 		},
+		"store/internal/snapshot": {ours: []string{"store/internal/mvcc", "store/internal/wire"}, reason: "it encodes versions and does not know what they mean"},
 		"store": {
-			ours:   []string{"store/backup", "store/internal/mvcc", "store/internal/badgerguard", "store/internal/wire"},
+			ours:   []string{"store/internal/snapshot", "store/backup", "store/internal/mvcc", "store/internal/badgerguard", "store/internal/wire"},
 			not:    storeBans(badger),
 			reason: "it is pure: it returns what happened and calls nobody",
 		},

@@ -59,7 +59,7 @@ func (c *Config) CheckLog(group int, st *store.Store, log *raftlog.Log) error {
 	}
 	start := log.SnapshotApplied()
 	gap := applied < start && !log.SnapshotHasStore()
-	lacksInitialState := applied == 0 && start == 0 && st.Seed() != c.Identity.Lineage
+	lacksInitialState := applied == 0 && start == 0 && st.Lineage() != c.Identity.Lineage
 	if gap || lacksInitialState {
 		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, start)
 		if err := store.MarkCorrupt(datadir.GroupDir(c.DataDir, group), reason); err != nil {

@@ -66,7 +66,7 @@ var ErrOtherLineage = errors.New("the log continues a state that this replica do
 
 // checkLineage returns an error if the log does not continue the state in the store.
 func (g *Group) checkLineage() error {
-	if g.Store.Seed() != g.lineage {
+	if g.Store.Lineage() != g.lineage {
 		return fmt.Errorf("cluster: group %d: %w", g.ID, ErrOtherLineage)
 	}
 	return nil

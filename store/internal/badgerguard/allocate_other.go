@@ -5,8 +5,8 @@ package badgerguard
 // Blocks are allocated only on Linux (see allocate_linux.go). On other systems a full disk may
 // end the process with a signal.
 
-func allocateFiles(string, func()) (unregister func(), err error) { return func() {}, nil }
+func registerDir(string, func()) (unregister func(), err error) { return func() {}, nil }
 
 func (*DB) allocateValueLog(int) error { return nil }
 
-func (*DB) prepare(int) error { return nil }
+func (*DB) allocateMemtable(int) error { return nil }

@@ -10,20 +10,19 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Backup is the whole tree, over all groups of a cluster, as it was right
-// after one index. Apply and reads go on beside it; what it holds is kept on
-// the disk until it is closed.
+// Backup is the tree of all groups at one index, ready to be written as a backup file. It does
+// not block Apply or reads. Its versions stay on disk until it is closed. A Backup is not safe
+// for concurrent use.
 type Backup struct {
-	info  backup.Info
-	pages []*pager
+	info   backup.Info
+	pagers []*backupPager
 }
 
-// NewBackup takes hold of the tree that the stores make up at info.Index,
-// which none of them is behind. The caller closes it. The error has code 401
-// if that tree is no longer kept.
+// NewBackup pins the tree of the stores at info.Index, which all of them must have reached. The
+// caller must close the Backup. The error has code 401 if that index is no longer kept.
 //
-// With several groups that index may lie inside of a batch. A backup never holds
-// part of one: it takes in the rest of the batch, and its index is raised to cover that.
+// With several groups the index may fall inside a batch. The backup then includes the rest of the
+// batch, and its index is raised accordingly.
 func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	b := &Backup{info: info}
 	for _, s := range stores {
@@ -33,7 +32,7 @@ func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 			return nil, s.unreadable(err)
 		}
 		at, err := v.batchEnd(info.Index)
-		b.pages = append(b.pages, &pager{store: s, view: v, at: at, from: mvcc.NodesStart, more: true})
+		b.pagers = append(b.pagers, &backupPager{store: s, view: v, at: at, from: mvcc.NodesStart, more: true})
 		if err != nil {
 			b.Close()
 			return nil, s.unreadable(err)
@@ -43,21 +42,20 @@ func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	return b, nil
 }
 
-// Info says what the backup is of.
+// Info returns the description of the backup, with its final index.
 func (b *Backup) Info() backup.Info { return b.info }
 
-// Close lets go of the tree.
+// Close releases the pinned versions.
 func (b *Backup) Close() {
-	for _, p := range b.pages {
+	for _, p := range b.pagers {
 		p.view.Release()
 	}
-	b.pages = nil
+	b.pagers = nil
 }
 
-// WriteTo writes the backup, once. Some megabytes of memory are used, however
-// slow w is. It ends with ErrStopped when stop is closed and with ErrClosed
-// when a store is; what was written then is no complete backup and does not
-// look like one.
+// WriteTo writes the backup file. It may be called once, and uses a few megabytes of memory even
+// if w is slow. It returns ErrStopped if stop is closed, and ErrClosed if a store is closed. A
+// reader recognises the output of a failed call as truncated.
 func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	out, err := backup.NewWriter(w, b.info)
 	if err != nil {
@@ -81,10 +79,10 @@ func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	}
 }
 
-// lowest returns the pager with the first place of all, nil at the end.
-func (b *Backup) lowest(stop <-chan struct{}) (*pager, error) {
-	var first *pager
-	for _, p := range b.pages {
+// lowest returns the pager whose next key is the lowest, or nil after the last node.
+func (b *Backup) lowest(stop <-chan struct{}) (*backupPager, error) {
+	var first *backupPager
+	for _, p := range b.pagers {
 		if err := p.fill(stop); err != nil {
 			return nil, err
 		}
@@ -95,25 +93,25 @@ func (b *Backup) lowest(stop <-chan struct{}) (*pager, error) {
 	return first, nil
 }
 
-// pageBytes and pageNodes bound what a pager has in memory.
+// A page ends when it reaches one of these limits.
 const (
 	pageBytes = 1 << 20
 	pageNodes = 4096
 )
 
-// pager reads the nodes of one store page by page, so that no iterator, which
-// holds tables and memory of Badger's, waits for a slow reader.
-type pager struct {
+// backupPager reads the nodes of one store in pages. It keeps no iterator between pages, so a
+// slow client does not pin Badger's tables and memory.
+type backupPager struct {
 	store *Store
 	view  view
 	at    uint64
-	from  string // the first place not read yet
-	more  bool   // there may be such places
+	from  string // the first key not yet read
+	more  bool   // there may be more keys
 	page  []mvcc.Mutation
 }
 
 // fill reads the next page if this one is used up.
-func (p *pager) fill(stop <-chan struct{}) error {
+func (p *backupPager) fill(stop <-chan struct{}) error {
 	if len(p.page) > 0 || !p.more {
 		return nil
 	}
@@ -136,7 +134,7 @@ func (p *pager) fill(stop <-chan struct{}) error {
 }
 
 // take returns the next node.
-func (p *pager) take() (backup.Node, error) {
+func (p *backupPager) take() (backup.Node, error) {
 	m := p.page[0]
 	p.page = p.page[1:]
 	k, ok := parseNodeKey(m.Key)

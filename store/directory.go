@@ -13,20 +13,20 @@ import (
 	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
-// The databases of a store are numbered: Restore fills a new one beside the
-// one in use. The file CURRENT names the one that counts and is replaced
-// atomically; whatever else lies about is left over from a crash.
+// The directory of a store holds numbered databases, db-1, db-2 and so on, because Restore fills
+// a new one while the old one is in use. The file CURRENT names the valid database. Any other
+// database that Open finds was left by a crash.
 const (
 	currentFile = "CURRENT"
 	lockName    = "LOCK"
 )
 
-// errNoDatabase says that no database was ever finished in a directory.
+// errNoDatabase means that the directory has never held a complete database.
 var errNoDatabase = errors.New("store: no database")
 
-// openLock makes the directory of a store and locks it until the file is
-// closed. It writes to it, so that a file system that is full or read-only is
-// noticed here and not taken for damage later.
+// openLock creates the directory of a store and locks it until the returned file is closed. It
+// also writes to the file, so that a full or read-only file system is detected here and is not
+// mistaken for damage later.
 func openLock(dir string) (_ *os.File, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
@@ -67,9 +67,9 @@ func (s *Store) findDatabase() (seq uint64, err error) {
 	return seq, nil
 }
 
-// checkNew returns errNoDatabase if a directory without CURRENT is a new one.
-// At most the making of its first database was cut short, which then holds
-// nothing; if there is more, CURRENT was lost and must not be guessed.
+// checkNew examines a directory without CURRENT. If it holds at most unused databases, left by a
+// crash during creation, checkNew removes them and returns errNoDatabase. Otherwise CURRENT was
+// lost, which is ErrDamaged.
 func (s *Store) checkNew() error {
 	seqs, err := listDatabases(s.opt.Dir)
 	if err != nil {
@@ -91,7 +91,7 @@ func (s *Store) checkNew() error {
 	return errNoDatabase
 }
 
-// unused reports whether nothing was ever in a database.
+// unused reports whether the database in dir has never held data.
 func (s *Store) unused(dir string) (bool, error) {
 	record, err := mvcc.PeekCheckpoint(dir, s.opt.dbOptions())
 	if errors.Is(err, io.EOF) {
@@ -104,7 +104,7 @@ func (s *Store) unused(dir string) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("store: %s: %w: %w", dir, err, ErrDamaged)
 	}
-	return c.head.RaftIndex == 0 && c.head.seed == "", nil
+	return c.head.RaftIndex == 0 && c.head.lineage == "", nil
 }
 
 func parseDatabaseName(name string) (seq uint64, ok bool) {
@@ -130,7 +130,7 @@ func listDatabases(dir string) ([]uint64, error) {
 	return seqs, nil
 }
 
-// removeOthers deletes the databases beside the one in use.
+// removeOthers deletes all databases except keep.
 func removeOthers(dir string, keep uint64) error {
 	seqs, err := listDatabases(dir)
 	if err != nil {
@@ -147,8 +147,7 @@ func removeOthers(dir string, keep uint64) error {
 	return nil
 }
 
-// writeCurrent makes CURRENT name the database seq, whatever the power does
-// meanwhile: it names the old one or the new one.
+// writeCurrent atomically and durably points CURRENT to database seq.
 func writeCurrent(dir string, seq uint64) error {
 	if err := durable.WriteFile(filepath.Join(dir, currentFile), fmt.Appendf(nil, "db-%d\n", seq)); err != nil {
 		return fmt.Errorf("store: %w", err)
@@ -156,7 +155,7 @@ func writeCurrent(dir string, seq uint64) error {
 	return nil
 }
 
-// databaseDir returns where the database numbered seq is.
+// databaseDir returns the directory of database seq.
 func databaseDir(dir string, seq uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("db-%d", seq))
 }
