@@ -1,0 +1,150 @@
+package repotest
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// repo is the root of the repository.
+var repo = os.DirFS("../..")
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	b, err := fs.ReadFile(repo, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func exists(name string) bool {
+	_, err := fs.Stat(repo, path.Clean(name))
+	return err == nil
+}
+
+// files lists the source files that have one of the extensions.
+func files(t *testing.T, extensions ...string) (names []string) {
+	t.Helper()
+	err := fs.WalkDir(repo, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (slices.Contains([]string{".git", "bin", "dist"}, name) || path.Ext(name) == ".witan"):
+			return fs.SkipDir
+		case slices.Contains(extensions, path.Ext(name)):
+			names = append(names, name)
+		}
+		return nil
+	})
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no files found: %v", err)
+	}
+	return names
+}
+
+var (
+	heading  = regexp.MustCompile(`^#+ (\d+(?:\.\d+)*)\.? `)
+	listItem = regexp.MustCompile(`^(\d+)\. `)
+
+	// citation matches a word and the list of section numbers that follows it.
+	citation = regexp.MustCompile(`(RFC \d+|[\w./-]*)[\s,)` + "`" + `]*(?:(?://|#)\s*)?(§[\d.–-]+(?:(?:,| and) §[\d.–-]+)*)`)
+	number   = regexp.MustCompile(`\d+(\.\d+)*`)
+	external = regexp.MustCompile(`^(RFC \d+|Raft|dissertation)$`)
+)
+
+// sections returns the numbers of a page's headings. Item 3 of a list in
+// section 2.4 counts as section 2.4.3.
+func sections(page string) map[string]bool {
+	found, current := map[string]bool{}, ""
+	for line := range strings.Lines(page) {
+		if m := heading.FindStringSubmatch(line); m != nil {
+			current = m[1]
+			found[current] = true
+		} else if m := listItem.FindStringSubmatch(line); m != nil {
+			found[current+"."+m[1]] = true
+		}
+	}
+	return found
+}
+
+// TestCitedSectionsExist checks citations such as "docs/design.md §3". The page
+// is named from the root or from the citing file. A page may cite its own
+// sections without a name.
+func TestCitedSectionsExist(t *testing.T) {
+	pages := map[string]map[string]bool{}
+	for _, name := range files(t, ".md") {
+		pages[name] = sections(read(t, name))
+	}
+	for _, name := range files(t, ".go", ".md", ".txt", ".txtar", ".yaml", ".yml", ".sh") {
+		text := read(t, name)
+		if !strings.Contains(text, "§") {
+			continue
+		}
+		for _, m := range citation.FindAllStringSubmatch(text, -1) {
+			page := m[1]
+			switch {
+			case external.MatchString(page):
+				continue
+			case path.Ext(page) != ".md":
+				page = name
+			case pages[page] == nil:
+				page = path.Join(path.Dir(name), page)
+			}
+			for _, section := range number.FindAllString(m[2], -1) {
+				if !pages[page][section] {
+					t.Errorf("%s cites %q, but %s has no section %s", name, m[0], page, section)
+				}
+			}
+		}
+	}
+}
+
+// TestCitedFilesExist checks the links of all pages, and the paths of pages and
+// Go files that pages and code name.
+func TestCitedFilesExist(t *testing.T) {
+	link := regexp.MustCompile(`\]\(([\w./-]+)(?:#[\w-]*)?\)`)
+	fromRoot := regexp.MustCompile("[ (`]((?:cluster|cmd|docs|httpapi|openapi|scripts|store|watch)/[\\w/.-]+\\.(?:go|md))\\b")
+	for _, name := range files(t, ".go", ".md") {
+		text := read(t, name)
+		for _, m := range fromRoot.FindAllStringSubmatch(text, -1) {
+			if !exists(m[1]) {
+				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+		if path.Ext(name) != ".md" {
+			continue
+		}
+		for _, m := range link.FindAllStringSubmatch(text, -1) {
+			if !exists(path.Join(path.Dir(name), m[1])) {
+				t.Errorf("%s links to %s, which does not exist", name, m[1])
+			}
+		}
+	}
+}
+
+func TestIndexHasEveryPage(t *testing.T) {
+	const index = "docs/README.md"
+	text := read(t, index)
+	for _, name := range files(t, ".md") {
+		if path.Dir(name) == "docs" && name != index && !strings.Contains(text, "]("+path.Base(name)+")") {
+			t.Errorf("%s does not link to %s", index, name)
+		}
+	}
+}
+
+func TestEnginePageHasPinnedVersions(t *testing.T) {
+	pins := regexp.MustCompile(`(dragonboat|badger)/v4 (\S+)`).FindAllStringSubmatch(read(t, "go.mod"), -1)
+	if len(pins) != 2 {
+		t.Fatalf("go.mod pins %v, want Dragonboat and Badger", pins)
+	}
+	for _, pin := range pins {
+		if !strings.Contains(read(t, "docs/engine.md"), "`"+pin[2]+"`") {
+			t.Errorf("docs/engine.md is not about %s %s: check its facts, then change the version in it", pin[1], pin[2])
+		}
+	}
+}
