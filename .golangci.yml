@@ -39,8 +39,6 @@ linters:
     - usestdlibvars
     - usetesting
     - whitespace
-    # who may know whom
-    - depguard
 
   settings:
     errcheck:
@@ -89,68 +87,6 @@ linters:
     staticcheck:
       # What golangci-lint leaves out by default, and a matter of taste.
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1008]
-
-    # The same table as cmd/witan/imports_test.go, which also knows what our
-    # packages may import of each other. Here the editor shows it at once.
-    depguard:
-      rules:
-        httpapi:
-          files: ["**/httpapi/**", "!$test"]
-          deny: &noEngine
-            - {pkg: github.com/lni/dragonboat, desc: raft is the business of cluster}
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-        gateway:
-          files: ["**/httpapi/gateway/**", "!$test"]
-          deny:
-            - {pkg: github.com/lni/dragonboat, desc: raft is the business of cluster}
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-            - {pkg: github.com/witan-kv/witan/cluster, desc: "it sees members from outside, as clients do"}
-            - {pkg: github.com/witan-kv/witan/watch, desc: "it sees members from outside, as clients do"}
-        cmd:
-          files: ["**/cmd/**", "!$test"]
-          deny: *noEngine
-        cluster:
-          files: ["**/cluster/*.go", "!$test"]
-          deny:
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-            - {pkg: net/http$, desc: "only httpapi, the peer port (cluster/peer) and discovery speak HTTP"}
-            - {pkg: github.com/witan-kv/witan/httpapi, desc: imports go down}
-        peer:
-          files: ["**/cluster/peer/**", "!$test"]
-          deny:
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-            - {pkg: github.com/witan-kv/witan, desc: it moves bytes between members and need not know what they mean}
-        discovery:
-          files: ["**/cluster/discovery/**", "!$test"]
-          deny:
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-            - {pkg: github.com/lni/dragonboat, desc: raft is the business of cluster}
-            - {pkg: github.com/witan-kv/witan/httpapi, desc: imports go down}
-        store:
-          files: ["**/store/**", "!$test"]
-          deny:
-            - {pkg: github.com/lni/dragonboat, desc: raft is the business of cluster}
-            - {pkg: net$, desc: the store knows no network}
-            - {pkg: net/http$, desc: the store knows no network}
-            - {pkg: math/rand, desc: the same log must give the same tree on every member}
-            - {pkg: crypto/rand, desc: the same log must give the same tree on every member}
-        watch:
-          files: ["**/watch/*.go", "!**/httpapi/**", "!$test"]
-          deny:
-            - {pkg: github.com/lni/dragonboat, desc: raft is the business of cluster}
-            - {pkg: github.com/dgraph-io/badger, desc: only store knows what the tree is kept in}
-            - {pkg: net$, desc: watch runs on the apply goroutine and must never wait}
-            - {pkg: net/http$, desc: watch runs on the apply goroutine and must never wait}
-            - {pkg: os$, desc: watch runs on the apply goroutine and must never wait}
-            - {pkg: github.com/witan-kv/witan/cluster, desc: imports go down}
-            - {pkg: github.com/witan-kv/witan/httpapi, desc: imports go down}
-        scripts:
-          files: ["**/scripts/**"]
-          deny:
-            - {pkg: github.com/witan-kv/witan/store, desc: scripts see the server from outside}
-            - {pkg: github.com/witan-kv/witan/watch, desc: scripts see the server from outside}
-            - {pkg: github.com/witan-kv/witan/cluster, desc: scripts see the server from outside}
-            - {pkg: github.com/witan-kv/witan/httpapi, desc: scripts see the server from outside}
 
   exclusions:
     presets: [std-error-handling]

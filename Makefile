@@ -96,8 +96,8 @@ lint: $(LINT) ## run golangci-lint
 	$(LINT) run
 
 .PHONY: imports
-imports: ## check which package imports which
-	go test -count=1 -run 'Imports|StoreHasNoClock|PackageComments' ./cmd/witan
+imports: ## check which package imports which, and what comments and pages cite
+	go test -count=1 ./scripts/repotest
 
 .PHONY: spec
 spec: ## validate the OpenAPI document, and fail if it breaks clients of the last tag (BASE=commit for another)

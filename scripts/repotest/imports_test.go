@@ -1,0 +1,226 @@
+package repotest
+
+import (
+	"encoding/json"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/witan-kv/witan/"
+
+// layers says which of our packages each package may import (docs/design.md §2).
+// An import is named by the end of its path. "x/..." is x and all below it. The
+// first matching row applies.
+var layers = []struct{ pkg, imports, reason string }{
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan/internal/config", "cluster s3 tlsconn", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
+	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable", "it uses only the public API and the backup format"},
+
+	{"httpapi", "admission apidocs audit budget httpserver longpoll observe password v3compat " +
+		"cluster auth store store/backup watch openapi", "it knows a member through Backend and the types in it"},
+	{"httpapi/gateway", "admission httpserver observe tlsconn store durable", "it sees members from outside; of store it uses Error"},
+	{"httpapi/longpoll", "httpserver tlsconn store watch", "it moves events from watchers to connections"},
+	{"httpapi/admission", "httpserver store", "members and gateways share it"},
+	{"httpapi/observe", "httpserver", "members and gateways share it"},
+	{"httpapi/httpserver", "budget v3compat store", "members and gateways share it"},
+	{"httpapi/tlsconn", "durable", "it does not know what connections carry"},
+	{"httpapi/...", "", "it does not depend on the rest of the server"},
+
+	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
+	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
+	{"cluster", "cluster/internal/... offline peer auth store store/backup watch", "httpapi uses it, not the other way round"},
+	{"cluster/offline", "bootstrap membership keyspace proposal groupstore raftlog datadir peer auth store store/backup durable", "it needs no Node"},
+	{"cluster/internal/metrics", "membership keyspace replica peer watch", "it only observes"},
+	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer", "it chooses an identity before stores are open"},
+	{"cluster/internal/healthlog", "membership replica lifecycle peer", "it only observes"},
+	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
+	{"cluster/internal/authlease", "membership replica lifecycle auth", "it needs only the meta group"},
+	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth", "it knows no keys"},
+	{"cluster/internal/keyspace", "groupclock proposal replica store watch", "it knows no members"},
+	{"cluster/internal/groupclock", "proposal replica store", "it only proposes advances"},
+	{"cluster/internal/proposal", "replica peer store", "it knows one key group and no watchers"},
+	{"cluster/internal/replica", "raftlog", "it does not know what entries mean"},
+	{"cluster/internal/groupstore", "raftlog datadir peer store", "it works before any replica runs"},
+	{"cluster/internal/raftlog", "datadir peer store durable", "it does not know what entries mean"},
+	{"cluster/internal/datadir", "auth durable", "it opens neither the log nor a store"},
+	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
+	{"cluster/peer", "", "it only moves bytes between members"},
+	{"cluster/auth", "store", "it is a deterministic table; of store it uses Key"},
+
+	{"watch", "store", "it needs only events, keys and the history"},
+
+	{"store", "store/... durable", "it returns what happened and calls nothing above it"},
+	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
+	{"store/internal/badgerguard", "wire durable", "it does not know what keys mean"},
+	{"store/backup", "wire", "tools read backups without a database"},
+	{"store/internal/wire", "", "it knows only bytes"},
+
+	{"openapi", "", "it is a document"},
+	{"openapi/client/...", "openapi/client/... freeport", "a program that imports the client gets nothing of the server"},
+	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
+	{"internal/durable", "", "it knows only files"},
+	{"internal/freeport", "", "it knows only sockets"},
+
+	{"scripts/torture", "scenario report", "it only reads the command line"},
+	{"scripts/torture/scenario/...", "scripts/torture/... scripts/internal/...", "it combines workloads and faults"},
+	{"scripts/torture/fault", "workload harness report scripts/torture/internal/... scripts/internal/...", "it knows no scenario"},
+	{"scripts/torture/workload", "harness scripts/torture/internal/... scripts/internal/...", "clients do not know the faults"},
+	{"scripts/torture/harness", "report scripts/torture/internal/... scripts/internal/...", "all scenarios share it"},
+	{"scripts/torture/report", "check history procs", "it only presents results"},
+	{"scripts/torture/internal/...", "history secure", "it does not know how a run is organised"},
+	{"scripts/internal/procs", "links secure freeport", "bench, conformance and torture share it"},
+	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
+}
+
+const (
+	badger     = "github.com/dgraph-io/badger/..."
+	dragonboat = "github.com/lni/dragonboat/..."
+	chi        = "github.com/go-chi/chi/..."
+	noClock    = "the same log must give the same state on every member, at any time"
+)
+
+// bans says which libraries a package must not import. All matching rows apply.
+var bans = []struct{ pkgs, except, libraries, reason string }{
+	{"...", "mvcc badgerguard", badger, "the storage engine is hidden below store"},
+	{"...", "cluster cluster/internal/... offline peer", dragonboat, "raft is hidden in cluster"},
+	{"...", "httpapi gateway observe scripts/bench", chi, "it has no routes"},
+	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
+	{"cluster/auth", "", "time", noClock},
+	{"store/...", "", "net net/http math/rand/... crypto/rand", noClock},
+	{"watch", "", "net net/http os io", "it runs on the goroutine that applies the log, and must never wait"},
+}
+
+// matches reports whether a package path matches one of the space-separated patterns.
+func matches(patterns, path string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
+		if prefix, ok := strings.CutSuffix(pattern, "..."); ok {
+			return strings.HasPrefix(path+"/", prefix)
+		}
+		return strings.HasSuffix("/"+path, "/"+pattern)
+	})
+}
+
+func TestImportsFollowLayers(t *testing.T) {
+	for _, p := range packages(t) {
+		path := strings.TrimPrefix(p.ImportPath, module)
+		allowed, reason := "", "add a row for it to layers"
+		for _, row := range layers {
+			if matches(row.pkg, path) {
+				allowed, reason = row.imports, row.reason
+				break
+			}
+		}
+		for _, imported := range p.Imports {
+			if own, ok := strings.CutPrefix(imported, module); ok && !matches(allowed, own) {
+				t.Errorf("%s must not import %s: %s", path, own, reason)
+			}
+		}
+		for _, imported := range append(p.TestImports, p.XTestImports...) {
+			own := strings.TrimPrefix(imported, module)
+			if matches("scripts/...", path) && matches("httpapi/... cluster/... store/... watch/...", own) {
+				t.Errorf("the tests of %s must not import %s: scripts see the server from outside", path, own)
+			}
+		}
+	}
+}
+
+func TestImportsOfLibraries(t *testing.T) {
+	for _, p := range packages(t) {
+		path := strings.TrimPrefix(p.ImportPath, module)
+		for _, ban := range bans {
+			for _, imported := range p.Imports {
+				if matches(ban.pkgs, path) && !matches(ban.except, path) && matches(ban.libraries, imported) {
+					t.Errorf("%s must not import %s: %s", path, imported, ban.reason)
+				}
+			}
+		}
+	}
+}
+
+// TestStoreHasNoClock looks for calls that read the wall clock.
+func TestStoreHasNoClock(t *testing.T) {
+	for _, p := range packages(t) {
+		if !strings.HasPrefix(p.ImportPath+"/", module+"store/") {
+			continue
+		}
+		for _, file := range p.GoFiles {
+			fset := token.NewFileSet()
+			f := parseFile(t, fset, filepath.Join(p.Dir, file), parser.SkipObjectResolution)
+			ast.Inspect(f, func(n ast.Node) bool {
+				sel, ok := n.(*ast.SelectorExpr)
+				if !ok {
+					return true
+				}
+				if x, ok := sel.X.(*ast.Ident); ok && x.Name == "time" && slices.Contains([]string{"Now", "Since", "Until"}, sel.Sel.Name) {
+					t.Errorf("%s: time.%s: %s", fset.Position(n.Pos()), sel.Sel.Name, noClock)
+				}
+				return true
+			})
+		}
+	}
+}
+
+// TestPackageComments requires exactly one package comment in each package.
+func TestPackageComments(t *testing.T) {
+	for _, p := range packages(t) {
+		var commented []string
+		for _, file := range p.GoFiles {
+			if parseFile(t, token.NewFileSet(), filepath.Join(p.Dir, file), parser.PackageClauseOnly|parser.ParseComments).Doc != nil {
+				commented = append(commented, file)
+			}
+		}
+		if len(commented) != 1 {
+			t.Errorf("%s has %d package comments %v, want one", strings.TrimPrefix(p.ImportPath, module), len(commented), commented)
+		}
+	}
+}
+
+func parseFile(t *testing.T, fset *token.FileSet, path string, mode parser.Mode) *ast.File {
+	t.Helper()
+	f, err := parser.ParseFile(fset, path, nil, mode)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// listed is what `go list -json` says about a package.
+type listed struct {
+	ImportPath, Dir                             string
+	GoFiles, Imports, TestImports, XTestImports []string
+}
+
+// packages lists the module's packages that have Go files beside tests.
+func packages(t *testing.T) []listed {
+	t.Helper()
+	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Dir,GoFiles,Imports,TestImports,XTestImports", module+"...")
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	var all []listed
+	for dec := json.NewDecoder(strings.NewReader(string(out))); ; {
+		var p listed
+		if err := dec.Decode(&p); err == io.EOF {
+			break
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		if len(p.GoFiles) > 0 {
+			all = append(all, p)
+		}
+	}
+	if len(all) < 5 {
+		t.Fatalf("go list found only %d packages", len(all))
+	}
+	return all
+}
