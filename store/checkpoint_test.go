@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"math"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -78,7 +79,7 @@ func FuzzCheckpoint(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := decodeCheckpoint(string(l.encode())); err != nil || again.head != l.head {
+		if again, err := decodeCheckpoint(string(l.encode())); err != nil || !reflect.DeepEqual(again.head, l.head) {
 			t.Fatalf("%+v becomes %+v, %v", l.head, again.head, err)
 		}
 	})
