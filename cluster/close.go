@@ -44,7 +44,7 @@ func (n *Node) close() error {
 		errs = append(errs, n.transport.Close())
 	}
 	n.wg.Wait()
-	// Dragonboat does not always close its state machines (engine §6.11).
+	// Dragonboat does not always close its state machines (docs/engine.md §6.3).
 	for _, st := range n.keys.Stores() {
 		errs = append(errs, st.Close())
 	}

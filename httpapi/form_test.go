@@ -113,7 +113,7 @@ func FuzzForm(f *testing.F) {
 	})
 }
 
-// Each invalid parameter gets the code and the text of contract §1.4.
+// Each invalid parameter gets the code and the text of docs/v2-contract.md §1.4.
 func TestParamErrors(t *testing.T) {
 	tests := []struct {
 		method, query string

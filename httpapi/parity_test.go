@@ -249,7 +249,7 @@ func TestHead(t *testing.T) {
 		set(d.member, "/a", "1")
 		for _, path := range append(routes(t), "/v2/keys/a?quorum=true", "/v2/members") {
 			if strings.HasPrefix(path, "/v2/auth/") {
-				continue // 405, as in etcd (contract §4.8)
+				continue // 405, as in etcd (docs/v2-contract.md §4.8)
 			}
 			get, _ := request(t, d.address, "GET", path, "")
 			head, body := request(t, d.address, "HEAD", path, "")

@@ -52,7 +52,7 @@ var (
 	listItem = regexp.MustCompile(`^(\d+)\. `)
 
 	// citation matches a word and the list of section numbers that follows it.
-	citation = regexp.MustCompile(`(RFC \d+|[\w./-]*)[\s,)` + "`" + `]*(?:(?://|#)\s*)?(§[\d.–-]+(?:(?:,| and) §[\d.–-]+)*)`)
+	citation = regexp.MustCompile(`(RFC \d+|[\w./-]*)[\s,)` + "`" + `]*(?:(?://|#)\s*)?(§[\d.§–-]+(?:(?:,| and) §[\d.§–-]+)*)`)
 	number   = regexp.MustCompile(`\d+(\.\d+)*`)
 	external = regexp.MustCompile(`^(RFC \d+|Raft|dissertation)$`)
 )

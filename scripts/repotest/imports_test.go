@@ -59,6 +59,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"watch", "store", "it needs only events, keys and the history"},
 
 	{"store", "store/... durable", "it returns what happened and calls nothing above it"},
+	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
 	{"store/internal/badgerguard", "wire durable", "it does not know what keys mean"},
 	{"store/backup", "wire", "tools read backups without a database"},

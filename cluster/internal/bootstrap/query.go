@@ -13,7 +13,7 @@ import (
 
 const (
 	queryTimeout         = time.Second
-	existingQueryTimeout = 10 * time.Second // contract §5.3
+	existingQueryTimeout = 10 * time.Second // docs/v2-contract.md §5.3
 )
 
 // response is the description of a cluster that was received from one peer URL.

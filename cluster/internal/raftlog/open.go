@@ -33,7 +33,7 @@ func Open(c Config) (*Host, error) {
 	h := &Host{cfg: c, dir: dir}
 	writeHooks.Store(dir, c.BeforeWrite)
 	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
-	if err == nil && h.NodeHost == nil { // after a panic inside (engine §0.11)
+	if err == nil && h.NodeHost == nil { // after a panic inside (docs/engine.md §0.11)
 		err = errors.New("it failed without saying why; the log above may tell")
 	}
 	if err != nil {

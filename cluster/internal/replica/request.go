@@ -14,7 +14,7 @@ import (
 
 const (
 	// readAttempt and proposeAttempt limit one attempt. They are short because a request that was
-	// forwarded to a failed leader is never answered (engine §2.4, engine §0.10).
+	// forwarded to a failed leader is never answered (docs/engine.md §2.4, docs/engine.md §0.10).
 	readAttempt    = 500 * time.Millisecond
 	proposeAttempt = 2 * time.Second
 	// minAttemptTicks is the shortest attempt, in ticks.
@@ -142,7 +142,7 @@ func (r *Replica) Backoff(ctx context.Context, done, leaderChanged <-chan struct
 }
 
 // IsDropped reports whether Dragonboat refused a request for now. Such a request never entered
-// the log, so it is safe to repeat (engine §2.3).
+// the log, so it is safe to repeat (docs/engine.md §2.3).
 func IsDropped(err error) bool {
 	return errors.Is(err, dragonboat.ErrSystemBusy) || errors.Is(err, dragonboat.ErrShardNotReady)
 }
