@@ -25,6 +25,7 @@ func Verify(o Options) (_ Report, err error) {
 	if err := o.validate(); err != nil {
 		return Report{}, err
 	}
+	o.CacheBytes = 1 // the minimum: a single pass over the store gains little from a cache
 	s := newStore(o)
 	lock, err := openLock(o.Dir)
 	if err != nil {
