@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// params are the validated parameters of a request to /v2/keys. All are validated forevery method,
+// params are the validated parameters of a request to /v2/keys. All are validated for every method,
 // although each method uses only some (docs/v2-contract.md §1.4).
 type params struct {
 	prevIndex        uint64 // 0 = no condition

@@ -16,7 +16,7 @@ func parseKey(decoded string) store.Key {
 	return store.ParseKey(rest)
 }
 
-// routePath returns the path by which a request is routed: /v2/keys forevery key, and otherwise
+// routePath returns the path by which a request is routed: /v2/keys for every key, and otherwise
 // the cleaned path with its trailing slash, if any.
 func routePath(decoded string) string {
 	if _, ok := httpserver.KeyPath(decoded); ok {

@@ -19,7 +19,7 @@ import (
 const MaxBodyBytes = 10 << 20
 
 const (
-	// A body has defaultGrace to arrive, and one more second forevery minRate bytes received.
+	// A body has defaultGrace to arrive, and one more second for every minRate bytes received.
 	defaultGrace = 30 * time.Second
 	minRate      = 32 << 10
 )

@@ -18,7 +18,7 @@ const maxPooled = 128 << 10
 type buffer struct {
 	b []byte
 
-	// event and tail are written after b. event is too large to be copied forevery watcher, and
+	// event and tail are written after b. event is too large to be copied for every watcher, and
 	// tail is the chunk framing that follows it.
 	event []byte
 	tail  []byte

@@ -12,7 +12,7 @@ import (
 )
 
 // bufferedConn is a connection that was handed off to net/http. Read first returns the bytes that
-// the pool has already read. The type also avoids two costs that net/http has forevery request.
+// the pool has already read. The type also avoids two costs that net/http has for every request.
 //
 // The background read: while a handler runs, net/http reads one byte on another goroutine to detect
 // a disconnect, and interrupts that read afterwards. This takes a system call, two deadline changes
