@@ -83,7 +83,7 @@ func TestReplayInstallsSnapshot(t *testing.T) {
 }
 
 // checkRecoveryWithOldStore replaces a member's store by the one in the data directory old, and
-// checks that Recover brings it up to date.
+// checks that VerifyDir accepts it and Recover brings it up to date.
 func checkRecoveryWithOldStore(t *testing.T, cfg offline.Config, old string) {
 	t.Helper()
 	o := store.Options{Dir: filepath.Join(cfg.DataDir, "group-0"), Groups: 1}
@@ -91,6 +91,8 @@ func checkRecoveryWithOldStore(t *testing.T, cfg offline.Config, old string) {
 	must(t, err)
 	must(t, os.RemoveAll(o.Dir))
 	must(t, os.Rename(filepath.Join(old, "group-0"), o.Dir))
+	_, err = offline.VerifyDir(cfg)
+	must(t, err)
 	_, err = offline.Recover(t.Context(), cfg, false)
 	must(t, err)
 	got, err := store.Verify(o)

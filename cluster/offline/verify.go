@@ -88,6 +88,10 @@ func (r *GroupReport) verifyLog(log *raftlog.Log) error {
 	switch {
 	case r.LogLast < r.RaftIndex:
 		return fmt.Errorf("the raft log ends at %d, behind the store at %d: the directory was rolled back or damaged; %s", r.LogLast, r.RaftIndex, datadir.LossAdvice)
+	case r.RaftIndex < log.SnapshotApplied() && log.SnapshotHasStore(): // the next start installs it
+		if err := log.ReadSnapshot(func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {
+			return err
+		}
 	case r.LogFirst > r.RaftIndex+1:
 		return fmt.Errorf("the raft log begins at %d, after the store ends at %d: entries are missing; %s", r.LogFirst, r.RaftIndex, datadir.LossAdvice)
 	}
