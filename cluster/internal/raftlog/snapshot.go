@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/store"
@@ -127,7 +128,8 @@ func Compacted(dataDir string, shard, member uint64) bool {
 // snapshotDirPattern matches the directory with a replica's snapshots. The first two wildcards
 // stand for the host name and the cluster id.
 func snapshotDirPattern(dataDir string, shard, member uint64) string {
-	return filepath.Join(datadir.RaftDir(dataDir), "*", "*", "snapshot-part-*", fmt.Sprintf("snapshot-%d-%d", shard, member))
+	literal := strings.NewReplacer(`\`, `\\`, `[`, `\[`, `*`, `\*`, `?`, `\?`).Replace(datadir.RaftDir(dataDir))
+	return filepath.Join(literal, "*", "*", "snapshot-part-*", fmt.Sprintf("snapshot-%d-%d", shard, member))
 }
 
 // validHeader reports whether the header's message has a 4-byte field that is the CRC-32 of the

@@ -33,3 +33,13 @@ func TestSnapshotHasStore(t *testing.T) {
 		t.Error("a file that is not there has an image")
 	}
 }
+
+func TestDataDirIsNotAPattern(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), `data[1]\*?`)
+	if err := os.MkdirAll(filepath.Join(dir, "raft/host/1/snapshot-part-2/snapshot-2-7/snapshot-01"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if !Compacted(dir, 2, 7) || Compacted(dir, 3, 7) {
+		t.Errorf("want a snapshot of shard 2 and none of shard 3 in %s", dir)
+	}
+}
