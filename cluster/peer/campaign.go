@@ -4,9 +4,8 @@ import (
 	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
+	pb "github.com/lni/dragonboat/v4/raftpb"
 )
-
-import pb "github.com/lni/dragonboat/v4/raftpb"
 
 // Campaign makes this member's replica of a group start an election now, as in a leadership
 // transfer (Raft §3.10).

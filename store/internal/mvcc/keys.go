@@ -25,8 +25,10 @@ const (
 
 // The key ranges [start, end) of all nodes and of the whole expiry queue.
 const (
-	NodesStart, NodesEnd   = string(SpaceNode), string(SpaceNode + 1)
-	ExpiryStart, ExpiryEnd = string(SpaceExpiry), string(SpaceExpiry + 1)
+	NodesStart  = string(SpaceNode)
+	NodesEnd    = string(SpaceNode + 1)
+	ExpiryStart = string(SpaceExpiry)
+	ExpiryEnd   = string(SpaceExpiry + 1)
 )
 
 // ShortKeyBytes is the size of a stack buffer that fits most keys.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Always, as a count in Faults, makes every request fail.
+// Always is the count in Faults that makes every request fail.
 const Always = math.MaxInt
 
 // Faults configures the failures of a disk. The zero value means none.
