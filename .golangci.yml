@@ -42,7 +42,7 @@ linters:
 
   settings:
     errcheck:
-      # Nobody can be told that telling them failed.
+      # A failure to write a message cannot be reported anywhere.
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln]
     funlen:
       lines: 80
@@ -85,29 +85,29 @@ linters:
         - name: var-naming
 
     staticcheck:
-      # What golangci-lint leaves out by default, and a matter of taste.
+      # Style checks that golangci-lint also disables by default.
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1008]
 
   exclusions:
     presets: [std-error-handling]
     rules:
-      # Tests are tables and stories: they may be long.
+      # Table-driven and scenario tests may be long.
       - path: _test\.go
         linters: [bodyclose, funlen, unparam]
-      # gosec is for what is shipped. Tests and tools run programs and open files as they like.
+      # gosec checks only shipped code. Tests and tools may run any program and open any file.
       - path: (_test\.go|_torture\.go|^scripts/|test/|^internal/freeport/)
         linters: [gosec]
-      # A reason beside the code may repeat what is excluded here.
+      # A nolint comment may duplicate an exclusion in this file.
       - {linters: [nolintlint], text: unused for linter "gosec"}
-      # Member and cluster ids are SHA-1 because etcd's are. They prove nothing.
+      # Member and cluster ids are SHA-1 because etcd's are. They are not used for security.
       - {linters: [gosec], path: ^cluster/internal/membership/member\.go, text: "G(401|505)"}
-      # Nonces that tell repeats apart, and the order in which members are tried, are no secrets.
+      # Deduplication nonces and the order in which members are tried need no secure randomness.
       - {linters: [gosec], path: ^(cluster/(internal/membership/(auth|manager)|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
       # Strings over bytes that do not change while they are in use, which saves a copy on every read.
       - {linters: [gosec], path: ^store/internal/mvcc/(diskget|nodecache)\.go, text: G103}
-      # What is unpacked here is embedded in the program.
+      # The data that is decompressed here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
-      # It reads answers off raw connections, whose bodies it has to see in any state.
+      # This code reads responses from raw connections, and must inspect unfinished bodies too.
       - path: scripts/conformance/
         linters: [bodyclose]
 

@@ -1,4 +1,4 @@
-# Everything people do with this repository. `make` alone says what there is.
+# Builds, tests and runs witan. `make` without arguments lists the targets.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -8,7 +8,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unre
 COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
-# What the compiler optimises for (make profile).
+# The CPU profile for profile-guided optimisation (make profile).
 PROFILE := cmd/witan/load.pgo
 
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
@@ -17,17 +17,17 @@ GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
 
-# What is passed on: make run ARGS="--groups 4", make test PKG=./store
+# Arguments of the targets: make run ARGS="--groups 4", make test PKG=./store
 ARGS ?=
 PKG  ?= ./...
 
-# For how long, or how often (1000000x), make fuzz tries each target.
+# The duration, or number of runs (1000000x), of each fuzz target.
 FUZZTIME ?= 1m
 # The inputs that earlier runs found, thousands of small files. make fuzz starts from them and adds to them.
 CORPUS    := scripts/fuzz-corpus.tar.gz
 FUZZCACHE  = $(shell go env GOCACHE)/fuzz/github.com/witan-kv/witan
 
-# How much of the long programs `make check` runs.
+# The size of the long-running parts of `make check`.
 SEEDS     ?= 2
 REQUESTS  ?= 1500
 KEYGROUPS ?= 1 4
@@ -67,7 +67,7 @@ e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/
 	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
 
 .PHONY: fuzz
-fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
+fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	@mkdir -p "$(FUZZCACHE)" && tar -xzf $(CORPUS) -C "$(FUZZCACHE)"
 	@grep -rl --include='*_test.go' '^func Fuzz' $(patsubst %/...,%,$(PKG)) | sort | while read -r file; do \
 	  for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' "$$file"); do \
@@ -77,7 +77,7 @@ fuzz: ## look for inputs that break something, each target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt vet lint imports spec generated manifests conformance torture race e2e ## all that must pass before a change goes in
+check: fmt vet lint imports spec generated manifests conformance torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -120,7 +120,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: bench
-bench: build bin/bench ## measure beside etcd 3.4 and an empty handler (ARGS="-write" updates docs/performance.md)
+bench: build bin/bench ## compare performance with etcd 3.4 and an empty handler (ARGS="-write" updates docs/performance.md)
 	bin/bench $(ARGS)
 
 .PHONY: gobench
@@ -132,7 +132,7 @@ rewrite: ## rewrite the expected results of script tests; read the diff before y
 	go test $(sort $(dir $(shell grep -rl --include='*_test.go' '"rewrite"' store watch cluster httpapi cmd 2>/dev/null | sed 's,^,./,'))) -rewrite
 
 .PHONY: profile
-profile: bin/bench bin/witan-torture ## measure anew what the compiler optimises for
+profile: bin/bench bin/witan-torture ## record a new CPU profile for profile-guided optimisation
 	scripts/profile.sh $(PROFILE)
 
 include deployments/targets.mk
@@ -149,7 +149,7 @@ clean: ## remove bin/ and the data of make run and make cluster
 bin/conformance bin/torture bin/bench: bin/%:
 	go build -trimpath -o $@ ./scripts/$*
 
-# Nothing of what -tags torture adds is in a release (docs/design.md §9).
+# Releases contain none of the code that -tags torture adds (docs/design.md §9).
 .PHONY: bin/witan-torture
 bin/witan-torture:
 	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -tags torture -ldflags '$(LDFLAGS)' -o $@ ./cmd/witan

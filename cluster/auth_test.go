@@ -62,7 +62,7 @@ func TestAuthChangesHoldEverywhere(t *testing.T) {
 	}
 	expectAuth(t, lagging, revoked)
 
-	// Neither a proposal that comes late nor a second seed brings the role back.
+	// Neither a late proposal nor a second SeedAuth restores the role.
 	for _, entry := range []string{
 		`{"op":"authChange","nonce":"1","authVersion":1,"auth":{"op":"createRole","name":"role0"}}`,
 		`{"op":"authSeed","authSeed":` + enabled.Encode() + `}`,

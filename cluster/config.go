@@ -26,7 +26,7 @@ const (
 // Peer is a member as --initial-cluster names it.
 type Peer = bootstrap.Peer
 
-// JoinMode says what a member does that starts without data.
+// JoinMode selects how a member without data finds its cluster.
 type JoinMode string
 
 // The join modes.

@@ -105,8 +105,8 @@ func TestMembersInLog(t *testing.T) {
 	awaitLine("a member was removed")
 }
 
-// TestFounderWithOtherSettings starts one of three founders with a list or a
-// token that is not the others'. It says so and ends; the others go on without it.
+// TestFounderWithOtherSettings starts one of three founders with a different member list or token.
+// It reports the mismatch and exits; the others continue without it.
 func TestFounderWithOtherSettings(t *testing.T) {
 	for name, set := range map[string]func(*cluster.Config){
 		"token": func(c *cluster.Config) { c.Token = "another" },

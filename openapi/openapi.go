@@ -1,6 +1,5 @@
-// Package openapi holds the description of the HTTP API, in OpenAPI 3.0.3. It is
-// written by hand; tests in httpapi compare it with the routes of the server and
-// with what the server answers.
+// Package openapi holds the description of the HTTP API, in OpenAPI 3.0.3. It is not generated;
+// tests in httpapi compare it with the server's routes and responses.
 package openapi
 
 import (

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Runs three members on 127.0.0.1 until Ctrl-C. Arguments go to every member:
 # scripts/cluster.sh --groups 4. The data stays in cluster.witan, so that the
-# next run goes on where this one stopped; `make clean` removes it.
+# next run continues where this one stopped; `make clean` removes it.
 set -euo pipefail
-set -m # each member in a process group of its own: Ctrl-C comes here alone
+set -m # each member in its own process group, so that only this script receives Ctrl-C
 
 cd "$(dirname "$0")/.."
 data=cluster.witan

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Takes the profile of a server under load that the compiler optimises witan
-# for (make build): 8 s each of PUT, GET and quorum GET over 64 connections.
-# It need not be taken often: what has moved in the code since is just not optimised.
+# Records the CPU profile that `make build` uses for profile-guided optimisation:
+# 8 s each of PUT, GET and quorum GET over 64 connections.
+# A stale profile is harmless: code that has changed since is only less optimised.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
@@ -10,10 +10,10 @@ work=$(mktemp -d /tmp/witan-profile.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 seam=127.0.0.1:21987
 
-# The profile says where the program was, so that should be nobody's directory.
+# The profile records the binary's path, so run it from a temporary directory.
 cp bin/witan-torture "$work/server"
 
-# The benchmark starts this for the server.
+# The benchmark runs this wrapper as its server.
 cat > "$work/witan" <<EOF
 #!/bin/sh
 TORTURE_LISTEN=$seam exec $work/server "\$@"

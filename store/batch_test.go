@@ -67,8 +67,8 @@ func (p *pair) batch(t *rapid.T) {
 	p.same("repeated batch", p.r.apply(c), want)
 }
 
-// revisions is an action of TestRandomCommands: the pages of a key's past are
-// what a watcher of the key was shown, backwards.
+// revisions is an action of TestRandomCommands. The pages of a key's revisions must equal the
+// events that a watcher of the key received, in reverse order.
 func (p *pair) revisions(t *rapid.T) {
 	k := keyGen.Draw(t, "key")
 	oldest, _ := p.kept()

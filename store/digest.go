@@ -17,12 +17,12 @@ type digest struct {
 
 // version folds one mutation into h.
 func (d *digest) version(h uint64, m *mvcc.Mutation) uint64 {
-	gone := uint64(0)
+	tombstone := uint64(0)
 	if m.Tombstone {
-		gone = 1
+		tombstone = 1
 	}
 	b := d.begin(h)
-	b = binary.LittleEndian.AppendUint64(b, m.Index<<1|gone)
+	b = binary.LittleEndian.AppendUint64(b, m.Index<<1|tombstone)
 	b = binary.LittleEndian.AppendUint64(b, uint64(len(m.Key)))
 	d.scratch = b
 	_, _ = d.hash.Write(b)

@@ -9,8 +9,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// FuzzDecode checks that no bytes make Decode panic, and that what it accepts
-// is a command that its encoding gives back.
+// FuzzDecode checks that Decode never panics, and that an accepted command survives encoding and
+// decoding.
 func FuzzDecode(f *testing.F) {
 	for n := range uint64(50) {
 		c := logEntry(n)
@@ -49,7 +49,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestDecodeRefuses lists what must not be taken for a command.
+// TestDecodeRefuses lists inputs that Decode must reject.
 func TestDecodeRefuses(t *testing.T) {
 	good := store.Command{Op: store.OpSet, Key: store.ParseKey("/a/b"), Value: "v"}
 	bad := map[string][]byte{

@@ -40,8 +40,8 @@ func ParseKey(raw string) Key {
 	return Key{path: clean}
 }
 
-// isClean reports whether path.Clean would change nothing of an absolute path
-// below the root. Nearly every key comes clean, and path.Clean copies it.
+// isClean reports whether path.Clean would leave an absolute path below the root unchanged. Nearly
+// all keys are already clean, and this check avoids a copy.
 func isClean(raw string) bool {
 	if raw == "" || raw[0] != '/' {
 		return false

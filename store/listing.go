@@ -52,8 +52,8 @@ type Entry struct {
 	// omitted from Node, so that a slow reader does not hold it. Tree.Value reads it.
 	Large int
 
-	// Skipped marks an entry that is no node of the listing. It only says that
-	// everything up to Node.Key was read. See Selection.Progress.
+	// Skipped marks an entry that is not a node, and only reports that all keys up to Node.Key were
+	// read. See Selection.Progress.
 	Skipped bool
 }
 

@@ -72,7 +72,7 @@ func (m *model) refuse(code store.Code, cause string) store.Result {
 	return store.Result{Err: &store.Error{Code: code, Cause: cause, Index: m.frontier}}
 }
 
-// walk follows path from the root and says what stands in the way.
+// walk follows path from the root and reports the first obstacle.
 func walk(nodes map[string]modelNode, path string) (modelNode, store.Code, string) {
 	var n modelNode
 	at := ""
@@ -90,7 +90,7 @@ func walk(nodes map[string]modelNode, path string) (modelNode, store.Code, strin
 	return n, 0, ""
 }
 
-// apply does what the store should do with c.
+// apply is the reference implementation of the command c.
 func (m *model) apply(c store.Command) store.Result {
 	m.frontier = max(m.frontier, c.Floor)
 	id := ""
@@ -227,7 +227,7 @@ func (m *model) write(action store.Action, c store.Command, path string, keep *m
 	return store.Result{Event: e}
 }
 
-// within tells keys apart that are written at one reading of the clock.
+// within returns the deadline offset that orders keys written at the same group clock value.
 func (m *model) within(c store.Command) int64 {
 	most := int64(store.Spread)
 	ahead := c.Expiration - c.TTL*1e9 - m.clock

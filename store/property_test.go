@@ -57,8 +57,8 @@ func TestRandomCommands(t *testing.T) {
 	})
 }
 
-// fewChecks tells rapid how often to try in this test when nobody has said so.
-// Opening databases takes most of the time; ask for more with -rapid.checks.
+// fewChecks sets rapid's number of checks for this test, unless -rapid.checks is given. Opening
+// databases takes most of the time.
 func fewChecks(t *testing.T, n string) {
 	t.Helper()
 	f := flag.Lookup("rapid.checks")
@@ -91,7 +91,7 @@ var keyGen = rapid.Custom(func(t *rapid.T) store.Key {
 	return k
 })
 
-// Long values make what is written in one go fall into pieces.
+// Long values force the data of one flush to be split.
 var valueGen = rapid.SampledFrom([]string{
 	"", "x", "y", "long value that repeats itself", "\x00\xff", strings.Repeat("many", 2000), strings.Repeat("large", 7000),
 })
@@ -115,7 +115,7 @@ func (p *pair) apply(c store.Command) {
 	}
 }
 
-// removed compares what an event says it took away.
+// removed compares the nodes that an event reports as removed with the model.
 func (p *pair) removed(e *store.Event) {
 	gone := map[string]bool{}
 	for _, path := range p.m.gone[e.Index] {
@@ -273,8 +273,8 @@ func (p *pair) events(t *rapid.T) {
 	}
 }
 
-// lookBack compares what is read of the history for a watcher, page by page and with parts
-// skipped, with what the watcher would have been shown of all events.
+// lookBack compares a watcher's paged and filtered scan of the history with the result of matching
+// every event.
 func (p *pair) lookBack(t *rapid.T) {
 	p.r.SetFilterSize(rapid.SampledFrom([]int{1, 2, 5}).Draw(t, "events of a block"))
 	oldest, _ := p.kept()
@@ -323,7 +323,7 @@ func (p *pair) past(t *rapid.T) {
 	p.same("all events", got, p.m.events[max(0, len(p.m.events)-p.r.opt.History):])
 }
 
-// accident does what must make no difference.
+// accident reopens, crashes or moves the store, or cuts its power. The digest must not change.
 func (p *pair) accident(t *rapid.T) {
 	if rapid.IntRange(0, 2).Draw(t, "luck") > 0 {
 		return // opening databases is what takes the time

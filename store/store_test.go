@@ -198,8 +198,8 @@ func TestReadersBesideApply(t *testing.T) {
 	readers.Wait()
 }
 
-// checkPair checks that a read sees one tree: the directory exists exactly if
-// what is in it does, now and at an index.
+// checkPair checks that a read is consistent: the directory exists if and only if its contents do,
+// both now and at an index.
 func checkPair(t *testing.T, s *store.Store) {
 	e, p, refused := s.Get(store.Key{}, true)
 	if refused != nil {

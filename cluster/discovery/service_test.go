@@ -374,8 +374,8 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// TestEndsWithContext stops members that wait: for the others, for a service
-// that is not there and for one that says nothing.
+// TestEndsWithContext cancels members that are waiting for other members, for an unreachable
+// service, and for a service that never responds.
 func TestEndsWithContext(t *testing.T) {
 	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer silent.Close()

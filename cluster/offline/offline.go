@@ -1,4 +1,5 @@
-// Package offline works on the data directory of a member that is not running.
+// Package offline restores, verifies and recovers the data directory of a member that is not
+// running.
 //
 // [Restore] creates a directory from a backup, and [VerifyDir] checks one. When a cluster has lost
 // its quorum permanently, [Survey] compares the remaining directories, and [Recover] makes one of

@@ -1,4 +1,4 @@
-// Package observe lets operators see what a member or a gateway does.
+// Package observe provides the metrics, access log and traces of a member or a gateway.
 //
 // A process has one [Observer]. It holds the Prometheus registry and the log
 // level, and wraps the HTTP handler to count, log and trace requests.

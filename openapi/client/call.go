@@ -91,7 +91,7 @@ func decodeResponse(resp *http.Response, out any) error {
 	return err
 }
 
-// request is what a generated function returns: a request, or why there is none.
+// request is the result of a generated request builder: a request or an error.
 type request struct {
 	*http.Request
 	err error

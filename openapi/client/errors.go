@@ -121,5 +121,6 @@ func CheckResponse(resp *http.Response) error {
 	return e
 }
 
-// IsMissing reports whether err says that a key does not exist, which is also so if one of its parents is no directory.
+// IsMissing reports whether err means that a key does not exist. That includes the case where one
+// of its parents is not a directory.
 func IsMissing(err error) bool { return errors.Is(err, ErrKeyNotFound) || errors.Is(err, ErrNotDir) }

@@ -73,7 +73,7 @@ type Event struct {
 	Action   string `json:"action"`
 	Node     *Node  `json:"node,omitempty"`
 	PrevNode *Node  `json:"prevNode,omitempty"`
-	// Time and User say when and by whom. Only [Client.History] sets them, where they are known.
+	// Time and User are the time and author of the change, if known. Only [Client.History] sets them.
 	Time *time.Time `json:"time,omitempty"`
 	User string     `json:"user,omitempty"`
 }

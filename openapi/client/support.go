@@ -15,7 +15,7 @@ var ErrNeedsWitan = errors.New("needs witan, and this endpoint is another server
 // witanPaths are the routes that etcd does not have.
 var witanPaths = []string{"/v2/auth/whoami", "/v2/backup", "/v2/batch", "/v2/events", "/v2/history", "/v2/search", "/v2/stats/groups"}
 
-// missingRoute returns the route of witan's that an answer says is unknown, or "".
+// missingRoute returns the witan-only route that a response reports as unknown, or "".
 func missingRoute(resp *http.Response) string {
 	i := slices.IndexFunc(witanPaths, func(route string) bool { return strings.HasPrefix(resp.Request.URL.Path, route) })
 	if i < 0 || resp.StatusCode != http.StatusNotFound {

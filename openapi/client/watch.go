@@ -49,7 +49,7 @@ type WatchOptions struct {
 // Watch yields the changes of a key, each once and in index order. When a
 // connection or a member fails, it resumes at the next index.
 //
-// The sequence ends with one error: that of ctx, or one that no retry can cure,
+// The sequence ends with one error: that of ctx, or a permanent one,
 // such as [ErrUnauthorized] or, without opts.Snapshot, [ErrHistoryCleared].
 func (c *Client) Watch(ctx context.Context, key string, opts *WatchOptions) iter.Seq2[*Response, error] {
 	return func(yield func(*Response, error) bool) {

@@ -76,7 +76,7 @@ func check(req Request, resp Response) error {
 	})
 	in := &openapi3filter.RequestValidationInput{Request: r, PathParams: params, Route: route, Options: options}
 	if resp.Status < http.StatusBadRequest {
-		// The server takes indexes of 64 bits without a sign, which OpenAPI has no format for.
+		// Indexes are unsigned 64-bit integers, for which OpenAPI has no format.
 		if err := openapi3filter.ValidateRequest(context.Background(), in); err != nil && !errors.Is(err, strconv.ErrRange) {
 			return err
 		}
@@ -122,7 +122,7 @@ func checkHead(method string, op *openapi3.Operation, resp Response) error {
 	return nil
 }
 
-// isAPIHeader tells headers that programs read from those for proxies and browsers.
+// isAPIHeader reports whether a header is meant for API clients, not for proxies or browsers.
 func isAPIHeader(name string) bool {
 	return slices.ContainsFunc([]string{"X-Etcd-", "X-Raft-", "X-Witan-", "Etag", "Link", "Location", "Retry-After"},
 		func(prefix string) bool { return strings.HasPrefix(name, prefix) })

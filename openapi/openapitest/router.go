@@ -14,8 +14,8 @@ import (
 	"github.com/witan-kv/witan/openapi"
 )
 
-// loadRouter returns what finds the operation of a request, in a copy of the
-// document whose responses allow no unknown fields.
+// loadRouter returns a router from requests to operations. It uses a copy of the document whose
+// responses allow no unknown fields.
 var loadRouter = sync.OnceValues(func() (routers.Router, error) {
 	for _, opaque := range []string{"application/zstd", "text/html", "text/css", "text/javascript", "text/event-stream"} {
 		openapi3filter.RegisterBodyDecoder(opaque, openapi3filter.FileBodyDecoder)

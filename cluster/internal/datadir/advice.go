@@ -18,7 +18,7 @@ const LossAdvice = RejoinAdvice + "; if it was the only member, restore a backup
 // DiskError wraps the error of a failed write, and adds advice that depends on the cause: a full
 // disk, too many open files, or a faulty disk. what names the operation.
 func DiskError(what string, err error) error {
-	advice := "nothing is written any more, since what has been lost is not known; look after the disk, then start the member again"
+	advice := "nothing is written any more, because earlier writes may have been lost; check the disk, then start the member again"
 	switch {
 	case errors.Is(err, unix.ENOSPC):
 		advice = "nothing is written any more; free some space, then start the member again"

@@ -11,7 +11,7 @@ import (
 // The advice depends on the cause.
 func TestDiskErrorAdvises(t *testing.T) {
 	for err, advice := range map[error]string{
-		unix.EIO:    "look after the disk",
+		unix.EIO:    "check the disk",
 		unix.ENOSPC: "free some space",
 		errors.New("save snapshot failed: open x: too many open files"): "raise the limit of open files",
 	} {

@@ -37,7 +37,7 @@ func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*sto
 	}
 	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, raftlog.KeyShard(group), c.Identity.MemberID) {
 		return nil, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
-			"it is left as it is; look after the disk, or restore a backup (witan restore)", err)
+			"it is left as it is; check the disk, or restore a backup (witan restore)", err)
 	}
 	o := c.Options(group)
 	log := c.Logger.With().Str("component", "cluster").Logger()

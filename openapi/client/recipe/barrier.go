@@ -38,7 +38,7 @@ func (b Barrier) Wait(ctx context.Context) error {
 	}
 }
 
-// awaitOpen waits for the key "open", which whoever counts enough waiters writes.
+// awaitOpen waits for the key "open". Any waiter that counts enough waiters writes that key.
 func (b Barrier) awaitOpen(ctx context.Context) error {
 	open := path.Join("/", b.Dir, "open")
 	for {

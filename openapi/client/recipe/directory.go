@@ -16,7 +16,7 @@ type listing struct {
 	index uint64
 }
 
-// list reads a directory by quorum. One that does not exist is empty.
+// list reads a directory by quorum. A missing directory counts as empty.
 func list(ctx context.Context, c *client.Client, dir string) (listing, error) {
 	r, err := retry(ctx, func() (*client.Response, error) {
 		return c.Get(ctx, dir, &client.GetOptions{Quorum: true, Base64: true})

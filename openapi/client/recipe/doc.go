@@ -4,7 +4,7 @@
 //
 // # Paused holders
 //
-// What a process holds is a [Lease]: a key with a TTL that it renews. A process
+// A process holds a [Lease]: a key with a TTL that it renews. A process
 // can be paused for longer than the TTL at any moment, also between checking its
 // lease and acting on it. No lock can prevent that. The protected resource has
 // to refuse the late action: by [Lease.Token], or for keys by [Lease.Guard].

@@ -43,9 +43,8 @@ type Lease struct {
 	running sync.WaitGroup
 }
 
-// entry describes the key of a lease. Unless it is shared, the pair of key and
-// value is used for one attempt only: a write that a member delivers late can
-// then never bring back a lease that somebody has held.
+// entry describes the key of a lease. Unless it is shared, each pair of key and value is used for
+// one attempt only, so that a delayed write cannot recreate a lease that has ended.
 type entry struct {
 	client     *client.Client
 	key, value string

@@ -134,7 +134,7 @@ func testCancellation(f fixture) {
 	}
 }
 
-// Whichever write loses its answer, nobody waits for a key of their own.
+// Whichever write loses its response, a client must not end up waiting for its own key.
 func testLostAnswers(f fixture) {
 	for lost := range int32(6) {
 		var writes atomic.Int32

@@ -26,7 +26,7 @@ type Registry struct {
 }
 
 // Register keeps an address in the list until ctx ends, then removes it and
-// returns nil. It returns earlier only with an error that no retry can cure.
+// returns nil. It returns earlier only with a permanent error.
 func (r Registry) Register(ctx context.Context, address string) error {
 	// The key follows from the address, so a restarted instance is not listed
 	// twice. A leading "_" would hide it, and ".." is no name.

@@ -2,7 +2,7 @@ package child
 
 import "syscall"
 
-// attributes end the command when witanctl is killed, since nobody renews its lease then.
+// attributes make the kernel end the command if witanctl is killed and stops renewing the lease.
 func attributes(ownGroup bool) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: ownGroup, Pdeathsig: syscall.SIGKILL}
 }

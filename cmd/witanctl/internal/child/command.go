@@ -26,8 +26,8 @@ type Command struct {
 	KillTimeout time.Duration
 }
 
-// Bind makes cmd accept "-- COMMAND" after its own arguments, which cmd.Args
-// goes on checking. The fields of c are set when cmd runs.
+// Bind makes cmd accept "-- COMMAND" after its own arguments, which cmd.Args still validates. The
+// fields of c are set when cmd runs.
 func (c *Command) Bind(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&c.KillTimeout, "kill-timeout", 10*time.Second, "time between SIGTERM and SIGKILL when the command is stopped")
 	checkOwn := cmd.Args
@@ -54,8 +54,8 @@ func (c *Command) Bind(cmd *cobra.Command) {
 // Given reports whether there is a command.
 func (c *Command) Given() bool { return len(c.Argv) > 0 }
 
-// Shell runs a line with /bin/sh. After timeout, or when ctx ends, it kills
-// the shell and what that has started. A nil output is discarded.
+// Shell runs a line with /bin/sh. After timeout, or when ctx ends, it kills the shell and its child
+// processes. A nil output is discarded.
 func Shell(ctx context.Context, line string, timeout time.Duration, output io.Writer) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not finished after %s", timeout))
 	defer cancel()

@@ -85,10 +85,11 @@ func (c *Command) start(app *cli.App, stdin io.Reader, env []string, ownGroup bo
 // Done is closed when the command has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Signal sends a signal to the command, but not to what it has started.
+// Signal sends a signal to the command, but not to its child processes.
 func (p *Process) Signal(sig os.Signal) { _ = p.cmd.Process.Signal(sig) }
 
-// Stop sends SIGTERM, and SIGKILL to what is left after grace. It returns when the command has exited.
+// Stop sends SIGTERM, and after grace SIGKILL to the remaining processes. It returns when the
+// command has exited.
 func (p *Process) Stop(grace time.Duration) {
 	deadline := time.Now().Add(grace)
 	for alive := p.signalAll(syscall.SIGTERM); alive; alive = p.signalAll(0) {

@@ -1,5 +1,5 @@
-// Package cli has what all commands of witanctl share: the global flags, the
-// connection to the cluster, input, output, error messages and exit codes.
+// Package cli has the code that all commands of witanctl share: the global flags, the connection to
+// the cluster, input, output, error messages and exit codes.
 //
 // A command reads and writes through its App and returns an error. App.Run
 // prints that error as one line on standard error and chooses the exit code.

@@ -16,7 +16,8 @@ import (
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
-// holder is what lock, elect and queue pop share: wait for a lease, run a command under it, release it.
+// holder implements the steps that lock, elect and queue pop share: wait for a lease, run a command
+// under it, release it.
 type holder struct {
 	app     *cli.App
 	command child.Command

@@ -58,7 +58,7 @@ func (s *side) index(ctx context.Context) (uint64, error) {
 	return index, nil
 }
 
-// wrap says on which side an error happened.
+// wrap adds the name of the side to an error.
 func (s *side) wrap(err error) error {
 	if err == nil {
 		return nil
@@ -72,7 +72,7 @@ func (s *side) relative(key string) string {
 	return client.CleanKey(strings.TrimPrefix(key, s.prefix))
 }
 
-// node is what is copied of a key or a directory.
+// node holds the attributes of a key or directory that are copied.
 type node struct {
 	value string
 	dir   bool

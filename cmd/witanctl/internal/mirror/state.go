@@ -12,8 +12,8 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// state is how far a copy has come. That a state exists also means that the
-// destination belongs to this copy, and may be overwritten.
+// state records the progress of a copy. If it exists, the destination belongs to this copy and may
+// be overwritten.
 type state struct {
 	// Source and Destination are each a cluster id followed by a prefix.
 	Source      string `json:"source"`

@@ -13,10 +13,9 @@ import (
 // inOrderDigits is the length of the names that POST makes of an index.
 const inOrderDigits = 20
 
-// checkSwitch compares both sides and reports whether clients can switch. It
-// repairs only what makes no event: refreshed TTLs, and directories that were made
-// for hidden keys. Another difference may be the write of a client that has
-// switched already.
+// checkSwitch compares both sides and reports whether clients can switch. It repairs only changes
+// that produce no event: refreshed TTLs, and directories created for hidden keys. Any other
+// difference may be a write by a client that has already switched.
 func (m *mirror) checkSwitch(ctx context.Context) error {
 	source, diffs, err := m.compareSides(ctx)
 	if err != nil {

@@ -84,7 +84,7 @@ func ApplyAtomically(ctx context.Context, c *client.Client, changes []Change) er
 	case !answered:
 		return err
 	case answer.Code == client.ErrInvalidField && slices.ContainsFunc(changes, func(c Change) bool { return topLevel(c) != topLevel(changes[0]) }):
-		// The code has other causes too. Those come again when the batch is split.
+		// This error code has other causes too, which recur when the batch is split.
 		return ErrSeveralGroups
 	case answer.Op != nil && *answer.Op < len(ops):
 		return explain(err, ops[*answer.Op].Key)

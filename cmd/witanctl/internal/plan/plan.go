@@ -1,8 +1,8 @@
 // Package plan turns the difference between two trees into conditional writes.
 //
-// Each write requires its node to be as it was read, so nobody's change is
-// overwritten unseen. A plan keeps no state: after an interruption, comparing
-// again gives the changes that are left.
+// Each write requires its node to be unchanged since it was read, so concurrent changes are not
+// overwritten. A plan keeps no state: after an interruption, comparing again gives the remaining
+// changes.
 package plan
 
 import (

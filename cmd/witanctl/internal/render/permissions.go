@@ -24,7 +24,7 @@ func permissionsOf(info fs.FileInfo) permissions {
 	return permissions{mode: info.Mode().Perm(), uid: int(stat.Uid), gid: int(stat.Gid)}
 }
 
-// permissions returns what the resource asks for, and otherwise what the existing file has.
+// permissions returns the resource's configured permissions, with the existing file's as defaults.
 func (r resource) permissions(existing fs.FileInfo) (p permissions, err error) {
 	p = permissionsOf(existing)
 	if r.Mode != "" {

@@ -113,7 +113,7 @@ func (t *templateRun) load(args []string) ([]resource, error) {
 	return []resource{t.given}, nil
 }
 
-// prepare fills in defaults, and finds the mistakes that no change of keys can cure.
+// prepare fills in defaults, and reports the errors that do not depend on the keys.
 func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 	if len(resources) == 0 {
 		return cli.Usagef("%s has no templates", cmp.Or(t.config, t.confdir))

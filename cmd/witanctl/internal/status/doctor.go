@@ -44,7 +44,7 @@ is written. The exit code is 5 if there is a problem; warnings and notes give 0.
 	}
 }
 
-// guestIdentity returns what a client without a password may do, or nil if that is unknown.
+// guestIdentity returns the permissions of a client without a password, or nil if they are unknown.
 func guestIdentity(ctx context.Context, c *cli.Cluster) (guest *client.Identity) {
 	answer, err := c.Probe(ctx, c.Endpoints()[0], "/v2/auth/whoami")
 	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &guest) != nil {

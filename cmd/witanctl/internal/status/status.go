@@ -1,5 +1,5 @@
-// Package status has the commands that ask every member how it is: status shows
-// the answers, and doctor judges them.
+// Package status has the commands that query every member: status shows the results, and doctor
+// diagnoses problems.
 package status
 
 import (

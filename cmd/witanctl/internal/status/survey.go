@@ -27,7 +27,7 @@ const (
 
 var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]*)"`)
 
-// member is what one member says about itself.
+// member is the status that one member reports.
 type member struct {
 	client.Member
 	State       string    `json:"state"`

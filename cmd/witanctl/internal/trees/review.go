@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// review is what load, restore and rollback share: compare, show, ask, apply.
+// review implements the steps that load, restore and rollback share: compare, show, confirm, apply.
 type review struct {
 	app                       *cli.App
 	dryRun, yes, quiet, prune bool
@@ -76,7 +76,7 @@ func (r *review) compare(ctx context.Context, c *client.Client, wanted *treefile
 	return changes, nil
 }
 
-// apply is plan.Apply with a progress line, and an error that says how far it came.
+// apply is plan.Apply with a progress line. Its error includes the progress made.
 func apply(ctx context.Context, app *cli.App, c *client.Client, changes []plan.Change) error {
 	progress := app.Progress()
 	defer progress.Clear()

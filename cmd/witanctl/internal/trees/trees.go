@@ -1,5 +1,5 @@
-// Package trees has the commands that work on whole trees of keys, or on their
-// past. Those that write do so through package plan.
+// Package trees has the commands that work on whole trees of keys, or on their history. Those that
+// write do so through package plan.
 package trees
 
 import (
