@@ -203,8 +203,8 @@ func TestBackupWithoutQuorum(t *testing.T) {
 	}
 }
 
-// TestOldMembersStayOut starts a member of the old cluster where one of the
-// restored cluster's is expected, with the same addresses and token.
+// TestOldMembersStayOut starts a member of the old cluster in place of a restored member, with the
+// same addresses and token.
 func TestOldMembersStayOut(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})

@@ -13,8 +13,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// BenchmarkPut sets 64-byte values of 1,000 keys. cpu-ns/op is what the whole
-// process used, background work included: on a busy machine it means more than the time.
+// BenchmarkPut sets 64-byte values of 1,000 keys. cpu-ns/op is the CPU time of the whole process,
+// including background work. On a busy machine it is more reliable than ns/op.
 func BenchmarkPut(b *testing.B) {
 	for _, workers := range []int{1, 64} {
 		b.Run(fmt.Sprintf("workers=%d", workers), func(b *testing.B) {
@@ -44,7 +44,7 @@ func putAll(b *testing.B, n *cluster.Node, workers int) {
 	wg.Wait()
 }
 
-// cpuTime returns how long this process has kept processors busy.
+// cpuTime returns the CPU time that this process has used.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

@@ -114,7 +114,7 @@ func TestForceNewClusterTwice(t *testing.T) {
 	})
 	c.Stop(joined)
 	c.Stop(1)
-	// A start without the flag, which finds no quorum, makes it count again.
+	// A start without the flag re-enables it, even if that start finds no quorum.
 	c.Config(1).ForceNewCluster = false
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()

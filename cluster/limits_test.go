@@ -45,7 +45,7 @@ func TestDeepKeys(t *testing.T) {
 	}
 }
 
-// mustPosition returns where the first group of a member is.
+// mustPosition returns the position of a member's first group.
 func mustPosition(n *cluster.Node) (index, raftIndex uint64) {
 	g := n.Status().Groups[0]
 	return g.Index, g.RaftIndex

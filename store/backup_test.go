@@ -167,7 +167,7 @@ func TestBackupRoundTrip(t *testing.T) {
 	})
 }
 
-// changes makes random changes of a tree that is spread over groups.
+// changes applies random changes to a tree that is spread over groups.
 type changes struct{ sources []*replica }
 
 func (c *changes) stores() (all []*store.Store) {

@@ -28,8 +28,8 @@ func (m *model) clone() *model {
 	return &c
 }
 
-// batch is an action of TestRandomCommands: a batch gives what its operations give
-// one by one, or nothing if one of them is refused. It is proposed twice.
+// batch is an action of TestRandomCommands. A batch must have the effect of its operations applied
+// one by one, or no effect if one is refused. It is proposed twice.
 func (p *pair) batch(t *rapid.T) {
 	p.seq++
 	c := store.Command{Op: store.OpBatch, Origin: 42, Boot: 1, Seq: p.seq, Settled: p.seq - 1, Time: 1 << 40, User: "ann"}
@@ -86,7 +86,7 @@ func (p *pair) revisions(t *rapid.T) {
 	p.same("revisions", got, want)
 }
 
-// revisions reads all pages of a key's past.
+// revisions reads all pages of a key's history.
 func (r *replica) revisions(k store.Key, limit int) (all []store.Revision) {
 	for q := (store.RevisionQuery{Limit: limit}); ; {
 		page, err := r.Revisions(k, q)

@@ -18,7 +18,7 @@ func (s *Store) Swept() bool {
 // Tear simulates a power cut during a flush. Afterwards the store can only be closed.
 func (s *Store) Tear(keep func() bool) error { return s.engine.SimulatePowerCut(keep) }
 
-// SetFilterSize makes blocks of the history's filter from now on that many events long.
+// SetFilterSize sets the number of events in each new block of the history filter.
 func (s *Store) SetFilterSize(events int) {
 	s.filter.mu.Lock()
 	defer s.filter.mu.Unlock()
@@ -57,7 +57,7 @@ func (s *Store) GetAt(k Key, recursive bool, index uint64) (*Event, *Error) {
 	return &Event{Action: ActionGet, Node: n, Index: at}, nil
 }
 
-// gather reads a tree into the directory it is of and closes it.
+// gather reads a whole tree into its directory node, and closes the tree.
 func gather(dir *Node, t *Tree) *Error {
 	defer t.Close()
 	t.page = 1 + int(t.at*37%400) // so that pages end anywhere

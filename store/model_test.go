@@ -42,7 +42,7 @@ func newModel(group, groups int, first uint64) *model {
 	return m
 }
 
-// remember keeps the tree as it is for reads at old indexes.
+// remember saves a copy of the tree, for reads at old indexes.
 func (m *model) remember() {
 	tree := make(map[string]modelNode, len(m.nodes))
 	for path, n := range m.nodes {

@@ -26,7 +26,7 @@ func TestRandomCommands(t *testing.T) {
 			FlushInterval: rapid.SampledFrom([]time.Duration{time.Millisecond, never}).Draw(rt, "flush"),
 		}
 		o.Group = rapid.IntRange(0, o.Groups-1).Draw(rt, "group")
-		// Small limits, so that directories are removed in all the ways there are.
+		// Small limits exercise every way of removing a directory.
 		expired := rapid.SampledFrom([]int{2, 1024}).Draw(rt, "expired at once")
 		o.SetLimits(rapid.SampledFrom([]int{0, 1, 3, 1024}).Draw(rt, "removed at once"), expired,
 			rapid.SampledFrom([]int{1, 5, 512}).Draw(rt, "swept at once"))
@@ -347,7 +347,7 @@ func (p *pair) accident(t *rapid.T) {
 	}
 }
 
-// check holds after every step.
+// check verifies the invariants after every step.
 func (p *pair) check(t *rapid.T) {
 	if got := p.r.Frontier(); got != p.m.frontier {
 		t.Fatalf("frontier %d, model %d", got, p.m.frontier)

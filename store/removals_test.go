@@ -35,7 +35,7 @@ func awaitSwept(t *testing.T, r *replica) {
 	}
 }
 
-// savedNodes returns how many nodes a backup has that is taken now.
+// savedNodes takes a backup and returns its number of nodes.
 func savedNodes(t *testing.T, s *store.Store) int {
 	t.Helper()
 	b, err := store.NewBackup([]*store.Store{s}, backup.Info{ClusterID: 1, Index: s.Frontier(), Groups: 1})

@@ -161,8 +161,8 @@ func TestExpireMany(t *testing.T) {
 	}
 }
 
-// TestReadersBesideApply reads, lists, looks back and takes snapshots while
-// commands are applied and written.
+// TestReadersBesideApply runs reads, listings, history reads and snapshots while commands are
+// applied and flushed.
 func TestReadersBesideApply(t *testing.T) {
 	const entries = 4000
 	o := oneGroup(time.Millisecond)
