@@ -51,11 +51,11 @@ build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
-# -short draws fewer random cases and skips the five longest tests; make race runs it all.
-# Half of a first run is compiling, which is faster without debug information.
+# -short draws fewer random cases and skips the longest tests; make race runs it all.
+# Half of a first run is compiling, which is faster without cgo, debug information and inlining.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	GOFLAGS="$$(go env GOFLAGS) -gcflags=all=-dwarf=false" go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG)
+	CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l'" go test -timeout 10m -short -p 6 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
