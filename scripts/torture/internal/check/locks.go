@@ -64,7 +64,7 @@ func byLock(holds []Hold) map[string][]Hold {
 func TakeOvers(holds []Hold, ops []*history.Op, drift float64, late time.Duration) (took []time.Duration, found []Violation) {
 	answered := map[string][]time.Duration{}
 	for _, op := range ops {
-		if op.Outcome == history.OK || op.Outcome == history.Fail && op.Code != 0 {
+		if op.Outcome == history.OK || op.Outcome == history.Fail && op.Code != 0 && op.Code != codeUnavailable {
 			answered[op.Key] = append(answered[op.Key], op.Return)
 		}
 	}
@@ -88,6 +88,10 @@ func TakeOvers(holds []Hold, ops []*history.Op, drift float64, late time.Duratio
 	}
 	return took, found
 }
+
+// codeUnavailable is the error code of a member that cannot serve, for example while it starts. Such
+// an answer does not show that there is a leader.
+const codeUnavailable = 300
 
 // silence is the gap between answers above which the cluster counts as leaderless.
 const silence = 400 * time.Millisecond

@@ -99,3 +99,17 @@ func TestAppends(t *testing.T) {
 	expect(t, judge("a", "a,b,c"), true)
 	expect(t, judge("a", "a"), true)
 }
+
+// Starting members answer with error 300 while there is no leader, and the group clock stands still.
+func TestTakeOverDuringRestart(t *testing.T) {
+	holds := []check.Hold{{Lock: "/l", Token: 1, TTL: ms(2000)}, {Lock: "/l", Token: 2, From: ms(5000)}}
+	for code, want := range map[int]int{105: 1, 300: 0} {
+		var ops []*history.Op
+		for at := ms(0); at < ms(5000); at += ms(100) {
+			ops = append(ops, &history.Op{Key: "/l", Outcome: history.Fail, Code: code, Return: at})
+		}
+		if _, found := check.TakeOvers(holds, ops, 0, ms(2000)); len(found) != want {
+			t.Errorf("answers with error %d: %d violations, want %d", code, len(found), want)
+		}
+	}
+}
