@@ -95,7 +95,7 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 func (t *Transport) track(in *inbound) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.closed || t.messages == nil {
+	if t.closed || !t.started {
 		return false
 	}
 	t.evictLocked(in.from)

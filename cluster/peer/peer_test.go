@@ -66,6 +66,7 @@ func startMember(t *testing.T, self uint64, where map[uint64]string) *testMember
 		default: // more than a test looks at
 		}
 	}, func(c pb.Chunk) bool { s.chunks <- c; return true })
+	_ = s.Start()
 	srv := NewServer(s.Transport, Info{
 		Cluster: "c1",
 		Members: func() []Member { return []Member{{ID: alice, PeerURLs: []string{"http://a:1"}, Name: "alice"}} },

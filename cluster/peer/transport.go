@@ -70,6 +70,7 @@ type Transport struct {
 	open     map[*inbound]struct{}
 	accepted uint64               // number of inbound connections so far
 	logged   map[uint64]time.Time // by member; see AllowLog
+	started  bool
 	closed   bool
 
 	budget    frameBudget
@@ -93,7 +94,7 @@ var (
 )
 
 // New returns a transport that refuses raft connections until Dragonboat has
-// created it.
+// started it.
 func New(cfg Config) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	cfg.Silence = max(cfg.Silence, minSilence)
@@ -123,8 +124,14 @@ func (t *Transport) Validate(target string) bool {
 // Name implements raftio.ITransport.
 func (t *Transport) Name() string { return "witan-peer" }
 
-// Start implements raftio.ITransport. It does nothing, because Server owns the listeners.
-func (t *Transport) Start() error { return nil }
+// Start implements raftio.ITransport. Raft connections are refused until then, because the handlers
+// that Dragonboat gives to Create are not safe to call before.
+func (t *Transport) Start() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.started = true
+	return nil
+}
 
 // Close ends every raft connection and waits until none is served any more.
 func (t *Transport) Close() error {
