@@ -82,7 +82,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if o.SnapshotCount > 0 {
 			cfg.SnapshotCount = o.SnapshotCount
 		}
-		cfg.Heartbeat, cfg.ElectionTimeout = 40*time.Millisecond, 400*time.Millisecond
+		cfg.Heartbeat, cfg.ElectionTimeout = electionTimeout/10, electionTimeout
 		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
 		c.configs = append(c.configs, cfg)
 	}
@@ -205,6 +205,16 @@ func (c *Cluster) Move(i int) []string {
 	urls := []string{"http://" + freeport.Address(c.tb)}
 	c.configs[i].ListenPeerURLs, c.configs[i].AdvertisePeerURLs = urls, urls
 	return urls
+}
+
+// MoveData renames the data directory of a stopped member.
+func (c *Cluster) MoveData(i int) {
+	c.tb.Helper()
+	old := c.configs[i].DataDir
+	c.configs[i].DataDir += "-moved"
+	if err := os.Rename(old, c.configs[i].DataDir); err != nil {
+		c.tb.Fatal(err)
+	}
 }
 
 // CopyData copies the data directory of a stopped member and returns the path of the copy.
