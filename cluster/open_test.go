@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -35,6 +36,22 @@ func TestRestartUnderAnotherHostName(t *testing.T) {
 	if got.Event.Node.ModifiedIndex != want.Index {
 		t.Errorf("index %d, want %d", got.Event.Node.ModifiedIndex, want.Index)
 	}
+}
+
+// The leader sends the meta group's snapshot to a new member. The raft log has that file's old path.
+func TestJoinAfterDataDirMoved(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
+	for range 3 { // each start adds entries to the meta group's log
+		c.Stop(0)
+		c.Restart(0)
+	}
+	awaitSnapshot(t, c, raftlog.MetaShard)
+	c.Stop(0)
+	c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
+	c.MoveData(0)
+	c.Restart(0)
+	mustPut(t, c.Nodes[c.Join(0)], "/k", "v")
 }
 
 // A damaged data directory is refused, with the reason.

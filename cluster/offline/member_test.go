@@ -79,7 +79,8 @@ func TestReplayInstallsSnapshot(t *testing.T) {
 		header, magic := b[:1024], b[len(b)-8:]
 		must(t, os.WriteFile(path, slices.Concat(header, block, length, magic), 0o600))
 	}
-	checkRecoveryWithOldStore(t, cfg, old)
+	c.MoveData(2) // the raft log still has the snapshot's old path
+	checkRecoveryWithOldStore(t, c.Config(2).Offline(), old)
 }
 
 // checkRecoveryWithOldStore replaces a member's store by the one in the data directory old, and

@@ -79,7 +79,7 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 			return nil, errors.Join(err, errors.New("the raft log is of another format"), db.Close())
 		}
 	}
-	db = newLazyCommitLog(db, &f.h.cfg)
+	db = newLazyCommitLog(relocatedLog{db, f.h.cfg.DataDir}, &f.h.cfg)
 	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Groups); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}

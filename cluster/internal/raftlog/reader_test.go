@@ -112,8 +112,7 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 		return err
 	}))
 
-	path, err := l.snapshotPath()
-	must(t, err)
+	path := l.snapshot.Filepath
 	file, err := os.ReadFile(path)
 	must(t, err)
 	for _, at := range []int{10, snapshotHeader, len(file) / 2, len(file) - snapshotTail - 1, len(file) - snapshotTail, len(file) - 1} {

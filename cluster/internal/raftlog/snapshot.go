@@ -11,6 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/lni/dragonboat/v4/raftio"
+	pb "github.com/lni/dragonboat/v4/raftpb"
+
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/store"
 )
@@ -59,10 +62,7 @@ func (l *Log) SnapshotHasStore() bool {
 // ReadSnapshot calls load with the bytes that the state machine wrote into the snapshot. Reading
 // fails at a block with a wrong checksum.
 func (l *Log) ReadSnapshot(load func(io.Reader) error) error {
-	path, err := l.snapshotPath()
-	if err != nil {
-		return err
-	}
+	path := l.snapshot.Filepath
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -85,10 +85,7 @@ func (l *Log) ReadSnapshot(load func(io.Reader) error) error {
 // verifySnapshot checks the meta group's snapshot, which is small enough to be read at once.
 // Dragonboat would panic on a damaged one, in a goroutine of its own.
 func (l *Log) verifySnapshot() error {
-	path, err := l.snapshotPath()
-	if err != nil {
-		return err
-	}
+	path := l.snapshot.Filepath
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -103,19 +100,28 @@ func (l *Log) verifySnapshot() error {
 	return nil
 }
 
-// snapshotPath finds the snapshot's file. The path stored in the log is wrong after the directory
-// was moved or the host name has changed.
-func (l *Log) snapshotPath() (string, error) {
-	c := &l.host.cfg
-	name := fmt.Sprintf("snapshot-%016X", l.snapshot.Index)
-	found, err := filepath.Glob(filepath.Join(snapshotDirPattern(c.DataDir, l.shard, c.Identity.MemberID), name, name+".gbsnap"))
-	if err != nil {
-		return "", err
+// relocatedLog corrects the paths of snapshot files. The log stores them as absolute paths, which
+// are wrong after the directory was moved or the host name has changed. Dragonboat sends a snapshot
+// from the stored path, and panics if there is no file.
+type relocatedLog struct {
+	raftio.ILogDB
+	dataDir string
+}
+
+// GetSnapshot implements raftio.ILogDB.
+func (l relocatedLog) GetSnapshot(shard, member uint64) (pb.Snapshot, error) {
+	s, err := l.ILogDB.GetSnapshot(shard, member)
+	if err != nil || s.Index == 0 {
+		return s, err
 	}
-	if len(found) == 0 {
-		return "", fmt.Errorf("%s is gone", name)
+	name := fmt.Sprintf("snapshot-%016X", s.Index)
+	// If the file is gone, the pattern remains. The stored path could lead to the original of a copy.
+	s.Filepath = filepath.Join(snapshotDirPattern(l.dataDir, shard, member), name, name+".gbsnap")
+	found, err := filepath.Glob(s.Filepath)
+	if len(found) > 0 {
+		s.Filepath = found[0]
 	}
-	return found[0], nil
+	return s, err
 }
 
 // Compacted reports whether a group has a snapshot, so that its log cannot be replayed from the
