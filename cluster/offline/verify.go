@@ -75,18 +75,19 @@ func (r *DirReport) verifyLogs(c *Config, id *datadir.Identity, lock *datadir.Lo
 	r.Members = len(m.meta.Members())
 	var faults []error
 	for g, log := range m.logs {
-		if err := r.Groups[g].verifyLog(log); err != nil {
+		if err := r.Groups[g].verifyLog(log, id.Rebuilt[g]); err != nil {
 			faults = append(faults, fmt.Errorf("cluster: group %d: %w", g, err))
 		}
 	}
 	return errors.Join(append(faults, m.close())...)
 }
 
-// verifyLog checks that log continues the store of the report, and that it is readable.
-func (r *GroupReport) verifyLog(log *raftlog.Log) error {
+// verifyLog checks that log continues the store of the report, and that it is readable. rebuilt
+// is the group's entry in Identity.Rebuilt.
+func (r *GroupReport) verifyLog(log *raftlog.Log, rebuilt uint64) error {
 	r.LogFirst, r.LogLast, r.Committed = log.First, log.Last, log.Commit
 	switch {
-	case r.LogLast < r.RaftIndex:
+	case r.LogLast < r.RaftIndex && r.RaftIndex != rebuilt:
 		return fmt.Errorf("the raft log ends at %d, behind the store at %d: the directory was rolled back or damaged; %s", r.LogLast, r.RaftIndex, datadir.LossAdvice)
 	case r.RaftIndex < log.SnapshotApplied() && log.SnapshotHasStore(): // the next start installs it
 		if err := log.ReadSnapshot(func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {

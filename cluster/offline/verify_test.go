@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/offline"
 )
 
@@ -98,6 +99,30 @@ func TestVerifyDirFinds(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A store that was rebuilt from another member's is ahead of the log until the member has caught up.
+func TestVerifyRebuiltStore(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{})
+	c.Stop(0)
+	old := c.CopyData(0)
+	c.Restart(0)
+	mustPut(t, c.Nodes[0], "/k", "v")
+	c.Stop(0)
+	cfg := c.Config(0).Offline()
+	must(t, os.RemoveAll(datadir.RaftDir(cfg.DataDir)))
+	must(t, os.Rename(datadir.RaftDir(old), datadir.RaftDir(cfg.DataDir)))
+	r, err := offline.VerifyDir(cfg)
+	if err == nil {
+		t.Fatal("the store is not ahead of the log")
+	}
+	id, err := datadir.LoadIdentity(cfg.DataDir)
+	must(t, err)
+	id.Rebuilt = map[int]uint64{0: r.Groups[0].RaftIndex}
+	must(t, id.Save(cfg.DataDir))
+	_, err = offline.VerifyDir(cfg)
+	must(t, err)
 }
 
 func TestVerifyBackup(t *testing.T) {
