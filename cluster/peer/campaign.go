@@ -11,10 +11,10 @@ import (
 // transfer (Raft §3.10).
 func (t *Transport) Campaign(shard uint64) {
 	t.mu.Lock()
-	messages := t.messages
+	started := t.started
 	t.mu.Unlock()
-	if messages != nil {
-		messages(pb.MessageBatch{
+	if started {
+		t.messages(pb.MessageBatch{
 			DeploymentId: t.cfg.Cluster, SourceAddress: Target(t.cfg.Self), BinVer: raftio.TransportBinVersion,
 			Requests: []pb.Message{{Type: pb.TimeoutNow, ShardID: shard, To: t.cfg.Self, From: t.cfg.Self}},
 		})

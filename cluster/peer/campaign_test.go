@@ -3,6 +3,7 @@ package peer
 import (
 	"testing"
 
+	"github.com/lni/dragonboat/v4/config"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
@@ -26,5 +27,22 @@ func TestTimeoutNowIsRepeated(t *testing.T) {
 		if got := receive(t, b.messages); len(got.Requests) != 1 || got.Requests[0].Type != pb.TimeoutNow {
 			t.Fatalf("came again: %v", got.Requests)
 		}
+	}
+}
+
+// Dragonboat's handlers are not safe to call between Create and Start.
+func TestNoMessagesBeforeStart(t *testing.T) {
+	transport := New(Config{Cluster: testCluster, Self: alice})
+	delivered := 0
+	transport.Create(config.NodeHostConfig{}, func(pb.MessageBatch) { delivered++ }, nil)
+	if transport.track(&inbound{}) {
+		t.Fatal("a connection is accepted before Start")
+	}
+	defer transport.Close()
+	transport.Campaign(1)
+	_ = transport.Start()
+	transport.Campaign(1)
+	if delivered != 1 {
+		t.Errorf("%d campaigns, want only the one after Start", delivered)
 	}
 }
