@@ -33,7 +33,7 @@ func createIdentity(ctx context.Context, c *Config) (id *datadir.Identity, err e
 func (c *Config) bootstrap() *bootstrap.Config {
 	return &bootstrap.Config{
 		Name: c.Name, PeerURLs: c.AdvertisePeerURLs, InitialCluster: c.InitialCluster, Token: c.Token, Groups: c.Groups,
-		DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ClusterExists: c.clusterExists,
+		DataDir: c.DataDir, ReplaceLostSelf: c.ReplaceLostSelf, ClusterExists: c.clusterExists, ElectionTimeout: c.ElectionTimeout,
 		Dialer: c.dialer(), Waiting: c.reportWaiting, Log: c.Logger.With().Str("component", "cluster").Logger(),
 	}
 }

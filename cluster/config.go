@@ -142,7 +142,9 @@ func (c *Config) reportWaiting(what string) {
 
 // replicaConfig returns the settings that all replicas of a member share.
 func (c *Config) replicaConfig(self uint64, life *lifecycle.State) replica.Config {
-	return replica.Config{Self: self, Timeout: c.requestTimeout(), Tick: c.timing().Tick, Stopped: life.Stopped()}
+	return replica.Config{
+		Self: self, Timeout: c.requestTimeout(), ElectionTimeout: c.ElectionTimeout, Tick: c.timing().Tick, Stopped: life.Stopped(),
+	}
 }
 
 func (c *Config) timing() raftlog.Timing { return raftlog.NewTiming(c.Heartbeat, c.ElectionTimeout) }

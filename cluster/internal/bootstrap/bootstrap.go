@@ -39,6 +39,7 @@ type Config struct {
 	DataDir         string
 	ReplaceLostSelf bool // JoinOrFound may replace this member if it has lost its data
 	ClusterExists   bool // an earlier attempt has learned that the cluster exists
+	ElectionTimeout time.Duration
 	Dialer          peer.Dialer
 	Waiting         func(what string) // receives what the start is waiting for
 	Log             zerolog.Logger
@@ -54,7 +55,7 @@ func (c *Config) JoinOrFound(ctx context.Context) (*datadir.Identity, error) {
 	logged := ""
 	c.Waiting("it asks the other members whether there is a cluster")
 	for exists := c.ClusterExists; ; {
-		responses := slices.DeleteFunc(c.queryOthers(ctx, queryTimeout), func(r response) bool { return !r.established() && !r.lists(id.MemberID) })
+		responses := slices.DeleteFunc(c.queryOthers(ctx, c.queryTimeout()), func(r response) bool { return !r.established() && !r.lists(id.MemberID) })
 		if exists = exists || len(responses) > 0; !exists {
 			return id, nil
 		}
@@ -67,7 +68,7 @@ func (c *Config) JoinOrFound(ctx context.Context) (*datadir.Identity, error) {
 		}
 		logged = c.reportJoinFailure(responses, err, logged)
 		select {
-		case <-time.After(queryTimeout):
+		case <-time.After(queryPause):
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -117,7 +118,7 @@ func (c *Config) reportJoinFailure(responses []response, err error, logged strin
 // directory is then a copy, and two processes would vote as one member. It asks at the URLs of the
 // last process that used the directory, so call it before this process listens.
 func (c *Config) CheckNotRunning(ctx context.Context, id *datadir.Identity) error {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.queryTimeout())
 	defer cancel()
 	refusals := make([]error, len(id.PeerURLs))
 	var wg sync.WaitGroup

@@ -23,7 +23,7 @@ func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
 	c.Waiting("it asks the other members of the initial cluster who they are")
-	responses := c.queryOthers(ctx, queryTimeout)
+	responses := c.queryOthers(ctx, c.queryTimeout())
 	for _, r := range responses {
 		if err := c.checkNeverStarted(id, r); err != nil {
 			return nil, err

@@ -12,9 +12,13 @@ import (
 )
 
 const (
-	queryTimeout         = time.Second
+	queryPause           = time.Second // between rounds of queries
+	minQueryTimeout      = time.Second
 	existingQueryTimeout = 10 * time.Second // docs/v2-contract.md §5.3
 )
+
+// queryTimeout returns the time after which a member that has not responded counts as absent.
+func (c *Config) queryTimeout() time.Duration { return max(minQueryTimeout, c.ElectionTimeout) }
 
 // response is the description of a cluster that was received from one peer URL.
 type response struct {

@@ -71,7 +71,7 @@ func (h *RefusalHandler) Run(ctx context.Context) {
 				h.life.Fail(err)
 				return
 			}
-			pause = queryTimeout
+			pause = queryPause
 		}
 		select {
 		case <-time.After(pause):
@@ -89,7 +89,7 @@ func (h *RefusalHandler) inspect(ctx context.Context, r refusal, logged map[uint
 	for _, m := range members {
 		urls = append(urls, m.PeerURLs...)
 	}
-	foreign := findForeign(h.id, members, h.cfg.query(ctx, urls, queryTimeout))
+	foreign := findForeign(h.id, members, h.cfg.query(ctx, urls, h.cfg.queryTimeout()))
 	here := peer.Target(h.id.ClusterID) + ": " + describeMembers(founders(h.id))
 	for _, s := range foreign {
 		if logged[s.member.ID] == s.Cluster { // the same cluster id implies the same founders

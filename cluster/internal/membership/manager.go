@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// probeTimeout limits the check whether members are reachable.
+// probeTimeout limits the check whether members are reachable, unless the election timeout is longer.
 const probeTimeout = time.Second
 
 // Manager changes the table by proposing commands to the meta group. Any member can do so, not only
@@ -153,7 +153,7 @@ func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
 
 // countReachable counts the members that answer on their peer port. This member always counts.
 func (m *Manager) countReachable(ctx context.Context, members []Member) int {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, max(probeTimeout, m.MetaGroup.ElectionTimeout))
 	defer cancel()
 	answered := make([]bool, len(members))
 	var wg sync.WaitGroup

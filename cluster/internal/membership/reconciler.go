@@ -20,6 +20,7 @@ const (
 	// learnerRetry is the pause before an unreachable learner is probed again.
 	learnerRetry = time.Second
 	// stepTimeout limits a step, because a request that is lost in a leader change gets no answer.
+	// Two election timeouts apply if they are longer.
 	stepTimeout = 2 * time.Second
 )
 
@@ -75,7 +76,7 @@ func (r *Reconciler) reconcile(ctx context.Context) (pause time.Duration, err er
 
 // step executes the next step, if there is one.
 func (r *Reconciler) step(ctx context.Context) (s step, pause time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*r.Group.AttemptTimeout(stepTimeout/2))
+	ctx, cancel := context.WithTimeout(ctx, max(stepTimeout, 2*r.Group.ElectionTimeout))
 	defer cancel()
 	if err := r.Manager.MetaGroup.ReadIndex(ctx); err != nil { // never act on a stale table
 		return step{}, 0, err

@@ -29,10 +29,11 @@ var (
 
 // Config holds the settings that all replicas of a member share.
 type Config struct {
-	Self    uint64          // id of this member
-	Timeout time.Duration   // limit for a request with all its attempts
-	Tick    time.Duration   // Dragonboat's unit of time
-	Stopped <-chan struct{} // closing it fails waiting requests with ErrStopped
+	Self            uint64          // id of this member
+	Timeout         time.Duration   // limit for a request with all its attempts
+	ElectionTimeout time.Duration   // also the longest time that a working member needs to answer
+	Tick            time.Duration   // Dragonboat's unit of time
+	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
 }
 
 // Replica is this member's replica of one raft group. It tracks the leader from New on, and

@@ -15,17 +15,24 @@ import (
 const (
 	// readAttempt and proposeAttempt limit one attempt. They are short because a request that was
 	// forwarded to a failed leader is never answered (docs/engine.md §2.4, docs/engine.md §0.10).
+	// On a slow network, a read's attempts double and a proposal's follow the election timeout.
 	readAttempt    = 500 * time.Millisecond
 	proposeAttempt = 2 * time.Second
 	// minAttemptTicks is the shortest attempt, in ticks.
 	minAttemptTicks = 4
 	// dropBackoff is the pause before a dropped request is sent again.
 	dropBackoff = 20 * time.Millisecond
+	// leaderlessBackoff replaces dropBackoff while there is no leader. A new leader ends the pause,
+	// so more attempts would only take processor time from the election.
+	leaderlessBackoff = 250 * time.Millisecond
 )
 
-// AttemptTimeout returns d, or a few ticks if that is longer. Dragonboat counts timeouts in whole
+// errAttemptTimeout is the ErrRetry of an attempt that used all its time.
+var errAttemptTimeout = fmt.Errorf("%w: no result in time", ErrRetry)
+
+// attemptTimeout returns d, or a few ticks if that is longer. Dragonboat counts timeouts in whole
 // ticks and refuses less than one, and a tick grows with the heartbeat interval.
-func (r *Replica) AttemptTimeout(d time.Duration) time.Duration {
+func (r *Replica) attemptTimeout(d time.Duration) time.Duration {
 	return max(d, minAttemptTicks*r.Tick)
 }
 
@@ -33,21 +40,24 @@ func (r *Replica) AttemptTimeout(d time.Duration) time.Duration {
 // the call (Raft §6.4). It writes nothing to the log. After r.Timeout it returns ErrTimeout.
 func (r *Replica) ReadIndex(ctx context.Context) error {
 	deadline := time.Now().Add(r.Timeout)
-	for {
-		err := r.readIndexOnce(ctx)
+	for attempt := r.attemptTimeout(readAttempt); ; {
+		err := r.readIndexOnce(ctx, min(attempt, time.Until(deadline)))
 		if !errors.Is(err, ErrRetry) {
 			return err
 		}
 		if !time.Now().Before(deadline) {
 			return ErrTimeout
 		}
+		if errors.Is(err, errAttemptTimeout) {
+			attempt *= 2
+		}
 	}
 }
 
-func (r *Replica) readIndexOnce(ctx context.Context) error {
+func (r *Replica) readIndexOnce(ctx context.Context, timeout time.Duration) error {
 	_, _, changed := r.Leader()
 	// INodeUser.ReadIndex would be slower: Dragonboat handles it only at the next tick.
-	request, err := r.Host.ReadIndex(r.Shard, r.AttemptTimeout(readAttempt))
+	request, err := r.Host.ReadIndex(r.Shard, r.attemptTimeout(timeout))
 	switch {
 	case IsStopped(err):
 		return ErrStopped
@@ -91,7 +101,7 @@ func (r *Replica) Submit(entry []byte) (*dragonboat.RequestState, error) {
 // may still be applied, so the caller may repeat only an idempotent entry.
 func (r *Replica) ProposeOnce(ctx context.Context, entry []byte) (sm.Result, error) {
 	_, _, changed := r.Leader()
-	attempt, cancel := context.WithTimeout(ctx, r.AttemptTimeout(proposeAttempt))
+	attempt, cancel := context.WithTimeout(ctx, r.attemptTimeout(max(proposeAttempt, r.ElectionTimeout)))
 	defer cancel()
 	result, err := r.Host.SyncPropose(attempt, r.session, entry)
 	noTimeLeft := errors.Is(err, dragonboat.ErrTimeoutTooSmall) || errors.Is(err, dragonboat.ErrInvalidDeadline)
@@ -117,7 +127,7 @@ func (r *Replica) CheckResult(ctx context.Context, result dragonboat.RequestResu
 	case result.Dropped():
 		return r.Backoff(ctx, done, leaderChanged)
 	case result.Timeout():
-		return ErrRetry
+		return errAttemptTimeout
 	default: // terminated or aborted
 		return ErrStopped
 	}
@@ -126,7 +136,11 @@ func (r *Replica) CheckResult(ctx context.Context, result dragonboat.RequestResu
 // Backoff waits a moment, or until leaderChanged is closed, and then returns ErrRetry. It returns
 // nil if done, which may be nil, is closed first.
 func (r *Replica) Backoff(ctx context.Context, done, leaderChanged <-chan struct{}) error {
-	timer := time.NewTimer(dropBackoff)
+	pause := dropBackoff
+	if r.LeaderInfo().ID == 0 {
+		pause = leaderlessBackoff
+	}
+	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	select {
 	case <-done:

@@ -1,0 +1,103 @@
+package cluster_test
+
+import (
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/store"
+)
+
+// A follower's ReadIndex takes two round trips, which is longer than its first attempt here.
+func TestReadOverSlowNetwork(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+	for i := range c.Nodes {
+		cfg := c.Config(i)
+		cfg.Heartbeat, cfg.ElectionTimeout = 200*time.Millisecond, 3*time.Second
+		delayPeerPort(t, cfg, 300*time.Millisecond)
+	}
+	c.Restart(0, 1, 2)
+	mustPut(t, c.Nodes[0], "/k", "v")
+	for _, n := range c.Nodes {
+		mustGet(t, n, cluster.Read{Key: store.ParseKey("/k"), Quorum: true})
+	}
+}
+
+// A member that answers within the election timeout is not taken for absent. If it were, the new
+// member would found a cluster of its own, or would never become a voter.
+func TestJoinOverSlowNetwork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes dozens of slow round trips")
+	}
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{Members: 2})
+	for i := range c.Nodes {
+		cfg := c.Config(i)
+		cfg.Heartbeat, cfg.ElectionTimeout = 500*time.Millisecond, 10*time.Second
+		delayPeerPort(t, cfg, 1050*time.Millisecond)
+	}
+	c.Config(0).InitialCluster = c.Config(0).InitialCluster[:1]
+	c.Config(1).Join = cluster.JoinAuto
+	c.Restart(0)
+	c.Restart(1)
+	if got, want := c.Nodes[1].ClusterID(), c.Nodes[0].ClusterID(); got != want {
+		t.Errorf("the new member is in cluster %x, want %x", got, want)
+	}
+}
+
+// delayPeerPort puts a proxy at a member's advertised peer URL that adds to every round trip.
+func delayPeerPort(t *testing.T, cfg *cluster.Config, roundTrip time.Duration) {
+	t.Helper()
+	target := freeport.Address(t)
+	cfg.ListenPeerURLs = []string{"http://" + target}
+	l, err := net.Listen("tcp", strings.TrimPrefix(cfg.AdvertisePeerURLs[0], "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for {
+			client, err := l.Accept()
+			if err != nil {
+				return
+			}
+			member, err := net.Dial("tcp", target)
+			if err != nil {
+				client.Close()
+				continue
+			}
+			go copyDelayed(member, client, roundTrip/2)
+			go copyDelayed(client, member, roundTrip/2)
+		}
+	}()
+}
+
+// copyDelayed copies until from ends, and then closes to. The delay does not limit the throughput.
+func copyDelayed(to, from net.Conn, delay time.Duration) {
+	type packet struct {
+		data []byte
+		due  time.Time
+	}
+	packets := make(chan packet, 1024)
+	defer close(packets)
+	go func() {
+		defer to.Close()
+		for p := range packets {
+			time.Sleep(time.Until(p.due))
+			_, _ = to.Write(p.data) // the other direction notices a closed connection
+		}
+	}()
+	for {
+		buf := make([]byte, 4096)
+		n, err := from.Read(buf)
+		if err != nil {
+			return
+		}
+		packets <- packet{buf[:n], time.Now().Add(delay)}
+	}
+}
