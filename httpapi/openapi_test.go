@@ -12,6 +12,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
@@ -125,5 +126,41 @@ func TestDocumentIsServed(t *testing.T) {
 		if resp, body := request(t, address, "GET", target, ""); resp.StatusCode != http.StatusOK || body != want {
 			t.Errorf("%s: %s, %d bytes, want %d", target, resp.Status, len(body), len(want))
 		}
+	}
+}
+
+// A page of an allowed origin can send and read every header that the document describes.
+func TestCORSCoversDocumentedHeaders(t *testing.T) {
+	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := http.Header{}
+	httpserver.CORS{"*"}.Allow(h, &http.Request{})
+	missing := map[string]string{}
+	expect := func(list, name string) {
+		if !slices.Contains(strings.Split(strings.ToLower(h.Get(list)), ", "), strings.ToLower(name)) {
+			missing[name] = list
+		}
+	}
+	for _, path := range doc.Paths.Map() {
+		for _, op := range path.Operations() {
+			for _, p := range slices.Concat(path.Parameters, op.Parameters) {
+				if p.Value.In == openapi3.ParameterInHeader {
+					expect("Access-Control-Allow-Headers", p.Value.Name)
+				}
+			}
+			for _, r := range op.Responses.Map() {
+				for name := range r.Value.Headers {
+					expect("Access-Control-Expose-Headers", name)
+				}
+			}
+		}
+	}
+	for _, forBrowser := range []string{"Content-Security-Policy", "X-Content-Type-Options", "Location"} {
+		delete(missing, forBrowser)
+	}
+	for name, list := range missing {
+		t.Errorf("%s lacks %s", list, name)
 	}
 }

@@ -186,7 +186,10 @@ func TestAccessLog(t *testing.T) {
 }
 
 func TestCORS(t *testing.T) {
-	const methods, headers = "POST, GET, OPTIONS, PUT, DELETE", "accept, content-type, authorization, if-match, if-none-match, last-event-id"
+	const (
+		methods = "POST, GET, OPTIONS, PUT, DELETE"
+		headers = "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent"
+	)
 	tests := []struct {
 		allowed      []string
 		origin, want string
