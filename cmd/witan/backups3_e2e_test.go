@@ -25,7 +25,7 @@ func TestE2EBackupsToS3(t *testing.T) {
 	data, to := t.TempDir(), "s3://bucket/prod?endpoint="+server.URL
 	p := startProcess(t, data, "--backup-to", to, "--backup-interval", "1s", "--backup-keep", "2")
 	mustSetKey(t, p, "/k")
-	clustertest.Eventually(t, "a failure is logged", func() bool { return strings.Contains(p.logged(), "bucket does not exist") })
+	p.awaitLog(t, "bucket does not exist")
 
 	const foreign = "prod/other-1-2-20200101T000000Z.wbk"
 	if err := bucket.CreateBucket("bucket"); err != nil {

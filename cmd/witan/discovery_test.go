@@ -137,14 +137,14 @@ func TestWitanThroughWitan(t *testing.T) {
 	}
 	dir, flags := t.TempDir(), flagsOf("infra0")
 	first := launch(t, dir, flags...)
-	eventually(t, "the first registers", func() bool { return strings.Contains(first.logged(), "waiting for 2 more") })
+	first.awaitLog(t, "waiting for 2 more")
 	first.stop(t, syscall.SIGKILL)
 
 	members := []*process{launch(t, dir, flags...)}
-	eventually(t, "the first comes back", func() bool { return strings.Contains(members[0].logged(), "is registered already and goes on") })
+	members[0].awaitLog(t, "is registered already and goes on")
 	for _, name := range []string{"infra1", "infra2"} {
 		members = append(members, launch(t, t.TempDir(), flagsOf(name)...))
-		eventually(t, name+" registers", func() bool { return strings.Contains(members[len(members)-1].logged(), "discovery: registered") })
+		members[len(members)-1].awaitLog(t, "discovery: registered")
 	}
 	checkCluster(t, ready(t, members))
 
@@ -159,9 +159,8 @@ func TestWitanThroughWitan(t *testing.T) {
 
 	gateway := startProcess(t, t.TempDir(), flagsOf("infra4")...)
 	eventually(t, "the fifth forwards", func() bool { _, ok := tryGet(t, gateway.url+"/v2/keys/written0"); return ok })
-	if log := gateway.logged(); !strings.Contains(log, "falling back to proxy") || !strings.Contains(log, "proxy: endpoints found") {
-		t.Error("the fifth does not say that it has become a gateway")
-	}
+	gateway.awaitLog(t, "falling back to proxy")
+	gateway.awaitLog(t, "proxy: endpoints found")
 
 	// From now on the service is not needed.
 	service.stop(t, syscall.SIGTERM)
@@ -205,7 +204,7 @@ func TestStopWhileDiscovering(t *testing.T) {
 		freeURL(t) + "/v2/keys/nobody/here": "discovery failed and will try again",
 	} {
 		p := launch(t, t.TempDir(), append(peerFlags(t, "a"), "--discovery", u)...)
-		eventually(t, said, func() bool { return strings.Contains(p.logged(), said) })
+		p.awaitLog(t, said)
 		begun := time.Now()
 		if status := p.stop(t, syscall.SIGTERM); !status.Signaled() || status.Signal() != syscall.SIGTERM {
 			t.Errorf("ended with %v", p.cmd.ProcessState)

@@ -128,7 +128,7 @@ func TestGatewayUnderLoad(t *testing.T) {
 	initial := flags[0][len(flags[0])-1] // of --initial-cluster
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", initial, "--proxy-refresh-interval", "500", "--proxy-failure-wait", "500")
 	eventually(t, "the gateway knows all members", func() bool { return len(endpointsOf(t, g.url)) == 3 })
-	eventually(t, "the log says that endpoints were found", func() bool { return strings.Contains(g.logged(), "proxy: endpoints found [") })
+	g.awaitLog(t, "proxy: endpoints found [")
 
 	var w writer
 	var values []int64 // read only after followed is closed
@@ -206,9 +206,8 @@ func TestGatewayFollows(t *testing.T) {
 		body, ok := tryGet(t, again.url+"/v2/keys/k")
 		return ok && strings.Contains(body, `"value":"v"`)
 	})
-	if log := again.logged(); !strings.Contains(log, "belongs to a gateway") || !strings.Contains(log, filepath.Join(dir, "proxy", "cluster")) {
-		t.Error("the log does not say why it is a gateway and of whom")
-	}
+	again.awaitLog(t, "belongs to a gateway")
+	again.awaitLog(t, filepath.Join(dir, "proxy", "cluster"))
 }
 
 func idOf(t *testing.T, base, name string) string {
@@ -252,9 +251,7 @@ func TestGatewayAccessFlags(t *testing.T) {
 		return ok && strings.Contains(body, `"action"`)
 	})
 	for _, flag := range []string{"--audit-log", "--enable-pprof"} {
-		if !strings.Contains(g.logged(), flag+" has no effect on a gateway") {
-			t.Errorf("no warning about %s in\n%s", flag, g.logged())
-		}
+		g.awaitLog(t, flag+" has no effect on a gateway")
 	}
 	for _, tc := range []struct {
 		method, path, body, host, origin, site string

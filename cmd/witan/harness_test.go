@@ -106,6 +106,14 @@ func (p *process) read(stderr io.Reader) {
 	close(p.done)
 }
 
+// awaitLog waits until the log contains text.
+func (p *process) awaitLog(t *testing.T, text string) {
+	t.Helper()
+	eventually(t, "the log says "+text, func() bool { return strings.Contains(p.logged(), text) })
+}
+
+// logged returns the log as far as it has come through the pipe. That is certain only up to the
+// "ready" line after await, and to the end after stop. Use awaitLog for other lines.
 func (p *process) logged() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -54,7 +54,7 @@ func TestE2ESecurityPage(t *testing.T) {
 		}
 	}
 	for _, reason := range []string{"didn't provide a certificate", "unknown authority"} {
-		eventually(t, "the log says "+reason, func() bool { return strings.Contains(m.logged(), reason) })
+		m.awaitLog(t, reason)
 	}
 }
 
