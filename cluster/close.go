@@ -14,26 +14,40 @@ import (
 const peerCloseTimeout = 500 * time.Millisecond
 
 // Close stops the member. It hands over its leaderships, fails waiting requests with ErrStopped,
-// stops raft, and then flushes and closes the stores. After a disk error it writes nothing.
+// stops raft, and then flushes and closes the stores. After a disk error, before or during the
+// call, it skips what is left of that and returns the error.
 // The caller should stop serving clients first. Further calls return the result of the first.
 func (n *Node) Close() error { return n.closeOnce() }
 
 func (n *Node) close() error {
-	if n.life.HaltErr() != nil {
-		return n.abandon()
-	}
 	if n.lock != nil {
 		if err := n.lock.Check(); err != nil {
 			n.life.Halt(err)
-			return errors.Join(err, n.abandon())
 		}
 	}
-	if n.nh != nil {
-		n.nh.AllowPanics()
+	var errs []error
+	for _, part := range []func() error{n.handOver, n.closeRaft, n.closeStores} {
+		errs = append(errs, n.unlessHalted(part))
 	}
+	if err := n.life.HaltErr(); err != nil {
+		return errors.Join(err, n.abandon())
+	}
+	if n.lock != nil {
+		errs = append(errs, n.lock.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// handOver moves this member's leaderships to others, as far as they accept. It never fails.
+func (n *Node) handOver() error {
 	if n.life.Reached(lifecycle.Serving) {
 		leadership.HandOver(n.raftGroups(), n.peers.OtherIDs(), n.transport)
 	}
+	return nil
+}
+
+// closeRaft stops everything that uses the stores: requests, raft, the peer port and background work.
+func (n *Node) closeRaft() error {
 	n.stopServing()
 	var errs []error
 	if n.nh != nil {
@@ -44,12 +58,14 @@ func (n *Node) close() error {
 		errs = append(errs, n.transport.Close())
 	}
 	n.wg.Wait()
-	// Dragonboat does not always close its state machines (docs/engine.md §6.3).
+	return errors.Join(errs...)
+}
+
+// closeStores is needed because Dragonboat does not always close its state machines (docs/engine.md §6.3).
+func (n *Node) closeStores() error {
+	var errs []error
 	for _, st := range n.keys.Stores() {
 		errs = append(errs, st.Close())
-	}
-	if n.lock != nil {
-		errs = append(errs, n.lock.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -37,9 +37,12 @@ func (n *Node) haltGroup(group int, err error) error {
 	return err
 }
 
-// unlessHalted runs one part of the start. If the member halts meanwhile, it returns the reason and
-// leaves that part's goroutine blocked.
+// unlessHalted runs one part of the start or the stop. If the member has halted, or halts meanwhile,
+// it returns the reason and does not wait for that part, which may be blocked.
 func (n *Node) unlessHalted(part func() error) error {
+	if err := n.life.HaltErr(); err != nil {
+		return err
+	}
 	done := make(chan error, 1)
 	go func() { done <- part() }()
 	select {
@@ -47,7 +50,7 @@ func (n *Node) unlessHalted(part func() error) error {
 		if n.life.HaltErr() == nil {
 			return err
 		}
-	case <-n.life.Stopped():
+	case <-n.life.Entered(lifecycle.Halted):
 	}
 	return n.life.HaltErr()
 }

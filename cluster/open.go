@@ -47,8 +47,11 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 	}
 	n := newNode(cfg)
 	defer func() {
-		if err != nil {
-			err = errors.Join(err, n.Close())
+		if err == nil {
+			return
+		}
+		if closeErr := n.Close(); !errors.Is(closeErr, err) { // Close repeats a disk error
+			err = errors.Join(err, closeErr)
 		}
 	}()
 	if err := n.claimDataDir(ctx); err != nil {

@@ -28,7 +28,8 @@ type member struct {
 	serveErrors chan error    // receives the result of each Serve
 	closing     chan struct{} // closed after the listeners; nil before serveClients
 	seam        *seam
-	removed     bool // from the cluster; set by wait
+	failure     error // that wait has returned; close does not repeat it
+	removed     bool  // from the cluster; set by wait
 
 	stopBackups     context.CancelFunc // nil without scheduled backups
 	stopMetricsURLs func()             // nil before they are served
@@ -132,8 +133,8 @@ func (m *member) wait(ctx context.Context) error {
 		m.removed = true
 		m.logRemoved()
 		return nil
-	case err := <-m.node.Failed():
-		return fmt.Errorf("the member failed: %w", err)
+	case m.failure = <-m.node.Failed():
+		return fmt.Errorf("the member failed: %w", m.failure)
 	case err := <-m.serveErrors:
 		return fmt.Errorf("serving clients ended: %w", err)
 	}
@@ -177,7 +178,7 @@ func (m *member) close() error {
 	}
 	m.seam.close()
 	if m.node != nil {
-		if err := m.node.Close(); err != nil {
+		if err := m.node.Close(); err != nil && !errors.Is(err, m.failure) {
 			errs = append(errs, fmt.Errorf("closing the member: %w", err))
 		}
 	}

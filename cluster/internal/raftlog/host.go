@@ -32,10 +32,11 @@ type Host struct {
 
 // Close ends the calls in progress, stops the replicas and closes the log. It must be called only
 // once. It returns Dragonboat's panics as errors; all acknowledged entries are on disk already.
+// It does not return while a goroutine is blocked in Config.Halt.
 func (h *Host) Close() (err error) {
 	h.cancel()
 	h.calls.Lock()
-	defer writeHooks.Delete(h.dir)
+	defer h.unregister()
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("cluster: close the raft log: %v", p)
@@ -43,6 +44,13 @@ func (h *Host) Close() (err error) {
 	}()
 	h.NodeHost.Close()
 	return nil
+}
+
+// unregister removes the host from the global hooks.
+func (h *Host) unregister() {
+	writeHooks.Delete(h.dir)
+	panicHandler.CompareAndSwap(&h.onPanic, nil)
+	openHosts.Add(-1)
 }
 
 // call runs f, which must not block, unless the host is closing.

@@ -32,12 +32,13 @@ func Open(c Config) (*Host, error) {
 	}
 	h := &Host{cfg: c, dir: dir}
 	writeHooks.Store(dir, c.BeforeWrite)
+	openHosts.Add(1)
 	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
 	if err == nil && h.NodeHost == nil { // after a panic inside (docs/engine.md §0.11)
 		err = errors.New("it failed without saying why; the log above may tell")
 	}
 	if err != nil {
-		writeHooks.Delete(dir)
+		h.unregister()
 		return nil, h.openError(err)
 	}
 	h.closing, h.cancel = context.WithCancel(context.Background())

@@ -20,11 +20,20 @@ import (
 // the loggers are. With several members in one process, the last one started has it.
 var panicHandler atomic.Pointer[func(text string)]
 
+// openHosts counts the hosts of this process. Only tests have more than one.
+var openHosts atomic.Int32
+
 // HaltOnPanic makes panics in Dragonboat's and Pebble's goroutines call Config.Halt instead. While
 // serving returns false, a panic that names no disk error is reported as a damaged log, which is
 // the usual cause during the start.
+//
+// With several hosts in the process the panic happens, because its text does not say whose it is.
+// Halting the wrong member would leave the right one blocked without a message.
 func (h *Host) HaltOnPanic(serving func() bool) {
 	h.onPanic = func(text string) {
+		if openHosts.Load() > 1 {
+			return
+		}
 		err := errors.New(firstLine(text))
 		if serving() || mentionsDiskError(text) {
 			h.cfg.Halt(datadir.DiskError("raft", err))
@@ -34,9 +43,6 @@ func (h *Host) HaltOnPanic(serving func() bool) {
 	}
 	panicHandler.Store(&h.onPanic)
 }
-
-// AllowPanics undoes HaltOnPanic. Call it before Close, which would wait for a halted goroutine.
-func (h *Host) AllowPanics() { panicHandler.CompareAndSwap(&h.onPanic, nil) }
 
 // recoverDamage is deferred around reads of the log, and stores a panic in *err. That includes
 // runtime errors, because damaged data causes them in Pebble.

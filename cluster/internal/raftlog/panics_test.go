@@ -61,6 +61,27 @@ func TestPebbleDiskErrorHalts(t *testing.T) {
 	}
 }
 
+func TestPanicHaltsOnlySingleHost(t *testing.T) {
+	c := testConfig(t.TempDir())
+	halts := 0
+	c.Halt = func(error) { halts++ }
+	h, other := mustOpen(t, c), mustOpen(t, testConfig(t.TempDir()))
+	h.HaltOnPanic(func() bool { return true })
+	expect := func(when string, want int) {
+		defer func() {
+			if _ = recover(); halts != want {
+				t.Errorf("%s: %d halts so far, want %d", when, halts, want)
+			}
+		}()
+		raftLogger{log: zerolog.Nop()}.Panicf("failed")
+	}
+	expect("beside another host", 0)
+	must(t, other.Close())
+	expect("alone", 1)
+	must(t, h.Close())
+	expect("closed", 1)
+}
+
 // A bug is not reported as a disk error.
 func TestRuntimeErrorStillPanics(t *testing.T) {
 	defer func() {
