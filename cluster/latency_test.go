@@ -1,13 +1,18 @@
 package cluster_test
 
 import (
+	"context"
+	"encoding/json"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/store"
 )
@@ -48,6 +53,45 @@ func TestJoinOverSlowNetwork(t *testing.T) {
 	if got, want := c.Nodes[1].ClusterID(), c.Nodes[0].ClusterID(); got != want {
 		t.Errorf("the new member is in cluster %x, want %x", got, want)
 	}
+}
+
+// A follower may not know yet of the addition that the leader has confirmed.
+func TestJoinBesideStaleMember(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3})
+	stale := c.Config(2).InitialCluster[2]
+	var before []peer.Member
+	for _, m := range c.Nodes[2].Members() {
+		before = append(before, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
+	}
+	cfg := *c.Config(0)
+	cfg.Name, cfg.DataDir, cfg.Join = "new", t.TempDir(), cluster.JoinExisting
+	cfg.ListenPeerURLs = []string{"http://" + freeport.Address(t)}
+	cfg.AdvertisePeerURLs = cfg.ListenPeerURLs
+	cfg.InitialCluster = []cluster.Peer{stale, cfg.InitialCluster[0], cfg.InitialCluster[1], {Name: "new", URLs: cfg.ListenPeerURLs}}
+	if _, err := c.Nodes[0].AddMember(t.Context(), cfg.AdvertisePeerURLs); err != nil {
+		t.Fatal(err)
+	}
+	// Replay the member's earlier answer, since a real delay would be a matter of timing.
+	c.Stop(2)
+	l, err := net.Listen("tcp", strings.TrimPrefix(stale.URLs[0], "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	routes := http.NewServeMux()
+	routes.HandleFunc("/members", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(before) })
+	server := httptest.Server{Listener: l, Config: &http.Server{Handler: routes}}
+	server.Start()
+	defer server.Close()
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	n, err := cluster.Open(ctx, cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	mustPut(t, n, "/k", "v")
 }
 
 // delayPeerPort puts a proxy at a member's advertised peer URL that adds to every round trip.

@@ -20,9 +20,11 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
 			"--initial-cluster-state=existing needs a running member in --initial-cluster")
 	}
-	r := responses[0]
-	if err := c.checkMembers(r.Members); err != nil {
-		return nil, fmt.Errorf("cluster: error validating peerURLs against %s: %w", r.url, err)
+	// One match is enough, because the others may not have applied the addition yet.
+	first := responses[0]
+	responses = slices.DeleteFunc(responses, func(r response) bool { return c.checkMembers(r.Members) != nil })
+	if len(responses) == 0 {
+		return nil, fmt.Errorf("cluster: error validating peerURLs against %s: %w", first.url, c.checkMembers(first.Members))
 	}
 	return c.requestJoin(ctx, responses, peer.JoinRequest{})
 }
