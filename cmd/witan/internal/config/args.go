@@ -40,22 +40,21 @@ func (p *parser) prepare(args []string) (prepared, warnings []string, err error)
 		if name == "" || name[0] == '-' || name == "h" {
 			break // package flag handles these
 		}
-		f := p.set.Lookup(name)
-		if f == nil {
+		spec, known := p.lookup(name)
+		if !known {
 			bare := !hasValue && (i+1 == len(prepared) || strings.HasPrefix(prepared[i+1], "-"))
-			if _, ok := p.acceptIgnored(name, bare); !ok {
+			if spec, known = p.acceptIgnored(name, bare); !known {
 				return nil, warnings, &UsageError{fmt.Errorf("flag provided but not defined: -%s%s", name, didYouMean(nearest("--"+name, p.names("--"))))}
 			}
-			f = p.set.Lookup(name)
 		}
 		var more []string
 		switch {
 		case hasValue:
-			value, more = cleanValue("--"+name, name, value)
+			value, more = cleanValue("--"+name, spec, value)
 			prepared[i] = "--" + name + "=" + value
-		case !takesNoValue(f) && i+1 < len(prepared):
+		case !takesNoValue(p.set.Lookup(name)) && i+1 < len(prepared):
 			i++
-			prepared[i], more = cleanValue("--"+name, name, prepared[i])
+			prepared[i], more = cleanValue("--"+name, spec, prepared[i])
 		}
 		warnings = append(warnings, more...)
 	}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,26 +12,19 @@ import (
 // cleanValue removes a trailing comment and surrounding quotes from the value of a setting. Both
 // come from environment files that were written as if a shell read them. what names the flag or
 // variable in the warnings.
-func cleanValue(what, setting, raw string) (value string, warnings []string) {
-	value, comment := cutComment(raw, holdsPath(setting))
+func cleanValue(what string, spec flagSpec, raw string) (value string, warnings []string) {
+	value, comment := cutComment(raw, spec.holdsPath())
 	if comment != "" {
-		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a remark and cut off; its value is %q", what, comment, value))
+		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a remark and cut off; its value is %q", what, comment, maskPassword(value)))
 	}
 	if bare, quoted := cutQuotes(value); quoted {
-		warnings = append(warnings, fmt.Sprintf("%s: the quotes around %s are taken off", what, value))
+		warnings = append(warnings, fmt.Sprintf("%s: the quotes around %s are taken off", what, maskPassword(value)))
 		value = bare
 	}
 	if strings.Contains(value, "#") {
-		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a remark begins there, remove it", what, value))
+		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a remark begins there, remove it", what, maskPassword(value)))
 	}
 	return value, warnings
-}
-
-// holdsPath reports whether a valid value of the setting can contain "//" or "#" inside a word.
-// Names, numbers and URLs without a path cannot.
-func holdsPath(setting string) bool {
-	return strings.HasSuffix(setting, "-dir") || strings.HasSuffix(setting, "-file") ||
-		setting == "discovery" || setting == "discovery-proxy"
 }
 
 // commentMarkers start the comments in published examples of environment files.
@@ -59,8 +53,25 @@ func beginsComment(before, text, marker string, path bool) bool {
 		return false
 	case len(text) > len(marker) && unicode.IsSpace(next):
 		return true
+	case before == "":
+		return marker == "#"
 	}
-	return !path && (before != "" || marker == "#")
+	return !path || isCommentInPath(before, marker, text[len(marker):])
+}
+
+// isCommentInPath decides for a marker in a path that has no space on either side. Both readings
+// are possible, so the name that follows decides. A file that exists is never cut: a member would
+// start without its data.
+func isCommentInPath(before, marker, after string) bool {
+	name, _, isParent := strings.Cut(after, "/")
+	if _, err := os.Lstat(before + marker + name); err == nil {
+		return false
+	}
+	if strings.ContainsFunc(name, func(r rune) bool { return unicode.IsSpace(r) || r > unicode.MaxASCII }) {
+		return true // words of a sentence
+	}
+	first, _ := utf8.DecodeRuneInString(name)
+	return marker == "#" && !isParent && !unicode.IsDigit(first) // not /disk#1 or /disk#a/etcd
 }
 
 // cutQuotes removes a pair of quotes around the whole value. `docker run --env-file` keeps them.

@@ -1,6 +1,9 @@
 package config
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -26,9 +29,70 @@ func TestSystemdComments(t *testing.T) {
 		{`"new"  // it's so`, `new// it's so`, `new`},
 		{`"new"//glued`, `new//glued`, `new`},
 	} {
-		if value, _ := cleanValue("x", "initial-cluster-token", tt.passed); value != tt.value {
+		if value, _ := cleanValue("x", flagSpec{name: "initial-cluster-token"}, tt.passed); value != tt.value {
 			t.Errorf("%s in a file arrives as %s and is read as %q, want %q", tt.inFile, tt.passed, value, tt.value)
 		}
+	}
+}
+
+// TestSystemdCommentsAfterPaths is TestSystemdComments for paths, which may contain the markers.
+func TestSystemdCommentsAfterPaths(t *testing.T) {
+	for _, tt := range []struct{ inFile, passed, value string }{
+		{`"/srv/etcd/default.etcd"      #数据目录`, `/srv/etcd/default.etcd#数据目录`, `/srv/etcd/default.etcd`},
+		{`"/srv/etcd"   #r`, `/srv/etcd#r`, `/srv/etcd`},
+		{`"/srv/etcd"   //the data`, `/srv/etcd//the data`, `/srv/etcd`},
+		{`"/srv/etcd/"  //数据`, `/srv/etcd///数据`, `/srv/etcd/`},
+		{`"/srv/etcd"  #1st disk`, `/srv/etcd#1st disk`, `/srv/etcd`},
+		{`"/srv/etcd"  #see /etc/fstab`, `/srv/etcd#see /etc/fstab`, `/srv/etcd`},
+		{`""  #unused`, `#unused`, `default.etcd`},
+	} {
+		byVariable, _ := parse(t, nil, []string{"ETCD_DATA_DIR=" + tt.passed})
+		byFlag, _ := parse(t, []string{"--data-dir=" + tt.passed}, nil)
+		if byVariable.DataDir != tt.value || byFlag.DataDir != tt.value {
+			t.Errorf("%s in a file is read as %q, and through a flag as %q, want %q", tt.inFile, byVariable.DataDir, byFlag.DataDir, tt.value)
+		}
+	}
+}
+
+// A member must find its data again, even in a directory whose name looks like it has a comment.
+func TestExistingPathIsKept(t *testing.T) {
+	for _, name := range []string{"etcd#data", "/my data"} {
+		dir := t.TempDir() + "/" + name
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		for _, path := range []string{dir, dir + "/new"} {
+			if c, _ := parse(t, []string{"--data-dir", path}, nil); c.DataDir != path {
+				t.Errorf("%q is read as %q", path, c.DataDir)
+			}
+		}
+	}
+}
+
+func TestDoubleSlashInPathsIsKept(t *testing.T) {
+	for name, value := range map[string]string{
+		"audit-log":      "/var/log//audit.log",
+		"backup-dir":     "/var//backups",
+		"backup-to":      "s3://bucket//witan?endpoint=http://s3.example",
+		"discovery":      "https://d.example//token",
+		"peer-cert-file": "/etc/ssl//peer.pem",
+		"trace-endpoint": "http://otel.example//v1/traces",
+	} {
+		c, _ := parse(t, []string{"--" + name, value}, nil)
+		if got := newParser(&c).set.Lookup(name).Value.String(); got != value {
+			t.Errorf("--%s %s is read as %s", name, value, got)
+		}
+	}
+}
+
+func TestWarningsHidePasswords(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "witan.yml")
+	if err := os.WriteFile(file, []byte("discovery-proxy: http://u:secret@old:3128"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, warnings := parse(t, []string{"--config-file", file}, []string{`ETCD_DISCOVERY_PROXY="http://u:secret@new:3128" # office`})
+	if text := strings.Join(warnings, "\n"); strings.Contains(text, "secret") || strings.Count(text, "u:xxxxx@") != 4 {
+		t.Errorf("warnings:\n%s", text)
 	}
 }
 
@@ -51,6 +115,8 @@ func TestCutComment(t *testing.T) {
 		{"/var//lib", "/var//lib", "", true},
 		{"/var///lib//", "/var///lib//", "", true},
 		{"/var/disk#1", "/var/disk#1", "", true},
+		{"/var/disk#a/etcd", "/var/disk#a/etcd", "", true},
+		{"https://d/v2/keys/t#token", "https://d/v2/keys/t", "#token", true},
 		{"https://d/v2/keys//token", "https://d/v2/keys//token", "", true},
 	} {
 		rest, comment := cutComment(tt.in, tt.path)

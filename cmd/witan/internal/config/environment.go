@@ -25,7 +25,7 @@ func (p *parser) applyEnvironment(env []string) (warnings []string, err error) {
 			if !ok || p.sources[spec.name] != "" {
 				continue
 			}
-			value, more := cleanValue("environment variable "+variable, spec.name, raw)
+			value, more := cleanValue("environment variable "+variable, spec, raw)
 			warnings = append(warnings, more...)
 			if value == "" {
 				continue

@@ -20,6 +20,7 @@ import (
 //	help      the text in --help; a flag without one is hidden
 //	alias     a second, hidden name
 //	key       the key in the section's block of the configuration file
+//	path      "true" if the value has a path; implied by a name that ends in -dir or -file
 //	refuse    why it is an error to set the flag
 //
 // A field of type section starts a section.
@@ -55,8 +56,8 @@ type Config struct {
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
-	Discovery         string `flag:"discovery" help:"URL where the first members find each other"`
-	DiscoveryProxy    string `flag:"discovery-proxy" help:"HTTP proxy to reach it through"`
+	Discovery         string `flag:"discovery" path:"true" help:"URL where the first members find each other"`
+	DiscoveryProxy    string `flag:"discovery-proxy" path:"true" help:"HTTP proxy to reach it through"`
 	DiscoveryFallback string `flag:"discovery-fallback" default:"proxy" validate:"oneof=proxy exit" help:"proxy or exit, when the cluster is full"`
 	DiscoverySRV      string `flag:"discovery-srv" help:"DNS domain whose SRV records name the first members"`
 	DiscoverySRVName  string `flag:"discovery-srv-name" help:"suffix of the service name to ask for"`
@@ -79,14 +80,14 @@ type Config struct {
 	_ section `title:"Access" env:"WITAN"`
 
 	AuthGuest string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"none, read or all: what guests may do when auth is first enabled"`
-	AuditLog  string `flag:"audit-log" help:"file that records who did what, - for standard output (default none)"`
+	AuditLog  string `flag:"audit-log" path:"true" help:"file that records who did what, - for standard output (default none)"`
 
 	TLS TLS
 
 	_ section `title:"Beyond etcd" env:"WITAN"`
 
 	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
-	BackupTo        string        `flag:"backup-to" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
+	BackupTo        string        `flag:"backup-to" path:"true" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
 	BackupKeep      int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
 	Groups          int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; fixed for good"`
@@ -101,7 +102,7 @@ type Config struct {
 	_ section `title:"Monitoring and shutdown" env:"WITAN"`
 
 	AccessLog        bool          `flag:"access-log" help:"log every request, with its X-Request-Id"`
-	TraceEndpoint    string        `flag:"trace-endpoint" validate:"omitempty,http_url" help:"OTLP/HTTP collector for traces, such as http://localhost:4318 (default no tracing)"`
+	TraceEndpoint    string        `flag:"trace-endpoint" path:"true" validate:"omitempty,http_url" help:"OTLP/HTTP collector for traces, such as http://localhost:4318 (default no tracing)"`
 	TraceSampleRatio float64       `flag:"trace-sample-ratio" default:"1" validate:"min=0,max=1" help:"share of requests that begin a trace, 0 to 1"`
 	ShutdownDelay    time.Duration `flag:"shutdown-delay" validate:"min=0" help:"how long to keep serving after a signal to stop, while /readyz fails, such as 5s"`
 

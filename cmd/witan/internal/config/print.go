@@ -45,6 +45,9 @@ func (c *Config) WriteYAML(w io.Writer) error {
 // urlPassword finds the password in a URL, such as that of --discovery-proxy.
 var urlPassword = regexp.MustCompile(`(^[^:/@]*|//[^:/@]*):[^/]*@`)
 
+// maskPassword prepares a value for output.
+func maskPassword(value string) string { return urlPassword.ReplaceAllString(value, "$1:xxxxx@") }
+
 // yamlValue returns a flag's value with the type it has in YAML. Lists are
 // text with commas, as etcd takes them. Passwords are masked.
 func yamlValue(v flag.Value) (*yaml.Node, error) {
@@ -55,7 +58,7 @@ func yamlValue(v flag.Value) (*yaml.Node, error) {
 		}
 	}
 	if text, ok := value.(string); ok {
-		value = urlPassword.ReplaceAllString(text, "$1:xxxxx@")
+		value = maskPassword(text)
 	}
 	var node yaml.Node
 	return &node, node.Encode(value)

@@ -106,6 +106,12 @@ func (spec flagSpec) isAction() bool { return len(spec.envPrefixes) == 0 }
 // inFile reports whether the flag can be set in a configuration file.
 func (spec flagSpec) inFile() bool { return !spec.isAction() && spec.name != "config-file" }
 
+// holdsPath reports whether a valid value of the flag can contain "//" or "#" inside a word. Names,
+// numbers and URLs without a path cannot.
+func (spec flagSpec) holdsPath() bool {
+	return strings.HasSuffix(spec.name, "-dir") || strings.HasSuffix(spec.name, "-file") || spec.tag.Get("path") == "true"
+}
+
 // variables returns the environment variables of the flag, highest precedence first.
 func (spec flagSpec) variables() []string {
 	var variables []string
