@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"mime"
@@ -134,8 +135,9 @@ func parseForm(r *http.Request) form {
 	case isForm:
 		f.scan(string(body))
 	}
+	unread := len(body) > 0 && f.given == [numParams]bool{}
 	f.scan(r.URL.RawQuery)
-	if len(body) > 0 {
+	if unread {
 		f.checkUnread(r, body, isForm)
 	}
 	return f
@@ -166,24 +168,39 @@ func (f *form) scan(text string) {
 	}
 }
 
-// checkUnread refuses a request whose body is not parsed but may contain a value or a condition.
-// etcd ignores such a body: a PUT then writes an empty value, and a DELETE becomes unconditional.
+// looksLikeForm reports whether a body begins with NAME=, or is blank. curl -d gives the media type
+// of a form to any body, such as JSON or plain text.
+func looksLikeForm(body []byte) bool {
+	const inNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-%+&"
+	return bytes.HasPrefix(bytes.TrimLeft(body, inNames), []byte("=")) || len(bytes.TrimSpace(body)) == 0
+}
+
+// checkUnread is for a body that gave no parameter. It refuses the request if the body may contain
+// a value or a condition. etcd ignores such a body: a PUT then writes an empty value, and a PUT or
+// DELETE becomes unconditional.
 func (f *form) checkUnread(r *http.Request, body []byte, isForm bool) {
-	switch r.Method {
-	case http.MethodPut, http.MethodPost:
-		if !isForm && !f.given[paramValue] {
-			f.fail(store.CodeInvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
-				"send value=... with Content-Type: %s, or in the query", r.Header.Get(headerContentType), formType))
-		}
-	case http.MethodDelete:
-		var ignored form
-		if isForm {
-			ignored.scan(string(body))
-		}
-		for _, p := range []param{paramPrevValue, paramPrevIndex} {
-			if ignored.given[p] && !f.given[p] {
-				f.fail(store.CodeInvalidField, "the body of a DELETE is not read: send "+p.quoted()+" in the query")
-			}
+	switch {
+	case r.Method == http.MethodDelete:
+		f.checkUnreadConditions(body, "the body of a DELETE", paramPrevValue, paramPrevIndex)
+	case r.Method != http.MethodPut && r.Method != http.MethodPost:
+	case isForm && looksLikeForm(body): // unknown parameters are ignored
+	case !isForm && !f.given[paramValue]:
+		f.fail(store.CodeInvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
+			"send value=... with Content-Type: %s, or in the query", r.Header.Get(headerContentType), formType))
+	case !f.given[paramValue] && !f.given[paramDir] && !f.given[paramRefresh]:
+		f.fail(store.CodeInvalidField, "the body would not be read, because it is not a form: "+
+			"send value=..., or put raw=true in the query to store the body as it is")
+	case r.Method == http.MethodPut:
+		f.checkUnreadConditions(body, "a body that is not a form", paramPrevValue, paramPrevIndex, paramPrevExist)
+	}
+}
+
+// checkUnreadConditions fails if an unread body, in any format, names a condition that the query
+// lacks. what describes the body.
+func (f *form) checkUnreadConditions(body []byte, what string, conditions ...param) {
+	for _, p := range conditions {
+		if !f.given[p] && bytes.Contains(body, []byte(paramNames[p])) {
+			f.fail(store.CodeInvalidField, what+" is not read: send "+p.quoted()+" in the query")
 		}
 	}
 }

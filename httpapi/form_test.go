@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -42,7 +43,8 @@ func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType
 	wantErr := want.ParseForm()
 	got := readForm(formRequest(method, query, contentType, body))
 	if got.err != nil && got.err.Code == store.CodeInvalidField && wantErr == nil {
-		if unread := method == http.MethodDelete || want.PostForm.Encode() == "" && !want.Form.Has("value"); body == "" || !unread {
+		if body == "" || slices.ContainsFunc(paramNames[:], want.PostForm.Has) ||
+			want.Form.Has("value") && !strings.Contains(body, "prev") {
 			t.Fatalf("%s ?%s %q: error %v", method, query, body, got.err)
 		}
 		return
@@ -75,6 +77,9 @@ func TestQueryMeansWhatBodyMeans(t *testing.T) {
 
 func checkSameMeaning(t interface{ Fatalf(string, ...any) }, text string) {
 	query, body := readForm(formRequest(http.MethodPut, text, "", "")), readForm(formRequest(http.MethodPut, "", formType, text))
+	if body.given == [numParams]bool{} && body.err != nil && body.err.Code == store.CodeInvalidField {
+		body.err = nil // the text is not a form; see TestUnreadBody
+	}
 	if query.given != body.given || query.values != body.values || (query.err == nil) != (body.err == nil) ||
 		query.err != nil && *query.err != *body.err {
 		t.Fatalf("%q: the query says %q, %v, the body %q, %v", text, query.values, query.err, body.values, body.err)
@@ -111,6 +116,42 @@ func FuzzForm(f *testing.F) {
 		checkForm(t, http.MethodPut, query, formType, body)
 		checkSameMeaning(t, body)
 	})
+}
+
+// A body is refused if the write would lose a value or a condition in it.
+func TestUnreadBody(t *testing.T) {
+	const json, value, condition = "application/json", "the body would not be read", " is not read: send "
+	for _, tt := range []struct{ method, query, contentType, body, cause string }{
+		// curl -d calls every body a form.
+		{"PUT", "", formType, "hello", value},
+		{"PUT", "ttl=5", formType, `{"value":"a=b"}`, value},
+		{"POST", "", formType, `<?xml version="1.0"?>`, value},
+		{"PUT", "", formType, "\x1f\x8b=", value}, // gzip
+		{"PUT", "value=1", formType, "hello", ""},
+		{"PUT", "dir=true", formType, "{}", ""},
+		{"PUT", "refresh=true&ttl=5", formType, "{}", ""},
+		{"PUT", "", formType, "consistent=true", ""},
+		{"PUT", "", formType, "&ttl=5", ""},
+		{"PUT", "", formType, "flag&value=1", ""},
+		{"PUT", "", formType, "\n", ""},
+
+		{"DELETE", "", json, `{"prevValue":"a"}`, condition},
+		{"DELETE", "", "", "prevIndex=7", condition},
+		{"DELETE", "prevIndex=7", "", "prevIndex=7", ""},
+		{"DELETE", "", json, `{"prevExist":true}`, ""}, // no condition of a DELETE
+		{"PUT", "value=me", json, `{"prevExist":false}`, condition},
+		{"PUT", "value=me", formType, `{"prevValue":"you"}`, condition},
+		{"PUT", "value=me", "text/plain", "prevIndex=7", condition},
+		{"PUT", "", formType, "value=prevValue", ""},
+		{"PUT", "", formType, "flag&value=prevValue", ""},
+		{"PUT", "raw=true", json, `{"prevValue":"a"}`, ""},
+		{"POST", "value=me", json, `{"prevExist":false}`, ""}, // POST has no conditions
+	} {
+		err := readForm(formRequest(tt.method, tt.query, tt.contentType, tt.body)).err
+		if (err != nil) != (tt.cause != "") || err != nil && (err.Code != store.CodeInvalidField || !strings.Contains(err.Cause, tt.cause)) {
+			t.Errorf("%s ?%s, %q as %q: error %v, want %q", tt.method, tt.query, tt.body, tt.contentType, err, tt.cause)
+		}
+	}
 }
 
 // Each invalid parameter gets the code and the text of docs/v2-contract.md §1.4.

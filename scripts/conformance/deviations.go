@@ -82,7 +82,7 @@ func requestDeviations() []deviation {
 		},
 	}, {
 		name: "unread-body", where: "docs/v2-contract.md §1.3",
-		why:   "a body that would not be read is refused if the value, or the condition of a DELETE, may be in it; etcd writes an empty value, or deletes",
+		why:   "a body that would not be read is refused if the value or a condition may be in it; etcd writes an empty value, or ignores the condition",
 		amend: amendUnread,
 	}, {
 		name: "two-lengths", where: "docs/design.md §10",
@@ -139,7 +139,7 @@ func amendUnread(x *exchange) (amendment, bool) {
 			separator = "&"
 		}
 		req.target += separator + "value="
-	case req.method == "DELETE" && strings.Contains(refusal, "the body of a DELETE is not read"):
+	case (req.method == "DELETE" || req.method == "PUT") && strings.Contains(refusal, " is not read: send"):
 		req.body = ""
 	default:
 		return amendment{}, false
