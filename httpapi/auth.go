@@ -50,34 +50,29 @@ type authHandler func(http.ResponseWriter, *http.Request) error
 
 // authList returns a handler that answers GET with a view of the table.
 func (s *Server) authList(view func(*http.Request, *auth.Table) any) http.Handler {
-	return s.authMethods("GET", map[string]authHandler{http.MethodGet: func(w http.ResponseWriter, r *http.Request) error {
+	return s.authMethods(map[string]authHandler{http.MethodGet: func(w http.ResponseWriter, r *http.Request) error {
 		table, err := s.backend.Auth(r.Context())
 		if err == nil {
 			writeJSON(w, http.StatusOK, view(r, table), "\n")
 		}
 		return err
-	}})
+	}}, "GET")
 }
 
 func (s *Server) authResource(get, put, remove authHandler) http.Handler {
-	return s.authMethods("GET,PUT,DELETE", map[string]authHandler{http.MethodGet: get, http.MethodPut: put, http.MethodDelete: remove})
+	return s.authMethods(map[string]authHandler{http.MethodGet: get, http.MethodPut: put, http.MethodDelete: remove}, "GET", "PUT", "DELETE")
 }
 
-// authMethods dispatches by method. As in etcd, HEAD is not among them.
-func (s *Server) authMethods(allow string, handlers map[string]authHandler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		handle, ok := handlers[r.Method]
-		if !ok {
-			w.Header().Set("Allow", allow)
-			http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
-			return
-		}
+// authMethods dispatches by method. allow lists the keys of handlers, in etcd's order.
+func (s *Server) authMethods(handlers map[string]authHandler, allow ...string) http.Handler {
+	handlers[http.MethodHead] = handlers[http.MethodGet]
+	return httpserver.Allow(allow...)(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header()[headerClusterID] = s.clusterID
 		w.Header()[headerContentType] = jsonType // also for empty responses, as in etcd
-		if err := handle(w, r); err != nil {
+		if err := handlers[r.Method](w, r); err != nil {
 			s.writeAuthError(w, r, err)
 		}
-	})
+	}))
 }
 
 // badBodyError says what is wrong with the body of a request.

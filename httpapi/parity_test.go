@@ -248,9 +248,6 @@ func TestHead(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "1")
 		for _, path := range append(routes(t), "/v2/keys/a?quorum=true", "/v2/members") {
-			if strings.HasPrefix(path, "/v2/auth/") {
-				continue // 405, as in etcd (docs/v2-contract.md §4.8)
-			}
 			get, _ := request(t, d.address, "GET", path, "")
 			head, body := request(t, d.address, "HEAD", path, "")
 			for _, h := range []http.Header{get.Header, head.Header} {

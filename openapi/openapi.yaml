@@ -740,6 +740,11 @@ paths:
                   enabled: { type: boolean }
               example: { enabled: true }
         default: *message
+    head:
+      tags: [auth]
+      operationId: headAuthEnabled
+      summary: The headers of that answer
+      responses: *plainHead
     put:
       tags: [auth]
       operationId: enableAuth
@@ -779,6 +784,11 @@ paths:
               example: { enabled: true, user: alice, method: password, roles: [app], permissions: &appPermissions { kv: { read: [/app/*], write: [/app/*] } } }
         '401': *notRoot
         default: *message
+    head:
+      tags: [auth]
+      operationId: headWhoami
+      summary: The headers of that answer
+      responses: *plainHead
   /v2/auth/users:
     get:
       tags: [auth]
@@ -797,6 +807,11 @@ paths:
               example: { users: [&alice { user: alice, roles: [&appRole { role: app, permissions: *appPermissions }] }] }
         '401': *notRoot
         default: *message
+    head:
+      tags: [auth]
+      operationId: headUsers
+      summary: The headers of that list
+      responses: *plainHead
   /v2/auth/users/{name}:
     parameters:
       - { name: name, in: path, required: true, description: The name of the user., schema: { type: string }, example: alice }
@@ -820,6 +835,11 @@ paths:
         '401': *notRoot
         '404': *message
         default: *message
+    head:
+      tags: [auth]
+      operationId: headUser
+      summary: The headers of a user
+      responses: *plainHead
     put:
       tags: [auth]
       operationId: putUser
@@ -886,6 +906,11 @@ paths:
               example: { roles: [*appRole, { role: root, permissions: { kv: { read: [/*], write: [/*] } } }] }
         '401': *notRoot
         default: *message
+    head:
+      tags: [auth]
+      operationId: headRoles
+      summary: The headers of that list
+      responses: *plainHead
   /v2/auth/roles/{name}:
     parameters:
       - { name: name, in: path, required: true, description: The name of the role., schema: { type: string }, example: app }
@@ -908,6 +933,11 @@ paths:
         '401': *notRoot
         '404': *message
         default: *message
+    head:
+      tags: [auth]
+      operationId: headRole
+      summary: The headers of a role
+      responses: *plainHead
     put:
       tags: [auth]
       operationId: putRole

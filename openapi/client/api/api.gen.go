@@ -2028,6 +2028,11 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// HeadAuthEnabled The headers of that answer
+	//
+	// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
+	HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// EnableAuth Enable auth
 	//
 	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
@@ -2040,6 +2045,11 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// HeadRoles The headers of that list
+	//
+	// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
+	HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// DeleteRole Delete a role
 	//
 	// Corresponds with DELETE /v2/auth/roles/{name} (the `DeleteRole` operationId).
@@ -2049,6 +2059,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v2/auth/roles/{name} (the `GetRole` operationId).
 	GetRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// HeadRole The headers of a role
+	//
+	// Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
+	HeadRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutRoleWithBody Create a role, or grant and revoke permissions
 	//
@@ -2069,6 +2084,11 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// HeadUsers The headers of that list
+	//
+	// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
+	HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// DeleteUser Delete a user
 	//
 	// Corresponds with DELETE /v2/auth/users/{name} (the `DeleteUser` operationId).
@@ -2080,6 +2100,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 	GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// HeadUser The headers of a user
+	//
+	// Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
+	HeadUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutUserWithBody Create a user, or change its password or roles
 	//
@@ -2101,6 +2126,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// HeadWhoami The headers of that answer
+	//
+	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
+	HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBackup Back up the whole tree at one index
 	//
@@ -2644,6 +2674,21 @@ func (c *Client) GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
+// HeadAuthEnabled The headers of that answer
+//
+// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
+func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadAuthEnabledRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // EnableAuth Enable auth
 //
 // The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
@@ -2676,6 +2721,21 @@ func (c *Client) ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
+// HeadRoles The headers of that list
+//
+// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
+func (c *Client) HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadRolesRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // DeleteRole Delete a role
 //
 // Corresponds with DELETE /v2/auth/roles/{name} (the `DeleteRole` operationId).
@@ -2696,6 +2756,21 @@ func (c *Client) DeleteRole(ctx context.Context, name string, reqEditors ...Requ
 // Corresponds with GET /v2/auth/roles/{name} (the `GetRole` operationId).
 func (c *Client) GetRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetRoleRequest(c.Server, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// HeadRole The headers of a role
+//
+// Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
+func (c *Client) HeadRole(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadRoleRequest(c.Server, name)
 	if err != nil {
 		return nil, err
 	}
@@ -2755,6 +2830,21 @@ func (c *Client) ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
+// HeadUsers The headers of that list
+//
+// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
+func (c *Client) HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadUsersRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // DeleteUser Delete a user
 //
 // Corresponds with DELETE /v2/auth/users/{name} (the `DeleteUser` operationId).
@@ -2777,6 +2867,21 @@ func (c *Client) DeleteUser(ctx context.Context, name string, reqEditors ...Requ
 // Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 func (c *Client) GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetUserRequest(c.Server, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// HeadUser The headers of a user
+//
+// Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
+func (c *Client) HeadUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadUserRequest(c.Server, name)
 	if err != nil {
 		return nil, err
 	}
@@ -2828,6 +2933,21 @@ func (c *Client) PutUser(ctx context.Context, name string, body PutUserJSONReque
 // Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 func (c *Client) Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewWhoamiRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// HeadWhoami The headers of that answer
+//
+// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
+func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHeadWhoamiRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -4073,6 +4193,33 @@ func NewGetAuthEnabledRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewHeadAuthEnabledRequest constructs an http.Request for the HeadAuthEnabled method
+func NewHeadAuthEnabledRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/enable")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewEnableAuthRequest constructs an http.Request for the EnableAuth method
 func NewEnableAuthRequest(server string) (*http.Request, error) {
 	var err error
@@ -4120,6 +4267,33 @@ func NewListRolesRequest(server string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewHeadRolesRequest constructs an http.Request for the HeadRoles method
+func NewHeadRolesRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/roles")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -4188,6 +4362,40 @@ func NewGetRoleRequest(server string, name string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewHeadRoleRequest constructs an http.Request for the HeadRole method
+func NewHeadRoleRequest(server string, name string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/roles/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -4269,6 +4477,33 @@ func NewListUsersRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewHeadUsersRequest constructs an http.Request for the HeadUsers method
+func NewHeadUsersRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/users")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewDeleteUserRequest constructs an http.Request for the DeleteUser method
 func NewDeleteUserRequest(server string, name string) (*http.Request, error) {
 	var err error
@@ -4330,6 +4565,40 @@ func NewGetUserRequest(server string, name string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewHeadUserRequest constructs an http.Request for the HeadUser method
+func NewHeadUserRequest(server string, name string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/users/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -4404,6 +4673,33 @@ func NewWhoamiRequest(server string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewHeadWhoamiRequest constructs an http.Request for the HeadWhoami method
+func NewHeadWhoamiRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v2/auth/whoami")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodHead, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -8129,6 +8425,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetAuthEnabledResponse, error)
 
+	// HeadAuthEnabledWithResponse The headers of that answer
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
+	HeadAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadAuthEnabledResponse, error)
+
 	// EnableAuthWithResponse Enable auth
 	//
 	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
@@ -8145,6 +8448,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRolesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListRolesResponse, error)
 
+	// HeadRolesWithResponse The headers of that list
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
+	HeadRolesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadRolesResponse, error)
+
 	// DeleteRoleWithResponse Delete a role
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -8158,6 +8468,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v2/auth/roles/{name} (the `GetRole` operationId).
 	GetRoleWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*GetRoleResponse, error)
+
+	// HeadRoleWithResponse The headers of a role
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
+	HeadRoleWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*HeadRoleResponse, error)
 
 	// PutRoleWithBodyWithResponse Create a role, or grant and revoke permissions
 	//
@@ -8180,6 +8497,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListUsersResponse, error)
 
+	// HeadUsersWithResponse The headers of that list
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
+	HeadUsersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadUsersResponse, error)
+
 	// DeleteUserWithResponse Delete a user
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -8195,6 +8519,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 	GetUserWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*GetUserResponse, error)
+
+	// HeadUserWithResponse The headers of a user
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
+	HeadUserWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*HeadUserResponse, error)
 
 	// PutUserWithBodyWithResponse Create a user, or change its password or roles
 	//
@@ -8218,6 +8549,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	WhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoamiResponse, error)
+
+	// HeadWhoamiWithResponse The headers of that answer
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
+	HeadWhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadWhoamiResponse, error)
 
 	// GetBackupWithResponse Back up the whole tree at one index
 	//
@@ -9229,6 +9567,40 @@ func (r GetAuthEnabledResponse) ContentType() string {
 	return ""
 }
 
+type HeadAuthEnabledResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadAuthEnabledResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadAuthEnabledResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadAuthEnabledResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadAuthEnabledResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // EnableAuthResponse200Headers the declared response headers of an HTTP 200 response for EnableAuth
 type EnableAuthResponse200Headers struct {
 	XEtcdClusterID *string
@@ -9378,6 +9750,40 @@ func (r ListRolesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListRolesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type HeadRolesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadRolesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadRolesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadRolesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadRolesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -9577,6 +9983,40 @@ func (r GetRoleResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetRoleResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type HeadRoleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadRoleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadRoleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadRoleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadRoleResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -9807,6 +10247,40 @@ func (r ListUsersResponse) ContentType() string {
 	return ""
 }
 
+type HeadUsersResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadUsersResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadUsersResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadUsersResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadUsersResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // DeleteUserResponse200Headers the declared response headers of an HTTP 200 response for DeleteUser
 type DeleteUserResponse200Headers struct {
 	XEtcdClusterID *string
@@ -10000,6 +10474,40 @@ func (r GetUserResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetUserResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type HeadUserResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadUserResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadUserResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadUserResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadUserResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -10220,6 +10728,40 @@ func (r WhoamiResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r WhoamiResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type HeadWhoamiResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+}
+
+// GetBody returns the raw response body bytes
+func (r HeadWhoamiResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HeadWhoamiResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HeadWhoamiResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HeadWhoamiResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14030,6 +14572,19 @@ func (c *ClientWithResponses) GetAuthEnabledWithResponse(ctx context.Context, re
 	return ParseGetAuthEnabledResponse(rsp)
 }
 
+// HeadAuthEnabledWithResponse The headers of that answer
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
+func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadAuthEnabledResponse, error) {
+	rsp, err := c.HeadAuthEnabled(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadAuthEnabledResponse(rsp)
+}
+
 // EnableAuthWithResponse Enable auth
 //
 // The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
@@ -14058,6 +14613,19 @@ func (c *ClientWithResponses) ListRolesWithResponse(ctx context.Context, reqEdit
 	return ParseListRolesResponse(rsp)
 }
 
+// HeadRolesWithResponse The headers of that list
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
+func (c *ClientWithResponses) HeadRolesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadRolesResponse, error) {
+	rsp, err := c.HeadRoles(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadRolesResponse(rsp)
+}
+
 // DeleteRoleWithResponse Delete a role
 //
 // Returns a wrapper object for the known response body format(s).
@@ -14082,6 +14650,19 @@ func (c *ClientWithResponses) GetRoleWithResponse(ctx context.Context, name stri
 		return nil, err
 	}
 	return ParseGetRoleResponse(rsp)
+}
+
+// HeadRoleWithResponse The headers of a role
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/roles/{name} (the `HeadRole` operationId).
+func (c *ClientWithResponses) HeadRoleWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*HeadRoleResponse, error) {
+	rsp, err := c.HeadRole(ctx, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadRoleResponse(rsp)
 }
 
 // PutRoleWithBodyWithResponse Create a role, or grant and revoke permissions
@@ -14123,6 +14704,19 @@ func (c *ClientWithResponses) ListUsersWithResponse(ctx context.Context, reqEdit
 	return ParseListUsersResponse(rsp)
 }
 
+// HeadUsersWithResponse The headers of that list
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
+func (c *ClientWithResponses) HeadUsersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadUsersResponse, error) {
+	rsp, err := c.HeadUsers(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadUsersResponse(rsp)
+}
+
 // DeleteUserWithResponse Delete a user
 //
 // Returns a wrapper object for the known response body format(s).
@@ -14149,6 +14743,19 @@ func (c *ClientWithResponses) GetUserWithResponse(ctx context.Context, name stri
 		return nil, err
 	}
 	return ParseGetUserResponse(rsp)
+}
+
+// HeadUserWithResponse The headers of a user
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/users/{name} (the `HeadUser` operationId).
+func (c *ClientWithResponses) HeadUserWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*HeadUserResponse, error) {
+	rsp, err := c.HeadUser(ctx, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadUserResponse(rsp)
 }
 
 // PutUserWithBodyWithResponse Create a user, or change its password or roles
@@ -14190,6 +14797,19 @@ func (c *ClientWithResponses) WhoamiWithResponse(ctx context.Context, reqEditors
 		return nil, err
 	}
 	return ParseWhoamiResponse(rsp)
+}
+
+// HeadWhoamiWithResponse The headers of that answer
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
+func (c *ClientWithResponses) HeadWhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadWhoamiResponse, error) {
+	rsp, err := c.HeadWhoami(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHeadWhoamiResponse(rsp)
 }
 
 // GetBackupWithResponse Back up the whole tree at one index
@@ -15385,6 +16005,22 @@ func ParseGetAuthEnabledResponse(rsp *http.Response) (*GetAuthEnabledResponse, e
 	return response, nil
 }
 
+// ParseHeadAuthEnabledResponse parses an HTTP response from a HeadAuthEnabledWithResponse call
+func ParseHeadAuthEnabledResponse(rsp *http.Response) (*HeadAuthEnabledResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadAuthEnabledResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	return response, nil
+}
+
 // ParseEnableAuthResponse parses an HTTP response from a EnableAuthWithResponse call
 func ParseEnableAuthResponse(rsp *http.Response) (*EnableAuthResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -15563,6 +16199,22 @@ func ParseListRolesResponse(rsp *http.Response) (*ListRolesResponse, error) {
 			headers.XEtcdIndex = &value
 		}
 		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseHeadRolesResponse parses an HTTP response from a HeadRolesWithResponse call
+func ParseHeadRolesResponse(rsp *http.Response) (*HeadRolesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadRolesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
 	}
 
 	return response, nil
@@ -15837,6 +16489,22 @@ func ParseGetRoleResponse(rsp *http.Response) (*GetRoleResponse, error) {
 			headers.XEtcdIndex = &value
 		}
 		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseHeadRoleResponse parses an HTTP response from a HeadRoleWithResponse call
+func ParseHeadRoleResponse(rsp *http.Response) (*HeadRoleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadRoleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
 	}
 
 	return response, nil
@@ -16139,6 +16807,22 @@ func ParseListUsersResponse(rsp *http.Response) (*ListUsersResponse, error) {
 	return response, nil
 }
 
+// ParseHeadUsersResponse parses an HTTP response from a HeadUsersWithResponse call
+func ParseHeadUsersResponse(rsp *http.Response) (*HeadUsersResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadUsersResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	return response, nil
+}
+
 // ParseDeleteUserResponse parses an HTTP response from a DeleteUserWithResponse call
 func ParseDeleteUserResponse(rsp *http.Response) (*DeleteUserResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -16408,6 +17092,22 @@ func ParseGetUserResponse(rsp *http.Response) (*GetUserResponse, error) {
 			headers.XEtcdIndex = &value
 		}
 		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseHeadUserResponse parses an HTTP response from a HeadUserWithResponse call
+func ParseHeadUserResponse(rsp *http.Response) (*HeadUserResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadUserResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
 	}
 
 	return response, nil
@@ -16703,6 +17403,22 @@ func ParseWhoamiResponse(rsp *http.Response) (*WhoamiResponse, error) {
 			headers.XEtcdIndex = &value
 		}
 		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseHeadWhoamiResponse parses an HTTP response from a HeadWhoamiWithResponse call
+func ParseHeadWhoamiResponse(rsp *http.Response) (*HeadWhoamiResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HeadWhoamiResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
 	}
 
 	return response, nil
