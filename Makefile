@@ -53,9 +53,11 @@ build: ## build static binaries into bin/
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
 # -short draws fewer random cases and skips the longest tests; make race runs it all.
 # Half of a first run is compiling, which is faster without cgo, debug information and inlining.
+# Tests open thousands of databases. GOGC and GODEBUG let them reuse that memory with fewer collections and page faults.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l'" go test -timeout 10m -short -p 6 -parallel 4 -vet=off $(PKG)
+	CGO_ENABLED=0 GOGC=200 GODEBUG=madvdontneed=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l'" \
+	  go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
