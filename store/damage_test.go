@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -112,13 +111,15 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 	_, _, hash = s.Digest()
 	dump = dumpOf(t, s)
 	if killed {
-		// Badger would remove the log of a full memtable while it is being copied.
+		// Badger would remove the log of a full memtable while it is being copied. It empties that
+		// log first, so only the last log is a spare one if it is empty.
 		waitFor(t, func() bool {
 			logs, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.mem"))
-			return err == nil && len(slices.DeleteFunc(logs, func(path string) bool {
-				info, err := os.Stat(path)
-				return err == nil && info.Size() == 0 // a spare log
-			})) == 1
+			if err != nil || len(logs) != 2 {
+				return len(logs) == 1
+			}
+			info, err := os.Stat(logs[1])
+			return err == nil && info.Size() == 0
 		})
 		pollFor(s, time.Second) // records the newest table
 		o.Dir = copied(t, o.Dir)

@@ -95,9 +95,9 @@ func loseTable(t *testing.T, d *testDB, w *written, tables int) {
 	t.Helper()
 	release := blockCompactions(d.compactions)
 	w.megabytes(t, d, 48)
-	waitFor(t, func() bool {
+	waitFor(t, func() bool { // until the logs of full memtables are removed, not only emptied
 		logs, err := filepath.Glob(filepath.Join(d.dir, "*.mem"))
-		return err == nil && len(slices.DeleteFunc(logs, func(path string) bool { return !inUse(path) })) == 1
+		return err == nil && logs[0] == memtablePath(d.dir, newestMemtable(d.dir))
 	})
 	next := d.newestTable() + 1
 	for number := next; number < next+uint64(tables); number++ {
