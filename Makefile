@@ -151,7 +151,7 @@ clean: ## remove bin/ and the data of make run and make cluster
 bin/conformance bin/torture bin/bench: bin/%:
 	go build -trimpath -o $@ ./scripts/$*
 
-# Releases contain none of the code that -tags torture adds (docs/design.md §9).
+# Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture
 bin/witan-torture:
 	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -tags torture -ldflags '$(LDFLAGS)' -o $@ ./cmd/witan

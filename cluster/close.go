@@ -61,7 +61,7 @@ func (n *Node) closeRaft() error {
 	return errors.Join(errs...)
 }
 
-// closeStores is needed because Dragonboat does not always close its state machines (docs/engine.md §6.3).
+// closeStores is needed because Dragonboat does not always close its state machines (docs/internals/libraries.md §6.3).
 func (n *Node) closeStores() error {
 	var errs []error
 	for _, st := range n.keys.Stores() {

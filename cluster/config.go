@@ -32,7 +32,7 @@ type JoinMode string
 // The join modes.
 const (
 	JoinNew      JoinMode = "new"      // found the cluster of InitialCluster with the others
-	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/v2-contract.md §5.3)
+	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
 	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, else found one with them
 )
 
@@ -56,7 +56,7 @@ type Config struct {
 	StrictReconfig bool
 
 	// ForceNewCluster makes this member the only one of its cluster, with the data it has. It is
-	// for when the others are permanently lost (docs/v2-contract.md §5.7).
+	// for when the others are permanently lost (docs/internals/v2-contract.md §5.7).
 	ForceNewCluster bool
 
 	ListenPeerURLs      []string
@@ -64,7 +64,7 @@ type Config struct {
 	AdvertiseClientURLs []string
 	PeerTLS             peer.TLS // nil if no member has an https peer URL
 
-	Groups       int // key groups; fixed when the cluster is made (docs/design.md §3)
+	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
 
 	// MemoryLimit is the memory in bytes that the whole process may use, including the API. 0 means
@@ -79,7 +79,7 @@ type Config struct {
 	// not block, and may be nil.
 	Waiting func(what string)
 
-	// Now is the time source of the group clocks (docs/design.md §5). nil means time.Now.
+	// Now is the time source of the group clocks (docs/internals/design.md §5). nil means time.Now.
 	Now func() time.Time
 
 	Logger  zerolog.Logger
@@ -128,7 +128,7 @@ func (c *Config) validate() error {
 }
 
 // requestTimeout is how long a request may take: 5 s plus two election timeouts, as in etcd
-// (docs/v2-contract.md §1.13).
+// (docs/internals/v2-contract.md §1.13).
 func (c *Config) requestTimeout() time.Duration {
 	return 5*time.Second + 2*c.ElectionTimeout
 }

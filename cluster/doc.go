@@ -2,8 +2,8 @@
 //
 // [Open] starts a [Node]: a raft replica, on Dragonboat, of the meta group and of every key group.
 // The meta group holds the members and the users. Each key group holds a part of the keys in a
-// store (docs/design.md §3). [Node.Do] writes, [Node.Get] reads and [Node.Watch] follows changes; their
-// callers need not know which group has a key. Other methods change the membership (docs/design.md §7) and
+// store (docs/internals/design.md §3). [Node.Do] writes, [Node.Get] reads and [Node.Watch] follows changes; their
+// callers need not know which group has a key. Other methods change the membership (docs/internals/design.md §7) and
 // the users. [Node.Close] stops the member.
 //
 // This package connects the parts below internal/, and starts and stops them in order. DESIGN.md

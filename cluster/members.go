@@ -35,7 +35,7 @@ type UnsafeChangeError = membership.UnsafeChangeError
 type UnfinishedError = membership.UnfinishedError
 
 // MemberID computes the id of a founder from its peer URLs and the cluster token, as etcd does
-// (docs/v2-contract.md §4.1).
+// (docs/internals/v2-contract.md §4.1).
 func MemberID(peerURLs []string, token string) uint64 {
 	return membership.MemberID(slices.Sorted(slices.Values(peerURLs)), token)
 }

@@ -74,7 +74,7 @@ func TestGrowAndShrink(t *testing.T) {
 	})
 }
 
-// A joining member must have been added, and must list all members (docs/v2-contract.md §5.3).
+// A joining member must have been added, and must list all members (docs/internals/v2-contract.md §5.3).
 func TestJoinMistakes(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 1})

@@ -15,7 +15,7 @@ type Read struct {
 	Key       store.Key
 	Recursive bool
 	Quorum    bool   // linearizable, by ReadIndex; otherwise from local state
-	Seen      uint64 // the client's X-Etcd-Index: the answer is not older (docs/design.md §3)
+	Seen      uint64 // the client's X-Etcd-Index: the answer is not older (docs/internals/design.md §3)
 	At        uint64 // read the tree as it was right after this index; 0 means now
 
 	// History, if set, asks for the past changes of the key and not for its node.

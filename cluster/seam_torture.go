@@ -10,7 +10,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 )
 
-// These methods exist only in builds for the torture suite, not in releases (docs/design.md §9).
+// These methods exist only in builds for the torture suite, not in releases (docs/internals/design.md §9).
 
 // Groups returns how many key groups there are.
 func (n *Node) Groups() int { return len(n.keys.Groups) }

@@ -2,7 +2,7 @@ package cluster
 
 import "strings"
 
-// Versions is the body of /version on the client port and on the peer port (docs/v2-contract.md §4.4).
+// Versions is the body of /version on the client port and on the peer port (docs/internals/v2-contract.md §4.4).
 type Versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`

@@ -7,7 +7,7 @@ import (
 )
 
 // Do replicates cmd and returns when this member has applied it. seen is the client's X-Etcd-Index,
-// or 0; the change gets a higher index (docs/design.md §3).
+// or 0; the change gets a higher index (docs/internals/design.md §3).
 //
 // A *store.Error means that the command was refused, and comes with a valid Answer.Index. After a
 // timeout, ErrStopped or the end of ctx, the command may still be applied.

@@ -143,7 +143,7 @@ func (s *Server) admitCaller(r *http.Request, need access) (*caller, error) {
 }
 
 // refuseCaller responds with an error of admitCaller, in the format of the route's
-// other errors (docs/v2-contract.md §3).
+// other errors (docs/internals/v2-contract.md §3).
 func (s *Server) refuseCaller(w http.ResponseWriter, r *http.Request, need access, err error) {
 	status, e := http.StatusUnauthorized, denied()
 	switch {

@@ -18,7 +18,7 @@ import (
 // maxAuthBytes is the longest body of a request to change a user or a role.
 const maxAuthBytes = 64 << 10
 
-// routeAuth adds /v2/auth (docs/v2-contract.md §4.8).
+// routeAuth adds /v2/auth (docs/internals/v2-contract.md §4.8).
 func (s *Server) routeAuth(r chi.Router) {
 	r.Handle("/v2/auth/enable", s.authResource(s.showEnabled, s.enableAuth, s.disableAuth))
 	r.Handle("/v2/auth/whoami", s.authList(s.showCaller)) // not in etcd

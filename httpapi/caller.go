@@ -63,7 +63,7 @@ func (c *caller) Check(scope store.Scope) watch.Access {
 }
 
 // authenticate identifies the sender of r. An Authorization header takes precedence over a
-// certificate, and a wrong one never falls back to guest (docs/v2-contract.md §4.8).
+// certificate, and a wrong one never falls back to guest (docs/internals/v2-contract.md §4.8).
 func (s *Server) authenticate(r *http.Request, table *auth.Table) (auth.Caller, error) {
 	header := r.Header["Authorization"]
 	if len(header) == 0 || len(header) == 1 && header[0] == "" {

@@ -11,7 +11,7 @@ import (
 
 // This file encodes events and errors as JSON, without reflection. The output equals, byte for
 // byte, that of the encoding/json that etcd was built with: \u0008 and \u000c are not shortened to
-// \b and \f, as they are since Go 1.22. The order of fields is that of docs/v2-contract.md §1.5.
+// \b and \f, as they are since Go 1.22. The order of fields is that of docs/internals/v2-contract.md §1.5.
 
 // encodeEvent returns an event and a newline in a newly allocated slice.
 func encodeEvent(e *store.Event) []byte {
@@ -136,7 +136,7 @@ func appendIndexes(b []byte, start int, modified, created uint64) []byte {
 	return b
 }
 
-// appendError appends a v2 error and a newline (docs/v2-contract.md §3.1).
+// appendError appends a v2 error and a newline (docs/internals/v2-contract.md §3.1).
 func appendError(b []byte, e *store.Error) []byte {
 	b = append(b, `{"errorCode":`...)
 	b = strconv.AppendInt(b, int64(e.Code), 10)
@@ -177,7 +177,7 @@ var jsonSafe = func() (t [utf8.RuneSelf]bool) {
 }()
 
 // appendString appends s as a JSON string. Bytes that are not UTF-8 come out
-// as U+FFFD (docs/v2-contract.md §1.5).
+// as U+FFFD (docs/internals/v2-contract.md §1.5).
 func appendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	b = appendEscaped(b, s)

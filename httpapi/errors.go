@@ -32,7 +32,7 @@ func refusal(code store.Code, format string, args ...any) *store.Error {
 	return &store.Error{Code: code, Cause: fmt.Sprintf(format, args...)}
 }
 
-// statusOf maps a v2 error code to its HTTP status (docs/v2-contract.md §3.1).
+// statusOf maps a v2 error code to its HTTP status (docs/internals/v2-contract.md §3.1).
 func statusOf(c store.Code) int {
 	switch c {
 	case store.CodeKeyNotFound:

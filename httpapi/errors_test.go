@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Every number that could be a code, by the rule of docs/v2-contract.md §3.1.
+// Every number that could be a code, by the rule of docs/internals/v2-contract.md §3.1.
 func TestStatusOfEveryCode(t *testing.T) {
 	special := map[store.Code]int{100: 404, 101: 412, 105: 412, 102: 403, 108: 403, 110: 401, 300: 500}
 	for code := store.Code(0); code < 1000; code++ {

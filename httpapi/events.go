@@ -15,7 +15,7 @@ import (
 )
 
 // eventsIndexWait is how long /v2/events waits for changes that this member has
-// applied to become visible to watchers of the root (docs/design.md §3).
+// applied to become visible to watchers of the root (docs/internals/design.md §3).
 const eventsIndexWait = 500 * time.Millisecond
 
 // handleEvents responds with one page of the changes below a prefix.

@@ -106,7 +106,7 @@ func paramNamed(name string) (param, bool) {
 }
 
 // form holds the parameters from the query and the form body of a request. The first value of a
-// parameter counts, and the body precedes the query (docs/v2-contract.md §1.3).
+// parameter counts, and the body precedes the query (docs/internals/v2-contract.md §1.3).
 //
 // The accessors record their first error in err, so a caller can read all parameters
 // and check err once.

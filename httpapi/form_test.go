@@ -154,7 +154,7 @@ func TestUnreadBody(t *testing.T) {
 	}
 }
 
-// Each invalid parameter gets the code and the text of docs/v2-contract.md §1.4.
+// Each invalid parameter gets the code and the text of docs/internals/v2-contract.md §1.4.
 func TestParamErrors(t *testing.T) {
 	tests := []struct {
 		method, query string

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// healthTimeout is how long a quorum may take to answer (docs/v2-contract.md §4.5).
+// healthTimeout is how long a quorum may take to answer (docs/internals/v2-contract.md §4.5).
 const healthTimeout = time.Second
 
 const lowDisk = "the disk is nearly full, so writes are refused"
@@ -63,7 +63,7 @@ func encodeVersions(server string) []byte {
 	return b
 }
 
-// handleVersion serves /version: the etcd version whose API is implemented (docs/v2-contract.md §4.4).
+// handleVersion serves /version: the etcd version whose API is implemented (docs/internals/v2-contract.md §4.4).
 func (s *Server) handleVersion(w http.ResponseWriter, _ *http.Request) {
 	w.Header()[headerContentType] = jsonType
 	_, _ = w.Write(s.versions)

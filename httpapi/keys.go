@@ -8,7 +8,7 @@ import (
 )
 
 // handleKeys serves /v2/keys: it parses the request and dispatches it to a write, a watch or a
-// read. An invalid parameter is an error even if the method does not use it (docs/v2-contract.md §1.1, §1.4).
+// read. An invalid parameter is an error even if the method does not use it (docs/internals/v2-contract.md §1.1, §1.4).
 func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 	w.Header()[headerClusterID] = s.clusterID
 	p, err := s.parseParams(r)

@@ -12,7 +12,7 @@ import (
 
 const membersPrefix = "/v2/members"
 
-// member is the JSON form of a member. No field is ever omitted (docs/v2-contract.md §4.1).
+// member is the JSON form of a member. No field is ever omitted (docs/internals/v2-contract.md §4.1).
 type member struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
@@ -47,7 +47,7 @@ func (s *Server) handleMembers(w http.ResponseWriter, r *http.Request) {
 }
 
 // readMembers lists the members or shows the leader. Single members cannot be
-// read, not even by their id (docs/v2-contract.md §4.1).
+// read, not even by their id (docs/internals/v2-contract.md §4.1).
 func (s *Server) readMembers(w http.ResponseWriter, what string) {
 	switch what {
 	case "":

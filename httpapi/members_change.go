@@ -55,7 +55,7 @@ func (s *Server) removeMember(w http.ResponseWriter, r *http.Request, rawID stri
 }
 
 // parseID parses a member id from the path. On failure it writes the error response. A missing id
-// gets 405, without an Allow header (docs/v2-contract.md §4.1).
+// gets 405, without an Allow header (docs/internals/v2-contract.md §4.1).
 func parseID(w http.ResponseWriter, raw string) (id uint64, ok bool) {
 	if raw == "" {
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)

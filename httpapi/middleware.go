@@ -33,7 +33,7 @@ func (s *Server) recoverPanic(next http.Handler) http.Handler {
 	})
 }
 
-// answerOptions answers OPTIONS on any path (docs/v2-contract.md §4.9).
+// answerOptions answers OPTIONS on any path (docs/internals/v2-contract.md §4.9).
 func answerOptions(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodOptions {

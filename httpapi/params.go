@@ -8,7 +8,7 @@ import (
 )
 
 // params are the validated parameters of a request to /v2/keys. All are validated for every method,
-// although each method uses only some (docs/v2-contract.md §1.4).
+// although each method uses only some (docs/internals/v2-contract.md §1.4).
 type params struct {
 	prevIndex        uint64 // 0 = no condition
 	prevValue        string // "" = no condition
@@ -25,7 +25,7 @@ type params struct {
 	hasTTL           bool
 	prevExist        bool // if hasPrevExist
 	hasPrevExist     bool
-	seen             uint64 // the request's X-Etcd-Index (docs/design.md §3)
+	seen             uint64 // the request's X-Etcd-Index (docs/internals/design.md §3)
 	base64           bool   // of a write: its response shows values in base64
 	read             readOptions
 }

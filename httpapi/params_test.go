@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// TestCommand checks the table of operations in docs/v2-contract.md §1.2.
+// TestCommand checks the table of operations in docs/internals/v2-contract.md §1.2.
 func TestCommand(t *testing.T) {
 	now := time.Unix(1000, 5)
 	key := store.ParseKey("/a")

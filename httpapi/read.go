@@ -54,7 +54,7 @@ func (s *Server) get(r *http.Request, key store.Key, p *params) (cluster.Answer,
 	return s.backend.Get(r.Context(), cluster.Read{
 		Key:       key,
 		Recursive: p.recursive,
-		Quorum:    p.quorum && r.Method != http.MethodHead, // docs/v2-contract.md §1.2
+		Quorum:    p.quorum && r.Method != http.MethodHead, // docs/internals/v2-contract.md §1.2
 		Seen:      p.seen,
 		At:        p.read.atIndex,
 	})

@@ -115,7 +115,7 @@ func writeBody(w http.ResponseWriter, body []byte) {
 	}
 }
 
-// message is the error format of the routes that do not access keys (docs/v2-contract.md §3.2).
+// message is the error format of the routes that do not access keys (docs/internals/v2-contract.md §3.2).
 type message struct {
 	Message string `json:"message"`
 }

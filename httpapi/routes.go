@@ -11,7 +11,7 @@ import (
 )
 
 // routes returns the router with its middleware. An unknown path gets 404, and OPTIONS gets 200 on
-// any path (docs/v2-contract.md §4.9).
+// any path (docs/internals/v2-contract.md §4.9).
 func (s *Server) routes() http.Handler {
 	r := chi.NewRouter()
 	r.Use(s.recoverPanic)

@@ -35,7 +35,7 @@ const (
 	maxStalled = 64 << 20
 
 	defaultMaxValueBytes = 1 << 20
-	defaultVersion       = "2.3.8" // docs/v2-contract.md §4.4
+	defaultVersion       = "2.3.8" // docs/internals/v2-contract.md §4.4
 )
 
 // Config configures a Server. The zero Config is valid.
@@ -96,7 +96,7 @@ type Config struct {
 	BodyGrace time.Duration
 
 	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
-	// does not decide when a key expires (docs/design.md §5).
+	// does not decide when a key expires (docs/internals/design.md §5).
 	Now func() time.Time
 }
 

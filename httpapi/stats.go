@@ -10,7 +10,7 @@ import (
 )
 
 // storeStats is /v2/stats/store: successes and failures of each operation on this member since it
-// started (docs/v2-contract.md §4.3).
+// started (docs/internals/v2-contract.md §4.3).
 type storeStats struct {
 	GetsSuccess             uint64 `json:"getsSuccess"`
 	GetsFail                uint64 `json:"getsFail"`
@@ -168,7 +168,7 @@ type metaStats struct {
 }
 
 // handleGroupStats reports this member's replica of each key group, the voters of each group as
-// known here, and the closed index (docs/design.md §3).
+// known here, and the closed index (docs/internals/design.md §3).
 func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
 	groups := []groupStats{}

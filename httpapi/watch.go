@@ -12,7 +12,7 @@ import (
 var noBuffering = []string{"no"}
 
 // watch serves a long poll or, with stream=true, a stream of events. The response header is sent at
-// once, and the events follow without a time limit (docs/v2-contract.md §2.1). A watch that ends without an
+// once, and the events follow without a time limit (docs/internals/v2-contract.md §2.1). A watch that ends without an
 // event has an empty body, which makes clients watch again.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	watcher, answer, err := s.backend.Watch(r.Context(), watch.Request{

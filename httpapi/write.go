@@ -47,7 +47,7 @@ func successStatus(e *store.Event) int {
 }
 
 // command converts a PUT, POST or DELETE to a store command. Only this function chooses the
-// operation (docs/v2-contract.md §1.2).
+// operation (docs/internals/v2-contract.md §1.2).
 func (p *params) command(method string, key store.Key, now time.Time) store.Command {
 	switch method {
 	case http.MethodDelete:

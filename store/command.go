@@ -14,8 +14,8 @@ const (
 	OpCompareAndSwap   Op = 5 // only if PrevValue and PrevIndex match
 	OpDelete           Op = 6
 	OpCompareAndDelete Op = 7
-	OpAdvance          Op = 8  // advance the group clock by Step and expire due nodes (docs/design.md §5)
-	OpTick             Op = 9  // only raise the frontier to Floor (docs/design.md §3)
+	OpAdvance          Op = 8  // advance the group clock by Step and expire due nodes (docs/internals/design.md §5)
+	OpTick             Op = 9  // only raise the frontier to Floor (docs/internals/design.md §3)
 	OpBatch            Op = 10 // all commands of Batch, or none
 	OpCheck            Op = 11 // in a batch only: the node exists and PrevValue and PrevIndex match, or it is Absent
 )
@@ -52,7 +52,7 @@ type Command struct {
 	Expiration int64 // shown to clients: the accepting member's wall clock + TTL, Unix nanoseconds; with HasTTL
 
 	// Floor is the highest index that the proposing member or its client had seen in any group. The
-	// command's events get higher indexes (docs/design.md §3).
+	// command's events get higher indexes (docs/internals/design.md §3).
 	Floor uint64
 
 	// Origin, Boot and Seq identify the proposal, so that it is applied at most once. Origin is the

@@ -1,6 +1,6 @@
 package store
 
-// Code is an etcd v2 error code (docs/v2-contract.md §3.1).
+// Code is an etcd v2 error code (docs/internals/v2-contract.md §3.1).
 type Code int
 
 // The codes that this server answers with.

@@ -57,7 +57,7 @@ type Event struct {
 	Node    *Node
 	Prev    *Node  // the node before the change, nil if there was none
 	Index   uint64 // for a change, its own index
-	Refresh bool   // a TTL refresh: kept in the history, shown to no watcher (docs/v2-contract.md §1.14)
+	Refresh bool   // a TTL refresh: kept in the history, shown to no watcher (docs/internals/v2-contract.md §1.14)
 
 	// removed reports whether the node at a key strictly below Node was taken
 	// out of the tree by this event. It is nil unless a directory was removed.
@@ -67,7 +67,7 @@ type Event struct {
 }
 
 // Removed reports whether a node existed at k and the event removed it together with an ancestor.
-// Watchers of k receive such an event (docs/v2-contract.md §2.2).
+// Watchers of k receive such an event (docs/internals/v2-contract.md §2.2).
 func (e *Event) Removed(k Key) bool {
 	return e.removed != nil && k != e.Node.Key && e.Node.Key.Contains(k) && e.removed(k)
 }
@@ -96,7 +96,7 @@ func (e *Event) size() int {
 }
 
 // Encoded returns the event's wire form, made by encode at the first call and
-// shared from then on by the answer, the watchers and the history (docs/design.md §2).
+// shared from then on by the answer, the watchers and the history (docs/internals/design.md §2).
 // Concurrent first calls may both encode; the bytes are equal.
 func (e *Event) Encoded(encode func(*Event) []byte) []byte {
 	if p := e.encoded.Load(); p != nil {

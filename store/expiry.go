@@ -13,7 +13,7 @@ import (
 
 // Tick is the unit of the group clock. One OpAdvance moves the clock by at most a tick. Deadlines
 // are one tick later than requested, so that a key written just before the clock moves does not
-// expire early (docs/design.md §5).
+// expire early (docs/internals/design.md §5).
 const Tick = 250 * time.Millisecond
 
 // expiryValue is the value of every entry of the expiry queue. All information is in the key.
@@ -88,7 +88,7 @@ type dueNode struct {
 	found    bool
 }
 
-// advance moves the group clock and expires the nodes that are due (docs/design.md §5). It does nothing if
+// advance moves the group clock and expires the nodes that are due (docs/internals/design.md §5). It does nothing if
 // the clock differs from the proposer's reading: another leader was faster. Nodes beyond the limit
 // are left for the next OpAdvance.
 func (tx *txn) advance(c *Command) []*Event {

@@ -10,7 +10,7 @@ import (
 )
 
 // eventRef is the stored form of an event: which key changed, and how. The node and its predecessor
-// are not repeated, because they are kept as versions of the key (docs/design.md §6).
+// are not repeated, because they are kept as versions of the key (docs/internals/design.md §6).
 type eventRef struct {
 	action  Action
 	refresh bool

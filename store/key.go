@@ -28,7 +28,7 @@ type Key struct {
 
 // ParseKey returns the key that a raw, already percent-decoded path means:
 // repeated and trailing slashes are dropped, "." and ".." resolved without
-// ever climbing above the root (docs/v2-contract.md §1.1).
+// ever climbing above the root (docs/internals/v2-contract.md §1.1).
 func ParseKey(raw string) Key {
 	if isClean(raw) {
 		return Key{path: raw}
@@ -139,7 +139,7 @@ func (k Key) Child(name string) Key {
 }
 
 // First returns the first component, or "" for the root. It decides which
-// group a key belongs to (docs/design.md §3).
+// group a key belongs to (docs/internals/design.md §3).
 func (k Key) First() string {
 	if k.path == "" {
 		return ""
@@ -157,7 +157,7 @@ func (k Key) Contains(other Key) bool {
 }
 
 // Hidden reports whether the last component starts with an underscore:
-// listings and recursive watches from above leave such nodes out (docs/v2-contract.md §1.7).
+// listings and recursive watches from above leave such nodes out (docs/internals/v2-contract.md §1.7).
 func (k Key) Hidden() bool { return strings.HasPrefix(k.Name(), "_") }
 
 // parseNodeKey returns the Key that is stored under a database key, if it is well-formed.

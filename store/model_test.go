@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// model is the tree as a plain map, with the rules of docs/v2-contract.md §1 written down
+// model is the tree as a plain map, with the rules of docs/internals/v2-contract.md §1 written down
 // as simply as possible: no versions, no disk, every walk from the root. It is
 // what the store is compared with.
 type model struct {

@@ -5,7 +5,7 @@ import "fmt"
 // This file has the rules of the v2 API: one method per operation. Each checks its conditions,
 // stages its changes in the transaction, and returns an event or the reason for a refusal.
 
-// set writes a file or creates a directory, replacing any existing file (docs/v2-contract.md §1.8, §1.14).
+// set writes a file or creates a directory, replacing any existing file (docs/internals/v2-contract.md §1.8, §1.14).
 func (tx *txn) set(c *Command) (*Event, *Error) {
 	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
@@ -29,7 +29,7 @@ func (tx *txn) set(c *Command) (*Event, *Error) {
 	return tx.replace(ActionSet, c, c.Key, value, prior{old, found})
 }
 
-// create creates a node that must not exist yet (docs/v2-contract.md §1.10).
+// create creates a node that must not exist yet (docs/internals/v2-contract.md §1.10).
 func (tx *txn) create(c *Command, k Key) (*Event, *Error) {
 	if e := tx.checkKey(k); e != nil {
 		return nil, e
@@ -41,7 +41,7 @@ func (tx *txn) create(c *Command, k Key) (*Event, *Error) {
 		return nil, e
 	}
 	fresh := *c
-	fresh.Refresh = false // a create ignores refresh (docs/v2-contract.md §1.14)
+	fresh.Refresh = false // a create ignores refresh (docs/internals/v2-contract.md §1.14)
 	return tx.replace(ActionCreate, &fresh, k, c.Value, prior{})
 }
 
@@ -56,7 +56,7 @@ func (tx *txn) replace(action Action, c *Command, k Key, value string, old prior
 	return tx.change(action, k, r, old, c.Refresh), nil
 }
 
-// update changes an existing node (docs/v2-contract.md §1.9). As in etcd, a directory keeps its stored
+// update changes an existing node (docs/internals/v2-contract.md §1.9). As in etcd, a directory keeps its stored
 // modifiedIndex; only the event shows a new one.
 func (tx *txn) update(c *Command) (*Event, *Error) {
 	if e := tx.checkKey(c.Key); e != nil {
@@ -80,7 +80,7 @@ func (tx *txn) update(c *Command) (*Event, *Error) {
 	return tx.change(ActionUpdate, c.Key, r, prior{old, true}, c.Refresh), nil
 }
 
-// compareAndSwap changes a file if the command's conditions hold (docs/v2-contract.md §1.11).
+// compareAndSwap changes a file if the command's conditions hold (docs/internals/v2-contract.md §1.11).
 func (tx *txn) compareAndSwap(c *Command) (*Event, *Error) {
 	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
@@ -98,7 +98,7 @@ func (tx *txn) compareAndSwap(c *Command) (*Event, *Error) {
 	return tx.change(ActionCompareAndSwap, c.Key, r, prior{old, true}, c.Refresh), nil
 }
 
-// delete removes a node, and with Recursive its descendants (docs/v2-contract.md §1.12).
+// delete removes a node, and with Recursive its descendants (docs/internals/v2-contract.md §1.12).
 func (tx *txn) delete(c *Command) (*Event, *Error) {
 	if e := tx.checkKey(c.Key); e != nil {
 		return nil, e
@@ -118,7 +118,7 @@ func (tx *txn) delete(c *Command) (*Event, *Error) {
 	return tx.remove(ActionDelete, c.Key, old), nil
 }
 
-// compareAndDelete removes a file if the command's conditions hold (docs/v2-contract.md §1.11).
+// compareAndDelete removes a file if the command's conditions hold (docs/internals/v2-contract.md §1.11).
 func (tx *txn) compareAndDelete(c *Command) (*Event, *Error) {
 	if c.Key.IsRoot() {
 		return nil, tx.refuse(CodeNotFile, "")

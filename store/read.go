@@ -23,7 +23,7 @@ type Reading struct {
 }
 
 // Read returns the node at k. For a directory it also returns a listing of the children or, with
-// recursive, of all descendants. A missing node is an error (docs/v2-contract.md §1.7).
+// recursive, of all descendants. A missing node is an error (docs/internals/v2-contract.md §1.7).
 func (s *Store) Read(k Key, recursive bool) (Reading, *Error) {
 	v, err := s.currentView()
 	if err != nil {

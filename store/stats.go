@@ -3,7 +3,7 @@ package store
 import "sync/atomic"
 
 // Stats counts what this replica has done since it was opened, with the names
-// of /v2/stats/store (docs/v2-contract.md §4.3). Writes are counted on every replica.
+// of /v2/stats/store (docs/internals/v2-contract.md §4.3). Writes are counted on every replica.
 type Stats struct {
 	GetsSuccess             uint64
 	GetsFail                uint64

@@ -60,7 +60,7 @@ func (s *Store) publish(tx *txn) {
 }
 
 // nextIndex returns the index of the next event: the lowest of this group's indexes above the
-// frontier (docs/design.md §3).
+// frontier (docs/internals/design.md §3).
 func (tx *txn) nextIndex() uint64 {
 	groups, group := uint64(tx.store.opt.Groups), uint64(tx.store.opt.Group)
 	n := tx.head.Frontier + 1
@@ -134,7 +134,7 @@ func (tx *txn) firstMissing(k Key) (Key, *Error) {
 }
 
 // makeParents creates the missing ancestors of k at the index of the next event. They have no TTL
-// and no event of their own (docs/v2-contract.md §1.8).
+// and no event of their own (docs/internals/v2-contract.md §1.8).
 func (tx *txn) makeParents(k Key) *Error {
 	first, e := tx.firstMissing(k)
 	if e != nil {

@@ -49,7 +49,7 @@ func NewHub(src Source, last uint64, tailBytes int) *Hub {
 // From is 0. The caller closes it.
 //
 // The error is a *store.Error with CodeEventIndexCleared if req.From is older than the history
-// (docs/v2-contract.md §2.3), ErrEnded if the hub is closed, or a wrapped error of the Source. The Source is
+// (docs/internals/v2-contract.md §2.3), ErrEnded if the hub is closed, or a wrapped error of the Source. The Source is
 // called only if From is in the past, and only to check that it still has that index.
 func (h *Hub) Watch(req Request) (*Watcher, error) {
 	if last := h.Last(); req.From != 0 && req.From <= last {

@@ -8,7 +8,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Merge combines the events of all key groups in index order, for the hub of the root (docs/design.md §3).
+// Merge combines the events of all key groups in index order, for the hub of the root (docs/internals/design.md §3).
 // It releases an event when the closed index, the lowest frontier of all groups, has reached it,
 // because no earlier event can then arrive.
 //

@@ -213,7 +213,7 @@ func describe(e *store.Event) string {
 	return fmt.Sprintf("%d %s %s", e.Index, e.Action, e.Node.Key)
 }
 
-// modelMatch is docs/v2-contract.md §2.2 once more, by components.
+// modelMatch is docs/internals/v2-contract.md §2.2 once more, by components.
 func modelMatch(r Request, e *store.Event) bool {
 	w, k := split(r.Key), split(e.Node.Key)
 	switch {

@@ -2,7 +2,7 @@ package watch
 
 import "github.com/witan-kv/witan/store"
 
-// Request selects the events of a watcher (docs/v2-contract.md §2).
+// Request selects the events of a watcher (docs/internals/v2-contract.md §2).
 type Request struct {
 	Key       store.Key
 	Recursive bool   // also events below Key, except those of hidden nodes

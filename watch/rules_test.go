@@ -10,7 +10,7 @@ import (
 // deep is a key with more components than the tree is deep.
 var deep = strings.Repeat("/d", maxDepth+3)
 
-// matchCases are the rules of docs/v2-contract.md §2.2.
+// matchCases are the rules of docs/internals/v2-contract.md §2.2.
 var matchCases = []struct {
 	name      string
 	key       string

@@ -46,7 +46,7 @@ func (g *group) apply(op store.Op, key string, recursive bool) {
 }
 
 // TestWithAStore checks that a real store's history matches the same events as live delivery,
-// especially for removals (docs/v2-contract.md §2.2).
+// especially for removals (docs/internals/v2-contract.md §2.2).
 func TestWithAStore(t *testing.T) {
 	g := newGroup(t, 0, 1)
 	reqs := map[string]Request{}

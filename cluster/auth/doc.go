@@ -1,4 +1,4 @@
-// Package auth is the table of users and roles of etcd's v2 API (docs/v2-contract.md §4.8).
+// Package auth is the table of users and roles of etcd's v2 API (docs/internals/v2-contract.md §4.8).
 //
 // A [Table] is immutable: applying a [Command] gives a new one. A [Grant] says
 // what one caller may do under one table. The package is deterministic and does

@@ -33,7 +33,7 @@ const (
 	plainService  = "etcd-server"
 )
 
-// LookUp returns the members listed in SRV records (docs/v2-contract.md §5.6). It retries temporary DNS
+// LookUp returns the members listed in SRV records (docs/internals/v2-contract.md §5.6). It retries temporary DNS
 // failures until ctx ends.
 //
 // Exactly one record must match self, by host name or by resolved address. That member gets self's

@@ -29,7 +29,7 @@ const idlePause = time.Second
 //
 // A member may register again with the same name and peer URLs, for example after a crash or a lost
 // response. etcd fails with "duplicate id" then, which makes the token useless. If the member has
-// run since and has lost its data, the other members refuse it later (docs/design.md §7).
+// run since and has lost its data, the other members refuse it later (docs/internals/design.md §7).
 func Join(ctx context.Context, s Service, self cluster.Peer) ([]cluster.Peer, error) {
 	c, err := newClient(s)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// A recovery makes one survivor the only member of its cluster (docs/v2-contract.md §5.7). The member keeps its
+// A recovery makes one survivor the only member of its cluster (docs/internals/v2-contract.md §5.7). The member keeps its
 // id, the cluster id, all keys, their indexes and the history. There are three steps:
 //
 //  1. Apply the entries that the member knows to be committed.

@@ -17,7 +17,7 @@ const (
 	headerRunning   = "X-Witan-Running"
 )
 
-// Member is a member as /members on the peer port shows it (docs/v2-contract.md §4.1).
+// Member is a member as /members on the peer port shows it (docs/internals/v2-contract.md §4.1).
 type Member struct {
 	ID         uint64   `json:"id"`
 	PeerURLs   []string `json:"peerURLs"`

@@ -137,7 +137,7 @@ func checkHeader(m *pb.Message, p Position) error {
 // Dragonboat trusts the commit index of a heartbeat, but checks that of an append against its log.
 //
 // A leader's heartbeat commits only entries that this member has acknowledged. If the log ends
-// before them, the data directory was rolled back (docs/engine.md §0.5). A rollback shows before any new
+// before them, the data directory was rolled back (docs/internals/libraries.md §0.5). A rollback shows before any new
 // entry is appended, so after that the message itself must be wrong.
 func (t *Transport) splitHeartbeat(m *pb.Message, p Position, more []pb.Message) []pb.Message {
 	commit := m.Commit

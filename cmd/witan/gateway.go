@@ -14,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 )
 
-// runGateway forwards client requests to the members of a cluster (docs/v2-contract.md §5.8). It returns nil
+// runGateway forwards client requests to the members of a cluster (docs/internals/v2-contract.md §5.8). It returns nil
 // when ctx ends.
 func (s *service) runGateway(ctx context.Context) error {
 	if s.cfg.Proxy == "off" {

@@ -11,7 +11,7 @@ import (
 const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
 
 // The version of etcd whose v2 API witan implements. Clients and test harnesses choose features by
-// it (docs/v2-contract.md §4.4).
+// it (docs/internals/v2-contract.md §4.4).
 const (
 	etcdVersion    = "2.3.8"
 	clusterVersion = "2.3"

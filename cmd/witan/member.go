@@ -188,7 +188,7 @@ func (m *member) close() error {
 }
 
 // announce notifies systemd that the member is ready, and logs the lines of etcd that other
-// projects' test suites wait for (docs/v2-contract.md §5.9).
+// projects' test suites wait for (docs/internals/v2-contract.md §5.9).
 func (m *member) announce() {
 	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
 		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())

@@ -107,7 +107,7 @@ func testService(t *testing.T, c config.Config) *service {
 	return &service{cfg: &c, log: newLogger(zerolog.NewTestWriter(t), "warn"), observer: observe.New(observe.Config{})}
 }
 
-// TestReadyLines checks the log lines that other projects' test suites wait for (docs/v2-contract.md §5.9).
+// TestReadyLines checks the log lines that other projects' test suites wait for (docs/internals/v2-contract.md §5.9).
 func TestReadyLines(t *testing.T) {
 	p := startProcess(t, t.TempDir(), "--name", "infra1")
 	for _, line := range []string{

@@ -10,7 +10,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 )
 
-// Exit statuses, as etcd has them (docs/v2-contract.md §5.1).
+// Exit statuses, as etcd has them (docs/internals/v2-contract.md §5.1).
 const (
 	exitOK     = 0
 	exitFailed = 1

@@ -8,7 +8,7 @@ import (
 )
 
 // seam is the fault-injection interface of the torture suite (seam_torture.go). In a release build
-// it does nothing (docs/design.md §9).
+// it does nothing (docs/internals/design.md §9).
 type seam struct{}
 
 func openSeam() (*seam, error)                        { return nil, nil }

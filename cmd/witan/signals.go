@@ -41,7 +41,7 @@ func catchSignals(parent context.Context) (ctx context.Context, release func()) 
 }
 
 // endAsSignalled ends the process the way the signal that stopped it would
-// have, so that its parent sees "terminated by SIGTERM" as with etcd (docs/v2-contract.md
+// have, so that its parent sees "terminated by SIGTERM" as with etcd (docs/internals/v2-contract.md
 // §5.9). Process 1 has no default signal actions and exits with 0, and so does
 // a process that was started with the signal ignored, as a shell script does with
 // SIGINT for "witan &". Without a signal it returns.

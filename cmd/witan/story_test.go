@@ -28,7 +28,7 @@ var (
 	storyServer = flag.String("story-server", "witan", "the `program` that plays the members; etcd shows what differs from it")
 )
 
-// TestStory follows the operations guide (docs/v2-contract.md §6.4, §6.5, appendix C) with etcdctl: it adds,
+// TestStory follows the operations guide (docs/internals/v2-contract.md §6.4, §6.5, appendix C) with etcdctl: it adds,
 // moves and removes members that are configured only by ETCD_* variables. testdata/story.txt is the
 // expected transcript, with placeholders for addresses and IDs.
 func TestStory(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package gateway is a reverse proxy for the v2 API, for clients that know only one address
-// (docs/v2-contract.md §5.8). It stores nothing but the members' peer URLs.
+// (docs/internals/v2-contract.md §5.8). It stores nothing but the members' peer URLs.
 //
 // Responses are streamed, so the header of a watch and each event reach the client at
 // once. etcd's proxy retries every failed request at the next member. This one retries

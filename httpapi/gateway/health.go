@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// defaultHealthTimeout is longer than a member's own timeout for /health (docs/v2-contract.md §4.5).
+	// defaultHealthTimeout is longer than a member's own timeout for /health (docs/internals/v2-contract.md §4.5).
 	defaultHealthTimeout = 2 * time.Second
 
 	// maxMissed is how many health checks in a row a member must leave unanswered before its writes

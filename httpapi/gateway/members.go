@@ -100,7 +100,7 @@ func (p *memberPoller) poll(ctx context.Context) {
 	}
 }
 
-// member is an entry of /members on the peer port (docs/v2-contract.md §4.1).
+// member is an entry of /members on the peer port (docs/internals/v2-contract.md §4.1).
 type member struct {
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"`
@@ -165,7 +165,7 @@ func (p *memberPoller) update(l memberURLs) {
 	changed := p.endpoints.update(l.clients)
 	endpoints := urlStrings(p.endpoints.candidates())
 	switch {
-	case !p.found: // other projects' test suites wait for this message (docs/v2-contract.md §5.9)
+	case !p.found: // other projects' test suites wait for this message (docs/internals/v2-contract.md §5.9)
 		p.log.Info().Msgf("proxy: endpoints found %q", endpoints)
 	case changed:
 		p.log.Info().Msgf("proxy: endpoints changed %q", endpoints)

@@ -15,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// MaxBodyBytes is the default limit of a request body (docs/v2-contract.md §1.3).
+// MaxBodyBytes is the default limit of a request body (docs/internals/v2-contract.md §1.3).
 const MaxBodyBytes = 10 << 20
 
 const (
@@ -76,7 +76,7 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 }
 
 var (
-	errTooLarge = errors.New("http: POST too large") // docs/v2-contract.md §1.3
+	errTooLarge = errors.New("http: POST too large") // docs/internals/v2-contract.md §1.3
 	errTooSlow  = errors.New("the body of the request took too long")
 )
 

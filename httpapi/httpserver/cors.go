@@ -14,7 +14,7 @@ var corsHeaders = []string{
 	"Access-Control-Allow-Methods", "Access-Control-Allow-Origin", "Access-Control-Allow-Headers", "Access-Control-Expose-Headers",
 }
 
-// Allow sets the CORS headers in h if r's origin is allowed (docs/v2-contract.md §4.9). It exposes the index
+// Allow sets the CORS headers in h if r's origin is allowed (docs/internals/v2-contract.md §4.9). It exposes the index
 // headers, which a page needs to resume a watch.
 func (c CORS) Allow(h http.Header, r *http.Request) {
 	if len(c) == 0 {

@@ -12,7 +12,7 @@ import (
 // Memory is freed soon: a client that does not read is disconnected after WriteTimeout.
 const RetryAfter = "5"
 
-// WriteError responds with an error in the format of /v2/keys (docs/v2-contract.md §3.1). It is
+// WriteError responds with an error in the format of /v2/keys (docs/internals/v2-contract.md §3.1). It is
 // for middleware and gateways.
 func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 	body, err := json.Marshal(struct {
@@ -34,7 +34,7 @@ func WriteError(w http.ResponseWriter, status int, e *store.Error) {
 }
 
 // WriteMessage responds with an error in the format of the routes that do not access keys
-// (docs/v2-contract.md §3.2).
+// (docs/internals/v2-contract.md §3.2).
 func WriteMessage(w http.ResponseWriter, status int, text string) {
 	body, err := json.Marshal(map[string]string{"message": text})
 	if err != nil {

@@ -17,7 +17,7 @@ type Hosts []string
 type anyHost struct{}
 
 // Allow refuses plain HTTP requests for other hosts, which defeats DNS rebinding
-// (docs/v2-contract.md §4.9). Over TLS the certificate does that.
+// (docs/internals/v2-contract.md §4.9). Over TLS the certificate does that.
 func (hosts Hosts) Allow(next http.Handler) http.Handler {
 	if len(hosts) == 0 || slices.Contains(hosts, "*") {
 		return next

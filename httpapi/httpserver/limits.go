@@ -23,7 +23,7 @@ const (
 	// it covers net/http's final flush.
 	WriteTimeout = 10 * time.Second
 
-	// MaxHeaderBytes is the longest request line with its headers (docs/v2-contract.md §1.3).
+	// MaxHeaderBytes is the longest request line with its headers (docs/internals/v2-contract.md §1.3).
 	MaxHeaderBytes = 1 << 20
 )
 

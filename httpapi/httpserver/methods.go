@@ -8,7 +8,7 @@ import (
 
 // Allow returns middleware that admits the given methods, and HEAD if GET is among them. Other
 // methods get 405. Its Allow header lists methods exactly as given, so that it can match etcd's
-// (docs/v2-contract.md §1.1).
+// (docs/internals/v2-contract.md §1.1).
 func Allow(methods ...string) func(http.Handler) http.Handler {
 	allowed := []string{strings.Join(methods, ",")}
 	if slices.Contains(methods, http.MethodGet) {

@@ -6,7 +6,7 @@ import "strings"
 // is below /v2/keys at all.
 //
 // An unclean path is accepted. etcd redirects it, which turns a PUT into a GET in most clients
-// (docs/v2-contract.md §1.1). The path is resolved from the left, and once it reaches /v2/keys the rest is a
+// (docs/internals/v2-contract.md §1.1). The path is resolved from the left, and once it reaches /v2/keys the rest is a
 // key. So ".." in a key never leads to another route.
 func KeyPath(decoded string) (rest string, ok bool) {
 	if rest, ok = strings.CutPrefix(decoded, "/v2/keys"); ok && (rest == "" || rest[0] == '/') {

@@ -4,7 +4,7 @@ package observe
 // that has it exports the names of etcd's proxy, and not those of a member.
 const GatewayMembers = "witan_gateway_members"
 
-// etcdMemberMetrics are the names that dashboards for etcd look for (docs/v2-contract.md §4.6).
+// etcdMemberMetrics are the names that dashboards for etcd look for (docs/internals/v2-contract.md §4.6).
 func etcdMemberMetrics() []derived {
 	method, action := []string{"method"}, []string{"action"}
 	keys := func(l map[string]string) bool { return l["route"] == "/v2/keys" && l["method"] != Watch.String() }

@@ -54,9 +54,9 @@ const (
 // deviations returns all intended differences.
 func deviations() []deviation {
 	return slices.Concat(requestDeviations(), answerDeviations(), memberDeviations(), watchDeviations(), []deviation{
-		{name: devSorted, where: "docs/v2-contract.md §1.7", why: "listings are always sorted; etcd's are in random order unless asked"},
-		{name: devNegativeTTL, where: "docs/design.md §5", why: "a node overdue for expiry shows no ttl; etcd shows a negative one"},
-		{name: devFrontier, where: "docs/design.md §3", why: "with several groups X-Etcd-Index of a read is the group's frontier, not the index of the last event"},
+		{name: devSorted, where: "docs/internals/v2-contract.md §1.7", why: "listings are always sorted; etcd's are in random order unless asked"},
+		{name: devNegativeTTL, where: "docs/internals/design.md §5", why: "a node overdue for expiry shows no ttl; etcd shows a negative one"},
+		{name: devFrontier, where: "docs/internals/design.md §3", why: "with several groups X-Etcd-Index of a read is the group's frontier, not the index of the last event"},
 	})
 }
 
@@ -64,11 +64,11 @@ func deviations() []deviation {
 // the other way round.
 func requestDeviations() []deviation {
 	return []deviation{{
-		name: "clean-path", where: "docs/v2-contract.md §1.1",
+		name: "clean-path", where: "docs/internals/v2-contract.md §1.1",
 		why:   "unclean paths are served in place; etcd redirects, and clients lose method and body on the way",
 		amend: amendPath,
 	}, {
-		name: "semicolons", where: "docs/v2-contract.md §1.3",
+		name: "semicolons", where: "docs/internals/v2-contract.md §1.3",
 		why: "a semicolon stands for itself, in a query and in a form; in 2.3 it separates the parameters of a query, and etcd built with Go 1.17 or later answers 210",
 		amend: func(x *exchange) (amendment, bool) {
 			req := x.reqs[left]
@@ -81,27 +81,27 @@ func requestDeviations() []deviation {
 			return amendment{side: left, req: req}, true
 		},
 	}, {
-		name: "unread-body", where: "docs/v2-contract.md §1.3",
+		name: "unread-body", where: "docs/internals/v2-contract.md §1.3",
 		why:   "a body that would not be read is refused if the value or a condition may be in it; etcd writes an empty value, or ignores the condition",
 		amend: amendUnread,
 	}, {
-		name: "two-lengths", where: "docs/design.md §10",
+		name: "two-lengths", where: "docs/internals/design.md §10",
 		why:   "a request with both Content-Length and Transfer-Encoding is refused, since a proxy may go by the other one; etcd goes by the second",
 		amend: amendLengths,
 	}, {
-		name: "long-ttl", where: "docs/v2-contract.md §1.14",
+		name: "long-ttl", where: "docs/internals/v2-contract.md §1.14",
 		why:   "a ttl above 7,000,000,000 s is a 202; in etcd it overflows and wraps",
 		amend: amendTTL,
 	}, {
-		name: "value-limit", where: "docs/design.md §10",
+		name: "value-limit", where: "docs/internals/design.md §10",
 		why:   "a value above 1 MiB is refused with 413 and code 210; etcd takes up to 10 MiB of form",
 		amend: amendValue,
 	}, {
-		name: "key-limit", where: "docs/design.md §10",
+		name: "key-limit", where: "docs/internals/design.md §10",
 		why:   "a key longer than 32,768 bytes is refused with 209; etcd has no limit of its own",
 		amend: amendKey,
 	}, {
-		name: "key-depth", where: "docs/design.md §10",
+		name: "key-depth", where: "docs/internals/design.md §10",
 		why:   "a key of more than 128 parts is refused with 209; etcd has no limit, and work that grows with the square of the depth",
 		amend: amendDepth,
 	}}
@@ -237,7 +237,7 @@ func errorCode(a answer) int {
 // answerDeviations are differences in the form of answers.
 func answerDeviations() []deviation {
 	return []deviation{{
-		name: "cors-off", where: "docs/v2-contract.md §4.9",
+		name: "cors-off", where: "docs/internals/v2-contract.md §4.9",
 		why: "no CORS headers unless --cors is given, as in 2.3; etcd 3.x allows every origin",
 		explains: func(x *exchange, d difference) bool {
 			name, ok := strings.CutPrefix(d.class, "header:")
@@ -245,7 +245,7 @@ func answerDeviations() []deviation {
 				x.answers[left].header.Get("Access-Control-Allow-Origin") == "*"
 		},
 	}, {
-		name: "content-length", where: "docs/v2-contract.md §1.6",
+		name: "content-length", where: "docs/internals/v2-contract.md §1.6",
 		why: "an answer over 2 KiB says its length; etcd sends it in chunks, as net/http does when nobody sets the length",
 		explains: func(x *exchange, d difference) bool {
 			l, r := x.answers[left], x.answers[right]
@@ -255,43 +255,43 @@ func answerDeviations() []deviation {
 			return d.class == "header:Transfer-Encoding" && l.chunked && r.length > 2048
 		},
 	}, {
-		name: "long-body", where: "docs/design.md §10",
+		name: "long-body", where: "docs/internals/design.md §10",
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.answers[right].body), `"http: POST too large"`)
 		},
 	}, {
-		name: "head", where: "docs/design.md §10",
+		name: "head", where: "docs/internals/design.md §10",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].method == "HEAD" && x.answers[left].status == 405 && x.answers[right].status != 405
 		},
 	}, {
-		name: "index", where: "docs/design.md §10",
+		name: "index", where: "docs/internals/design.md §10",
 		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].path() == "/" && x.answers[left].status == 404 && (x.answers[right].status == 200 || x.answers[right].status == 405)
 		},
 	}, {
-		name: "ttl-cause", where: "docs/v2-contract.md §1.4",
+		name: "ttl-cause", where: "docs/internals/v2-contract.md §1.4",
 		why: "the cause of a 202 tells a ttl that is too large from one that is no number, and names the largest",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "body:cause" && errorCode(x.answers[left]) == 202 && strings.Contains(string(x.answers[right].body), "is too large")
 		},
 	}, {
-		name: "etag", where: "docs/design.md §10",
+		name: "etag", where: "docs/internals/design.md §10",
 		why: "a read of a key has its modifiedIndex as ETag, for conditional requests",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:Etag" && x.answers[left].header.Get("Etag") == "" && x.answers[right].status == 200
 		},
 	}, {
-		name: "unbuffered", where: "docs/design.md §10",
+		name: "unbuffered", where: "docs/internals/design.md §10",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:X-Accel-Buffering" && x.answers[right].header.Get("X-Accel-Buffering") == "no"
 		},
 	}, {
-		name: "version", where: "docs/v2-contract.md §4.4",
+		name: "version", where: "docs/internals/v2-contract.md §4.4",
 		why: "/version claims 2.3.8",
 		explains: func(x *exchange, d difference) bool {
 			return x.reqs[left].path() == "/version" && (d.class == "body:etcdserver" || d.class == "body:etcdcluster") &&
@@ -312,29 +312,29 @@ func answerDeviations() []deviation {
 	}}
 }
 
-// watchDeviations are etcd's known defects of watches (docs/v2-contract.md §2.4). Each is
+// watchDeviations are etcd's known defects of watches (docs/internals/v2-contract.md §2.4). Each is
 // tried only after witan was found to send exactly what it should.
 func watchDeviations() []deviation {
 	return []deviation{{
-		name: "stream-replay", where: "docs/v2-contract.md §2.4 item 1",
+		name: "stream-replay", where: "docs/internals/v2-contract.md §2.4 item 1",
 		why: "a stream with an old waitIndex replays all and goes on; etcd sends one event and falls silent for ever",
 		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.stream && w.past && len(etcd) == 1 && len(expected) > 1 && etcd[0] == expected[0]
 		},
 	}, {
-		name: "no-duplicates", where: "docs/v2-contract.md §2.4 item 2",
+		name: "no-duplicates", where: "docs/internals/v2-contract.md §2.4 item 2",
 		why: "a stream sees the removal of its node once; etcd sends it twice",
 		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.stream && len(etcd) > len(expected) && slices.Equal(slices.Compact(slices.Clone(etcd)), expected)
 		},
 	}, {
-		name: "history-hidden", where: "docs/v2-contract.md §2.4 item 4",
+		name: "history-hidden", where: "docs/internals/v2-contract.md §2.4 item 4",
 		why: "hidden keys stay hidden when the history is searched; etcd shows them",
 		watch: func(w watchSpec, etcd, expected []string) bool {
 			return w.recursive && w.past && len(etcd) > 0 && hiddenBelow(w.key, outlineKey(etcd[0]))
 		},
 	}, {
-		name: "history-ancestor", where: "docs/v2-contract.md §2.4 item 5",
+		name: "history-ancestor", where: "docs/internals/v2-contract.md §2.4 item 5",
 		why: "the removal of an ancestor is found in the history by whole components, and only if the key was there; etcd compares string prefixes",
 		watch: func(w watchSpec, etcd, expected []string) bool {
 			if !w.past || len(etcd) == 0 {

@@ -10,7 +10,7 @@ import (
 //
 // With one key group and no restart both count the same things, so the
 // difference between the two is one constant, learned once from the idle
-// servers: 0 for fresh members, since both start at 2M+1 (docs/v2-contract.md §1.13).
+// servers: 0 for fresh members, since both start at 2M+1 (docs/internals/v2-contract.md §1.13).
 //
 // With several groups witan's indexes have gaps, and the rules are weaker:
 //
@@ -18,7 +18,7 @@ import (
 //     map one to one and in order: a pair seen once holds for ever, and a
 //     higher index on the left is a higher one on the right. One client that
 //     waits for each answer must see that even over several groups, because
-//     each proposal's floor is above all its member has seen (docs/design.md §3).
+//     each proposal's floor is above all its member has seen (docs/internals/design.md §3).
 //   - X-Etcd-Index and the index of an error are in witan the frontier of
 //     the group of the key's top-level directory (for `/`, the closed index).
 //     That may be above the last event, so it maps to nothing; but it is not

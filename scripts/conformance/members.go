@@ -144,25 +144,25 @@ func (p *pair) machines(c *comparer, l, r string) {
 // memberDeviations are differences in which membership changes are refused, and with which message.
 func memberDeviations() []deviation {
 	return []deviation{{
-		name: "reason-told", where: "docs/v2-contract.md §4.1",
+		name: "reason-told", where: "docs/internals/v2-contract.md §4.1",
 		why:      "a refused membership change tells the reason; etcd says Internal Server Error",
 		explains: tellsReason,
 	}, {
-		name: "body-types", where: "docs/v2-contract.md §4.1",
+		name: "body-types", where: "docs/internals/v2-contract.md §4.1",
 		why: "a body of the wrong JSON type is refused with what it should look like; etcd's text is about Go",
 		explains: func(x *exchange, d difference) bool {
 			return ofMembers(x) && d.class == "body:message" && strings.HasPrefix(messageOf(x.answers[left]), "json: cannot unmarshal ") &&
 				strings.HasPrefix(messageOf(x.answers[right]), "unexpected JSON ")
 		},
 	}, {
-		name: "peer-urls-once", where: "docs/v2-contract.md §4.1",
+		name: "peer-urls-once", where: "docs/internals/v2-contract.md §4.1",
 		why: "a peer URL given twice is kept once",
 		explains: func(x *exchange, d difference) bool {
 			return ofMembers(x) && x.reqs[left].method == "POST" && d.class == "body:peerURLs" &&
 				slices.Equal(slices.Compact(peerURLs(x.answers[left])), peerURLs(x.answers[right]))
 		},
 	}, {
-		name: "peer-urls-of-use", where: "docs/v2-contract.md §4.1",
+		name: "peer-urls-of-use", where: "docs/internals/v2-contract.md §4.1",
 		why:   "peer URLs where no member could be reached (unix sockets), more than 16 of them, and bodies over 64 KiB, are refused; etcd takes them",
 		amend: amendMember,
 	}}

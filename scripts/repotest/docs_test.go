@@ -72,7 +72,7 @@ func sections(page string) map[string]bool {
 	return found
 }
 
-// TestCitedSectionsExist checks citations such as "docs/design.md §3". The page
+// TestCitedSectionsExist checks citations such as "docs/internals/design.md §3". The page
 // is named from the root or from the citing file. A page may cite its own
 // sections without a name.
 func TestCitedSectionsExist(t *testing.T) {
@@ -143,8 +143,8 @@ func TestEnginePageHasPinnedVersions(t *testing.T) {
 		t.Fatalf("go.mod pins %v, want Dragonboat and Badger", pins)
 	}
 	for _, pin := range pins {
-		if !strings.Contains(read(t, "docs/engine.md"), "`"+pin[2]+"`") {
-			t.Errorf("docs/engine.md is not about %s %s: check its facts, then change the version in it", pin[1], pin[2])
+		if !strings.Contains(read(t, "docs/internals/libraries.md"), "`"+pin[2]+"`") {
+			t.Errorf("docs/internals/libraries.md is not about %s %s: check its facts, then change the version in it", pin[1], pin[2])
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 const module = "github.com/witan-kv/witan/"
 
-// layers says which of our packages each package may import (docs/design.md §2).
+// layers says which of our packages each package may import (docs/internals/design.md §2).
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{

@@ -1,5 +1,5 @@
 // Package bootstrap decides which member a starting process is: a founder of a new cluster, or a
-// member that joins a running one (docs/v2-contract.md §5.3).
+// member that joins a running one (docs/internals/v2-contract.md §5.3).
 //
 // It also detects the mistakes that are possible in this: a founder that has lost its data, founders
 // with different settings, and a copy of a running member's data directory.

@@ -72,7 +72,7 @@ func (c *Config) CheckOwnURLs(id *datadir.Identity) error {
 }
 
 // checkNeverStarted returns an error if another member has seen this one start. This member has
-// then lost its data, and must not vote again under its old id (docs/engine.md §0.5).
+// then lost its data, and must not vote again under its old id (docs/internals/libraries.md §0.5).
 func (c *Config) checkNeverStarted(id *datadir.Identity, r response) error {
 	for _, m := range r.Members {
 		if m.Name != "" && (m.ID == id.MemberID || membership.SameURLs(m.PeerURLs, c.PeerURLs)) {

@@ -30,7 +30,7 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 }
 
 // checkMembers checks that the initial cluster and the running one have the same members, compared
-// by their peer URLs. Names may differ (docs/v2-contract.md §5.3).
+// by their peer URLs. Names may differ (docs/internals/v2-contract.md §5.3).
 func (c *Config) checkMembers(members []peer.Member) error {
 	if len(members) != len(c.InitialCluster) {
 		return fmt.Errorf("member count is unequal: --initial-cluster has %d, the cluster %d (%s); add this member first, and list all members",

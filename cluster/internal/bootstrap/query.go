@@ -14,7 +14,7 @@ import (
 const (
 	queryPause           = time.Second // between rounds of queries
 	minQueryTimeout      = time.Second
-	existingQueryTimeout = 10 * time.Second // docs/v2-contract.md §5.3
+	existingQueryTimeout = 10 * time.Second // docs/internals/v2-contract.md §5.3
 )
 
 // queryTimeout returns the time after which a member that has not responded counts as absent.

@@ -15,7 +15,7 @@ import (
 )
 
 // Identity says whose data a data directory holds. It is synced before the first replica starts,
-// and checked before anything is opened (docs/design.md §7). Without that check, Dragonboat panics or
+// and checked before anything is opened (docs/internals/design.md §7). Without that check, Dragonboat panics or
 // silently loses writes when a replica restarts with other settings or another member's data.
 //
 // An Identity has no lock of its own.
@@ -25,7 +25,7 @@ type Identity struct {
 	MemberID  uint64 `json:"memberID,string"`
 	Groups    int    `json:"groups"`
 	// FirstIndex is the index a fresh key store starts from: etcd spends 2M+1
-	// indexes on bootstrapping M members (docs/v2-contract.md §1.13).
+	// indexes on bootstrapping M members (docs/internals/v2-contract.md §1.13).
 	FirstIndex uint64 `json:"firstIndex"`
 	// Members are the founders: the initial voters of every group.
 	Members []Member `json:"members"`
@@ -41,7 +41,7 @@ type Identity struct {
 
 	// Joined says that the member was added to a running cluster. Its replicas
 	// began as learners, and Dragonboat has to be told so at every start, long
-	// after they have become voters (docs/engine.md §0.9).
+	// after they have become voters (docs/internals/libraries.md §0.9).
 	Joined bool `json:"joined,omitempty"`
 	// Contacts are the members that this one learned of when it joined. They are used until it has
 	// caught up with the member table.

@@ -33,7 +33,7 @@ func LowWater(groups int, size uint64) uint64 {
 
 // Space monitors the free space of a data directory. It is safe for concurrent use.
 //
-// A store or a raft log that runs out of space crashes the process (docs/engine.md §0.3). Space prevents
+// A store or a raft log that runs out of space crashes the process (docs/internals/libraries.md §0.3). Space prevents
 // that in three stages. Below the low-water mark the member refuses writes. Below a quarter of the
 // mark it deletes a reserve file. If that is not enough, it stops.
 //

@@ -1,4 +1,4 @@
-// Package groupclock advances the replicated clock on which a key group measures TTLs (docs/design.md §5).
+// Package groupclock advances the replicated clock on which a key group measures TTLs (docs/internals/design.md §5).
 //
 // The leader proposes the time that has passed, in small steps called advances. A key must never
 // expire early, so the advances that follow an entry in the log may cover at most one store.Tick of

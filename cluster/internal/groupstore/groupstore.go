@@ -46,7 +46,7 @@ func (c *Config) Open(group int) (*store.Store, error) {
 
 // CheckLog returns an error unless the raft log of a key group continues its store. It must pass
 // before an entry is applied. Dragonboat panics if the log starts after the store. If the log ends
-// before the store, it silently skips new entries up to there (docs/engine.md §0.4).
+// before the store, it silently skips new entries up to there (docs/internals/libraries.md §0.4).
 //
 // A store that is too old for its log is marked as corrupt, so that the next start rebuilds it.
 func (c *Config) CheckLog(group int, st *store.Store, log *raftlog.Log) error {

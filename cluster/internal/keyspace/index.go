@@ -61,7 +61,7 @@ func (k *Keyspace) SettledIndex(ctx context.Context) (uint64, error) {
 // WaitSeen waits until Frontier reaches an index that a client claims to have seen.
 //
 // Every index in a response was committed, so this member has it after a ReadIndex. A higher one is
-// refused with ErrIndexTooHigh, because as a floor it would waste the indexes below it (docs/design.md §3).
+// refused with ErrIndexTooHigh, because as a floor it would waste the indexes below it (docs/internals/design.md §3).
 // A single group uses no floors, and seen is ignored.
 func (k *Keyspace) WaitSeen(ctx context.Context, seen uint64) error {
 	if k.merger == nil || seen <= k.Frontier() {

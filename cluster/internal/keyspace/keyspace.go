@@ -1,4 +1,4 @@
-// Package keyspace joins a member's key groups into one tree with one order of indexes (docs/design.md §3).
+// Package keyspace joins a member's key groups into one tree with one order of indexes (docs/internals/design.md §3).
 //
 // A [Group] connects a raft replica to its store and its watchers. A [Keyspace] routes keys to
 // groups. With several groups it also merges their events and maintains the closed index, at which

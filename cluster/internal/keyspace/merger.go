@@ -14,7 +14,7 @@ import (
 
 // merger puts the events of several groups into index order and keeps the closed index moving.
 // While a reader or a watcher of the root waits, it proposes a tick to each idle group that holds
-// the closed index back (docs/design.md §3).
+// the closed index back (docs/internals/design.md §3).
 type merger struct {
 	groups []*Group
 	hub    *watch.Hub // watchers of the root

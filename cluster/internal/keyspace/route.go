@@ -9,13 +9,13 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// inOrderDigits is the length of the names that POST makes (docs/v2-contract.md §1.10).
+// inOrderDigits is the length of the names that POST makes (docs/internals/v2-contract.md §1.10).
 const inOrderDigits = 20
 
 // MaxGroups is the largest number of key groups in a cluster.
 const MaxGroups = 64
 
-// GroupOf returns the number of the group that holds a key (docs/design.md §3). It follows from the hash of
+// GroupOf returns the number of the group that holds a key (docs/internals/design.md §3). It follows from the hash of
 // the first path segment. An in-order key of the root is routed by its number instead, which leads
 // to the group that created it.
 func GroupOf(key store.Key, groups int) int {

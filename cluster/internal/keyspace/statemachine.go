@@ -15,7 +15,7 @@ import (
 // stateMachine adapts a Group to Dragonboat. It applies entries to the store, publishes the events,
 // and delivers the results to the proposer.
 //
-// Dragonboat panics on an error from any method (docs/engine.md §2.1). Therefore a disk error halts the
+// Dragonboat panics on an error from any method (docs/internals/libraries.md §2.1). Therefore a disk error halts the
 // member first, and a client's mistake is a result, not an error.
 type stateMachine struct {
 	g *Group
@@ -29,7 +29,7 @@ type stateMachine struct {
 func (g *Group) NewStateMachine(_, _ uint64) sm.IOnDiskStateMachine { return &stateMachine{g: g} }
 
 // Open implements sm.IOnDiskStateMachine. The member opens and closes the store itself, because
-// Dragonboat may never call Close (docs/engine.md §0.12).
+// Dragonboat may never call Close (docs/internals/libraries.md §0.12).
 func (m *stateMachine) Open(<-chan struct{}) (uint64, error) {
 	return m.g.Store.Applied(), nil
 }

@@ -43,7 +43,7 @@ func (r *Record) checkDataDir(instance, boots uint64) status {
 }
 
 // MemberID computes the id of a founder as etcd does: the first eight bytes of SHA-1 over its sorted
-// peer URLs and the cluster token (docs/v2-contract.md §4.1).
+// peer URLs and the cluster token (docs/internals/v2-contract.md §4.1).
 func MemberID(sortedURLs []string, token string) uint64 {
 	sum := sha1.Sum([]byte(strings.Join(sortedURLs, "") + token))
 	return binary.BigEndian.Uint64(sum[:8])

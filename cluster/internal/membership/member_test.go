@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The values are etcd's own (docs/v2-contract.md §4.1).
+// The values are etcd's own (docs/internals/v2-contract.md §4.1).
 func TestIDs(t *testing.T) {
 	for _, tc := range []struct {
 		name    string

@@ -17,7 +17,7 @@ import (
 type Table struct {
 	Members map[uint64]Record `json:"members"`
 	// Replicas lists, for each key group, the members that hold a replica. Code must not assume
-	// that these are all members (docs/design.md §3).
+	// that these are all members (docs/internals/design.md §3).
 	Replicas [][]uint64 `json:"replicas"`
 	// Removed holds the ids of former members. They are never used again.
 	Removed []uint64 `json:"removed,omitempty"`

@@ -21,7 +21,7 @@ import (
 )
 
 // maxPending limits the proposals that wait for a result. Dragonboat refuses more than 2,048
-// between two of its steps (docs/engine.md §2.3).
+// between two of its steps (docs/internals/libraries.md §2.3).
 const maxPending = 1024
 
 // Proposer proposes this member's commands to one key group. It is safe for concurrent use.

@@ -12,7 +12,7 @@ import (
 
 // firstResend is how long a bundle waits for its result before it is sent again. The time doubles
 // whenever it runs out. Sending again is necessary because a proposal that was forwarded to a
-// leader that fails or steps down is lost without an error (docs/engine.md §0.10).
+// leader that fails or steps down is lost without an error (docs/internals/libraries.md §0.10).
 const firstResend = time.Second
 
 // drive sends b until all its proposals have a result or an error. ctx belongs to the first

@@ -62,7 +62,7 @@ func NewTiming(heartbeat, electionTimeout time.Duration) Timing {
 	return Timing{Tick: tick, heartbeat: 2, election: max(uint64(election*7/10/tick), 5)}
 }
 
-// nodeHostConfig returns Dragonboat's settings. The measurements behind them are in docs/engine.md §5.
+// nodeHostConfig returns Dragonboat's settings. The measurements behind them are in docs/internals/libraries.md §5.
 func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 	logDB := config.GetTinyMemLogDBConfig()
 	logDB.Shards = datadir.LogShards

@@ -34,7 +34,7 @@ func Open(c Config) (*Host, error) {
 	writeHooks.Store(dir, c.BeforeWrite)
 	openHosts.Add(1)
 	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
-	if err == nil && h.NodeHost == nil { // after a panic inside (docs/engine.md §0.11)
+	if err == nil && h.NodeHost == nil { // after a panic inside (docs/internals/libraries.md §0.11)
 		err = errors.New("it failed without saying why; the log above may tell")
 	}
 	if err != nil {

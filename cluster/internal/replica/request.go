@@ -14,7 +14,7 @@ import (
 
 const (
 	// readAttempt and proposeAttempt limit one attempt. They are short because a request that was
-	// forwarded to a failed leader is never answered (docs/engine.md §2.4, docs/engine.md §0.10).
+	// forwarded to a failed leader is never answered (docs/internals/libraries.md §2.4, docs/internals/libraries.md §0.10).
 	// On a slow network, a read's attempts double and a proposal's follow the election timeout.
 	readAttempt    = 500 * time.Millisecond
 	proposeAttempt = 2 * time.Second
@@ -156,7 +156,7 @@ func (r *Replica) Backoff(ctx context.Context, done, leaderChanged <-chan struct
 }
 
 // IsDropped reports whether Dragonboat refused a request for now. Such a request never entered
-// the log, so it is safe to repeat (docs/engine.md §2.3).
+// the log, so it is safe to repeat (docs/internals/libraries.md §2.3).
 func IsDropped(err error) bool {
 	return errors.Is(err, dragonboat.ErrSystemBusy) || errors.Is(err, dragonboat.ErrShardNotReady)
 }

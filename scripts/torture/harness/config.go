@@ -35,7 +35,7 @@ func (c *Config) Cluster() procs.Config {
 }
 
 // RequireSeam returns an error unless all members have the test seam, which controls clocks,
-// leadership and snapshots (docs/design.md §9).
+// leadership and snapshots (docs/internals/design.md §9).
 func (c *Config) RequireSeam() error {
 	if c.Kind != procs.Witan {
 		return fmt.Errorf("%s has no test seam", c.Kind)

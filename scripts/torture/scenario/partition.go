@@ -21,7 +21,7 @@ const (
 	// partitionTime is how long a shape lasts. A minority shape lasts until the member has refused
 	// all requests.
 	partitionTime = 3 * time.Second
-	// refusalTimeout is the server's request timeout (docs/v2-contract.md §3.2) plus some slack.
+	// refusalTimeout is the server's request timeout (docs/internals/v2-contract.md §3.2) plus some slack.
 	refusalTimeout = 7*time.Second + time.Second
 	// maxTermGrowth allows for one election and one split vote.
 	maxTermGrowth = 2

@@ -44,7 +44,7 @@ func (s *rootWatch) execute(ctx context.Context, run *harness.Run) error {
 		return err
 	}
 	clients := workload.NewDriver(run)
-	// A stream of etcd replays only one past event, so it cannot resume (docs/v2-contract.md §2.4).
+	// A stream of etcd replays only one past event, so it cannot resume (docs/internals/v2-contract.md §2.4).
 	watchers, err := clients.StartRootWatchers(ctx, run.Config.Kind == procs.Witan)
 	if err != nil {
 		return err

@@ -156,7 +156,7 @@ func (c *Client) failOver() {
 // memberLeft reports whether the client is pinned to a member that has left the cluster.
 func (c *Client) memberLeft() bool { return c.pinned && c.endpoints.URL(c.member) == "" }
 
-// request encodes op (docs/v2-contract.md §1.2).
+// request encodes op (docs/internals/v2-contract.md §1.2).
 func (c *Client) request(op *history.Op) api.Request {
 	r := api.Request{Method: http.MethodPut, Key: op.Key, Form: url.Values{}, Seen: c.seen}
 	switch op.Kind {

@@ -72,7 +72,7 @@ func (r *randomWatchers) draw(rng *rand.Rand) check.ShortWatch {
 // watch makes one watch and records its events. It returns nil if there were none.
 func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w check.ShortWatch) *check.ShortWatch {
 	at := r.driver.Endpoints.Next(rng.IntN(r.driver.Endpoints.Len()))
-	// A stream of etcd replays only one past event (docs/v2-contract.md §2.4).
+	// A stream of etcd replays only one past event (docs/internals/v2-contract.md §2.4).
 	req := api.Watch{Key: w.Key, From: w.From, Recursive: w.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
 	w.Watcher = fmt.Sprintf("random %d@m%d", id, at)
 	most, slow := 1+rng.IntN(2*indexSpread), id == 0

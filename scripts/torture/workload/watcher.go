@@ -85,7 +85,7 @@ func (d *Driver) StartRootWatchers(ctx context.Context, streams bool) ([]*Watche
 
 // StartLiveWatcher starts a watcher pinned to m and waits until m has accepted the watch. With etcd
 // it uses long polls, because a stream there goes silent when more than 100 keys expire at once and
-// cannot resume (docs/v2-contract.md §2.4).
+// cannot resume (docs/internals/v2-contract.md §2.4).
 func (d *Driver) StartLiveWatcher(ctx context.Context, m *procs.Member) (*Watcher, error) {
 	w := d.StartWatcher(ctx, WatchSpec{Member: m.ID, Pinned: true, Stream: d.Config.Kind == procs.Witan})
 	ctx, cancel := context.WithTimeout(ctx, harness.StartTimeout)

@@ -215,7 +215,7 @@ type peerTLSSide struct {
 type legacyFlags struct {
 	_ section `env:"WITAN ETCD"`
 
-	// HOST:PORT, as before etcd 2.0 (docs/v2-contract.md §5.2).
+	// HOST:PORT, as before etcd 2.0 (docs/internals/v2-contract.md §5.2).
 	Addr         string `flag:"addr"`
 	BindAddr     string `flag:"bind-addr"`
 	PeerAddr     string `flag:"peer-addr"`

@@ -14,7 +14,7 @@ import (
 //
 //	title  the heading in --help; consecutive sections may share one
 //	env    the prefixes of the environment variables, highest precedence first
-//	block  the block of the configuration file that can also hold these flags (docs/v2-contract.md §5.1)
+//	block  the block of the configuration file that can also hold these flags (docs/internals/v2-contract.md §5.1)
 //
 // A section without env holds actions such as --version, which only the command line can set.
 type section struct{}

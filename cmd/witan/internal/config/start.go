@@ -11,7 +11,7 @@ import (
 )
 
 // ValidateStart reports the errors that depend on the content of the data directory. Call it after
-// Validate. A member that has data ignores the flags for a first start (docs/v2-contract.md §5.3).
+// Validate. A member that has data ignores the flags for a first start (docs/internals/v2-contract.md §5.3).
 func (c *Config) ValidateStart() error {
 	if info, err := os.Stat(c.DataDir); err == nil && !info.IsDir() {
 		return fmt.Errorf("--data-dir: %s is not a directory", c.DataDir)
@@ -52,7 +52,7 @@ func (c *Config) checkMemberDir() error {
 }
 
 // IsGateway reports whether to start as a gateway: --proxy is set, or a gateway has used the data
-// directory before (docs/v2-contract.md §5.3).
+// directory before (docs/internals/v2-contract.md §5.3).
 func (c *Config) IsGateway() bool { return c.Proxy != "off" || c.hasProxyData() }
 
 func (c *Config) hasProxyData() bool {

@@ -19,7 +19,7 @@ const (
 	toAdvertise               // others connect to it
 )
 
-// checkURL checks that raw is exactly http://HOST:PORT or https://HOST:PORT (docs/v2-contract.md §4.1).
+// checkURL checks that raw is exactly http://HOST:PORT or https://HOST:PORT (docs/internals/v2-contract.md §4.1).
 func checkURL(raw string, what urlUse) error {
 	u, err := url.Parse(raw)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Reserved is the minimum number of file descriptors kept for the store, the raft log and peer
-// connections (docs/v2-contract.md §5.2).
+// connections (docs/internals/v2-contract.md §5.2).
 const Reserved = 150
 
 // Max returns how many files the process may have open. The Go runtime

@@ -167,7 +167,7 @@ func (c Connection) endpoints(ctx context.Context) ([]string, error) {
 	return strings.Split(defaultEndpoints, ","), nil
 }
 
-// discover looks the endpoints up in DNS (docs/v2-contract.md §5.6).
+// discover looks the endpoints up in DNS (docs/internals/v2-contract.md §5.6).
 func (c Connection) discover(ctx context.Context, resolver *net.Resolver) ([]string, error) {
 	lookup := func(service, scheme string) (urls []string, err error) {
 		_, records, err := resolver.LookupSRV(ctx, service, "tcp", c.DiscoverySRV)

@@ -1,5 +1,5 @@
 // Package keys has etcdctl's commands for single keys and directories. Their
-// output and exit codes follow docs/v2-contract.md §6.2 and §6.3 to the byte.
+// output and exit codes follow docs/internals/v2-contract.md §6.2 and §6.3 to the byte.
 // Like etcdctl, they ignore surplus arguments.
 package keys
 

@@ -1,5 +1,5 @@
 // Package members has etcdctl's commands for the members of a cluster: member
-// and cluster-health (docs/v2-contract.md §6.4 and §6.5), and endpoint from its
+// and cluster-health (docs/internals/v2-contract.md §6.4 and §6.5), and endpoint from its
 // v3 form.
 package members
 

@@ -72,7 +72,7 @@ func (f *feed) batch(first change) []change {
 }
 
 // changeOf converts an event. From its history etcd also reports hidden keys,
-// and the removal of /a to a watch of /ab (docs/v2-contract.md §2.4).
+// and the removal of /a to a watch of /ab (docs/internals/v2-contract.md §2.4).
 func (m *mirror) changeOf(e *client.Event) (c change, wanted bool) {
 	c = change{key: "/", index: e.Node.ModifiedIndex}
 	if !treefile.Within(e.Node.Key, m.source.prefix) {

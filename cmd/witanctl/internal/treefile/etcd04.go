@@ -10,7 +10,7 @@ import (
 )
 
 // minImportTTL, in seconds, gives the owners of imported keys time to connect
-// to the new cluster (docs/v2-contract.md §6.7).
+// to the new cluster (docs/internals/v2-contract.md §6.7).
 const minImportTTL = 300
 
 type snapshotNode struct {

@@ -1,5 +1,5 @@
 // Package users has etcdctl's commands for access control: user, role and auth
-// (docs/v2-contract.md §6.6).
+// (docs/internals/v2-contract.md §6.6).
 package users
 
 import (

@@ -30,7 +30,7 @@ type Reply struct {
 // String formats the reply on one line.
 func (v Reply) String() string { return fmt.Sprintf("%d %s", v.Status, v.Message) }
 
-// Admin is a client of one member's members API (docs/v2-contract.md §4.1). It retries nothing.
+// Admin is a client of one member's members API (docs/internals/v2-contract.md §4.1). It retries nothing.
 type Admin struct {
 	Base    string
 	Timeout time.Duration

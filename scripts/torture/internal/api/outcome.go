@@ -7,7 +7,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// harmless returns the error codes that prove that a write had no effect (docs/v2-contract.md §3.1): the store
+// harmless returns the error codes that prove that a write had no effect (docs/internals/v2-contract.md §3.1): the store
 // rejected it, or the request was malformed.
 func harmless() []int {
 	return []int{100, 101, 102, 103, 104, 105, 106, 107, 108, 201, 202, 203, 209, 210, 211, 212, 401}

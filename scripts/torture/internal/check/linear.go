@@ -140,7 +140,7 @@ func effect(state string, op *history.Op) string {
 	return state
 }
 
-// refused reports whether the store may answer op's error code in that state (docs/v2-contract.md §3.1).
+// refused reports whether the store may answer op's error code in that state (docs/internals/v2-contract.md §3.1).
 func refused(state string, op *history.Op) bool {
 	switch op.Code {
 	case 100: // key not found

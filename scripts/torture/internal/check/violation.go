@@ -26,7 +26,7 @@ func violation(check string, ops []*history.Op, format string, args ...any) Viol
 	return v
 }
 
-// Order is the scope within which index order matches real-time order (docs/design.md §3).
+// Order is the scope within which index order matches real-time order (docs/internals/design.md §3).
 type Order int
 
 // Whole is the order of one group; BySegment that of several.

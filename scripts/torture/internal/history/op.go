@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Kind is the kind of an operation (docs/v2-contract.md §1.2).
+// Kind is the kind of an operation (docs/internals/v2-contract.md §1.2).
 type Kind string
 
 // The operations. Get is the plain, local read; QuorumGet the linearizable one.
