@@ -5,13 +5,9 @@ import (
 	"io"
 	"net/http"
 	"regexp"
-	"strings"
 )
 
-var (
-	passwordField = regexp.MustCompile(`"password":"(\\.|[^"\\])*"`)
-	shellSafe     = regexp.MustCompile(`^[\w%+,./:=@-]+$`)
-)
+var passwordField = regexp.MustCompile(`"password":"(\\.|[^"\\])*"`)
 
 // curlTransport prints each request as a command that can be pasted into a
 // shell. It never prints a password.
@@ -22,9 +18,9 @@ type curlTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	line := "cURL Command: curl -X " + r.Method + " " + shellQuote(r.URL.Redacted())
+	line := "cURL Command: curl -X " + r.Method + " " + ShellQuote(r.URL.Redacted())
 	if user, _, ok := r.BasicAuth(); ok {
-		line += " -u " + shellQuote(user)
+		line += " -u " + ShellQuote(user)
 	}
 	switch body, kind := requestBody(r), r.Header.Get("Content-Type"); {
 	case body == "":
@@ -32,7 +28,7 @@ func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		line += ` -d "` + body + `"`
 	default:
 		body = passwordField.ReplaceAllString(body, `"password":"***"`)
-		line += " -H " + shellQuote("Content-Type: "+kind) + " --data-raw " + shellQuote(body)
+		line += " -H " + ShellQuote("Content-Type: "+kind) + " --data-raw " + ShellQuote(body)
 	}
 	fmt.Fprintln(t.out, line)
 	return t.next.RoundTrip(r)
@@ -49,11 +45,4 @@ func requestBody(r *http.Request) string {
 	defer body.Close()
 	data, _ := io.ReadAll(body) // it is in memory
 	return string(data)
-}
-
-func shellQuote(s string) string {
-	if shellSafe.MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

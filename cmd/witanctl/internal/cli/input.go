@@ -38,7 +38,7 @@ func (a *App) AskPassword(ctx context.Context, prompt string) (string, error) {
 		return "", err
 	}
 	defer func() { _ = term.Restore(fd, state) }() // echo must come back after Ctrl-C too
-	fmt.Fprint(a.Stderr, prompt)
+	fmt.Fprint(a.Stderr, Escape(prompt))
 	defer fmt.Fprintln(a.Stderr)
 	password, err := interruptible(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	return string(password), err
@@ -50,7 +50,7 @@ func (a *App) Confirm(ctx context.Context, question string) bool {
 	if !IsTerminal(a.Stdin) || !IsTerminal(a.Stderr) {
 		return true
 	}
-	fmt.Fprint(a.Stderr, question+" [y/N] ")
+	fmt.Fprint(a.Stderr, Escape(question)+" [y/N] ")
 	answer, _ := a.readLine(ctx)
 	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
 }

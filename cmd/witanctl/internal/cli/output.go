@@ -7,7 +7,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/term"
@@ -49,20 +48,29 @@ func (a *App) Pretty() bool {
 }
 
 // PrintJSON writes v to standard output as one line of JSON.
-func (a *App) PrintJSON(v any) error { return json.NewEncoder(a.Stdout).Encode(v) }
+func (a *App) PrintJSON(v any) error {
+	line, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if IsTerminal(a.Stdout) {
+		line = EscapeJSON(line)
+	}
+	_, err = a.Stdout.Write(append(line, '\n'))
+	return err
+}
 
 // Result writes v if the user asked for JSON, and otherwise one line of text.
 func (a *App) Result(v any, format string, args ...any) error {
 	if a.JSON() {
 		return a.PrintJSON(v)
 	}
-	_, err := fmt.Fprintln(a.Stdout, fmt.Sprintf(format, args...))
-	return err
+	return a.Printf("%s\n", fmt.Sprintf(format, args...))
 }
 
-// Warnf writes one line to standard error.
+// Warnf writes one line to standard error, on a terminal with control characters escaped.
 func (a *App) Warnf(format string, args ...any) {
-	fmt.Fprintln(a.Stderr, oneLine(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(a.Stderr, textFor(a.Stderr, oneLine(fmt.Sprintf(format, args...))))
 }
 
 func oneLine(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "; ") }
@@ -102,16 +110,6 @@ func (a *App) ClearScreen() {
 	if !a.JSON() && hasEscapes(a.Stdout) {
 		fmt.Fprint(a.Stdout, "\x1b[H\x1b[2J")
 	}
-}
-
-// Printable returns s, or s as a quoted Go string if it has line breaks, other
-// control characters or invalid UTF-8. Stored data then cannot break a line of
-// output or send commands to the terminal.
-func Printable(s string) string {
-	if utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
-		return s
-	}
-	return strconv.Quote(s)
 }
 
 // Preview returns a value as one line. It is shortened for a person and

@@ -37,7 +37,7 @@ func (p *Progress) Updatef(format string, args ...any) {
 	defer p.mu.Unlock()
 	if time.Since(p.updated) >= progressInterval {
 		p.updated, p.visible = time.Now(), true
-		fmt.Fprint(p.out, eraseLine+fmt.Sprintf(format, args...))
+		fmt.Fprint(p.out, eraseLine+Escape(oneLine(fmt.Sprintf(format, args...))))
 	}
 }
 

@@ -8,19 +8,21 @@ import (
 	"unicode/utf8"
 )
 
-var colorSequence = regexp.MustCompile("\x1b\\[[0-9]+m")
+// painted matches a result of Paint. Its groups are the color and the text.
+var painted = regexp.MustCompile(`(?s)^\x1b\[([12]|3[1-4])m(.*)\x1b\[0m$`)
 
 // Table prints rows. A person gets aligned columns under a heading. A pipe gets
 // the cells separated by tabs, without a heading and without holding the rows
 // in memory.
 type Table struct {
+	app  *App
 	out  *bufio.Writer
 	rows [][]string // the heading and the rows; nil for a pipe
 }
 
 // Table starts a table on standard output. Flush ends it.
 func (a *App) Table(heading ...string) *Table {
-	t := &Table{out: bufio.NewWriter(a.Stdout)}
+	t := &Table{app: a, out: bufio.NewWriter(a.Stdout)}
 	if a.Pretty() {
 		t.rows = [][]string{nil}
 		for _, title := range heading {
@@ -30,8 +32,9 @@ func (a *App) Table(heading ...string) *Table {
 	return t
 }
 
-// Row adds a row with one cell per column. Cells may be painted. Stored data
-// must pass through Printable or Preview first.
+// Row adds a row with one cell per column. A cell may be painted as a whole.
+// Stored data must pass through Printable or Preview first; for a person, Row
+// also quotes what else has control characters.
 func (t *Table) Row(cells ...any) {
 	row := make([]string, len(cells))
 	for i, cell := range cells {
@@ -40,6 +43,13 @@ func (t *Table) Row(cells ...any) {
 	if t.rows == nil {
 		fmt.Fprintln(t.out, strings.Join(row, "\t"))
 		return
+	}
+	for i, cell := range row {
+		if match := painted.FindStringSubmatch(cell); match != nil {
+			row[i] = t.app.Paint(Color(match[1]), Printable(match[2]))
+		} else {
+			row[i] = Printable(cell)
+		}
 	}
 	t.rows = append(t.rows, row)
 }
@@ -66,5 +76,5 @@ func (t *Table) Flush() error {
 }
 
 func visibleWidth(cell string) int {
-	return utf8.RuneCountInString(colorSequence.ReplaceAllString(cell, ""))
+	return utf8.RuneCountInString(painted.ReplaceAllString(cell, "$2"))
 }

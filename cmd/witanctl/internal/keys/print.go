@@ -1,8 +1,8 @@
 package keys
 
 import (
-	"bufio"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
@@ -40,11 +40,11 @@ func printResponse(app *cli.App, r *client.Response) error {
 	if app.JSON() {
 		return app.PrintJSON(map[string]any{"action": r.Action, "node": newJSONNode(r.Node), "prevNode": newJSONNode(r.PrevNode)})
 	}
-	out := bufio.NewWriter(app.Stdout)
+	out := new(strings.Builder)
 	deleted := r.Action == client.ActionDelete && r.PrevNode != nil
 	switch {
 	case app.Output == cli.FormatExtended:
-		fmt.Fprintf(out, "Key: %s\nCreated-Index: %d\nModified-Index: %d\n", r.Node.Key, r.Node.CreatedIndex, r.Node.ModifiedIndex)
+		fmt.Fprintf(out, "Key: %s\nCreated-Index: %d\nModified-Index: %d\n", app.Name(r.Node.Key), r.Node.CreatedIndex, r.Node.ModifiedIndex)
 		if r.PrevNode != nil {
 			fmt.Fprintf(out, "PrevNode.Value: %s\n", r.PrevNode.Value)
 		}
@@ -58,5 +58,5 @@ func printResponse(app *cli.App, r *client.Response) error {
 	default:
 		fmt.Fprintln(out, r.Node.Value)
 	}
-	return out.Flush()
+	return app.Printf("%s", out)
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +23,7 @@ func getCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key",
+		Long:  "Print the value of a key. On a terminal, control characters are escaped; a pipe or a file gets them exactly.",
 		Example: `  witanctl get /app/db/host
   witanctl get -o extended /app/db/host    # with indexes and TTL
   witanctl get --raw /app/logo > logo.png`,
@@ -37,15 +37,14 @@ func getCommand(app *cli.App) *cobra.Command {
 				case r.Node.Dir:
 					return cli.Plainf("%s: is a directory", r.Node.Key)
 				case opts.Base64:
-					_, err = io.WriteString(app.Stdout, r.Node.Value)
-					return err
+					return app.Printf("%s", r.Node.Value)
 				}
 				return printResponse(app, r)
 			})
 		},
 	}
 	bindReadFlags(cmd, &opts)
-	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "print the exact bytes, also of a binary value, and add no newline")
+	cmd.Flags().BoolVar(&opts.Base64, "raw", false, "keep the bytes of a binary value, and add no newline")
 	return cmd
 }
 
@@ -107,7 +106,7 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 		if n.Dir && l.slash {
 			n.Key += "/"
 		}
-		fmt.Fprintln(out, n.Key)
+		fmt.Fprintln(out, l.app.Name(n.Key))
 	}
 	return out.Flush()
 }

@@ -49,7 +49,7 @@ prints the current values and goes on.`,
 					continue
 				}
 				if w.recursive || r.Node.Dir {
-					fmt.Fprintf(app.Stdout, "[%s] %s\n", r.Action, r.Node.Key)
+					fmt.Fprintf(app.Stdout, "[%s] %s\n", app.Name(r.Action), app.Name(r.Node.Key))
 				}
 				if err := printResponse(app, r); err != nil || !forever {
 					return err

@@ -73,7 +73,7 @@ func printEndpoints(app *cli.App, results []endpointHealth) error {
 		case app.Output == cli.FormatTable:
 			table.Row(r.Endpoint, r.Health, r.Took, r.Error)
 		case r.Health:
-			fmt.Fprintf(app.Stdout, "%s is healthy: successfully committed proposal: took = %s\n", r.Endpoint, r.Took)
+			fmt.Fprintf(app.Stdout, "%s is healthy: successfully committed proposal: took = %s\n", app.Name(r.Endpoint), r.Took)
 		default:
 			app.Warnf("%s is unhealthy: failed to commit proposal: %s", r.Endpoint, r.Error)
 		}

@@ -60,11 +60,12 @@ func printMembers(app *cli.App, members []client.Member, leader string) error {
 		}
 		switch {
 		case app.Output == cli.FormatTable:
-			table.Row(m.ID, status, m.Name, peers, clients, m.ID == leader)
+			table.Row(m.ID, status, cli.Printable(m.Name), peers, clients, m.ID == leader)
 		case m.Name == "":
-			fmt.Fprintf(app.Stdout, "%s[unstarted]: peerURLs=%s\n", m.ID, peers)
+			fmt.Fprintf(app.Stdout, "%s[unstarted]: peerURLs=%s\n", app.Name(m.ID), app.Name(peers))
 		default:
-			fmt.Fprintf(app.Stdout, "%s: name=%s peerURLs=%s clientURLs=%s isLeader=%t\n", m.ID, m.Name, peers, clients, m.ID == leader)
+			fmt.Fprintf(app.Stdout, "%s: name=%s peerURLs=%s clientURLs=%s isLeader=%t\n",
+				app.Name(m.ID), app.Name(m.Name), app.Name(peers), app.Name(clients), m.ID == leader)
 		}
 	}
 	return table.Flush()
