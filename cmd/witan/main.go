@@ -5,15 +5,17 @@ import (
 	"os"
 
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
+	"github.com/witan-kv/witan/internal/buildinfo"
 )
 
-// Set by the linker (see the Makefile); plain `go build` leaves them alone.
+// Set by the linker (see the Makefile), or else from the build information.
 var (
 	version = "unreleased"
 	commit  = "unknown"
 )
 
 func main() {
+	version, commit = buildinfo.Complete(version, commit)
 	ctx, release := catchSignals(context.Background())
 	status := run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 	release()

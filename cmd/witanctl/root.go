@@ -31,7 +31,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
   witanctl set /app/db/host db1
   witanctl watch --recursive --forever /app
   witanctl help set`,
-		Version:           version,
+		Version:           builtVersion,
 		DisableAutoGenTag: true,
 	}
 	root.SetOut(app.Stdout)
