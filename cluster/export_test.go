@@ -15,9 +15,6 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 	return nil
 }
 
-// SkippedMeta returns how many entries of the meta group could not be read.
-func (n *Node) SkippedMeta() uint64 { return n.meta.Skipped.Count() }
-
 // FreezeMeta keeps this member from applying the meta group's log until thaw is called.
 func (n *Node) FreezeMeta() (thaw func()) { return n.meta.Freeze() }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/internal/stored"
 )
 
 // halt reports a disk error and blocks for ever. Nothing may be written after such an error, and a
@@ -32,7 +33,11 @@ func (n *Node) haltGroup(group int, err error) error {
 	if errors.Is(err, keyspace.ErrOtherLineage) {
 		err = fmt.Errorf("%w; %s", err, datadir.LossAdvice)
 	}
-	err = datadir.DiskError(fmt.Sprintf("group %d", group), err)
+	if errors.Is(err, stored.ErrNotUnderstood) { // the disk is not at fault
+		err = fmt.Errorf("cluster: group %d: %w", group, err)
+	} else {
+		err = datadir.DiskError(fmt.Sprintf("group %d", group), err)
+	}
 	n.halt(err)
 	return err
 }

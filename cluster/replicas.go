@@ -38,7 +38,7 @@ func (n *Node) startRaft() (err error) {
 	}
 	n.peerHandler.host = n.nh
 	n.life.Enter(lifecycle.StartingReplicas)
-	if err := n.nh.StartMetaGroup(n.meta.NewStateMachine); err != nil {
+	if err := n.nh.StartMetaGroup(n.meta.HaltingStateMachine(n.halt)); err != nil {
 		return err
 	}
 	n.metaGroup.Attach(n.nh)

@@ -50,7 +50,7 @@ type GroupStatus struct {
 	RaftIndex uint64   // applied here
 	Index     uint64   // frontier here
 	Hash      uint64   // running hash of everything applied up to RaftIndex
-	Skipped   uint64   // log entries that could not be read, since the member was started
+	Skipped   uint64   // always 0: a member stops at a log entry that it cannot read
 	Voters    []uint64 // the members that make the group's quorums, ascending, as far as applied here
 	Keys      store.Stats
 
@@ -84,7 +84,7 @@ func (n *Node) Status() Status {
 		raftIndex, index, hash := g.Store.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
 			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.Shard], Keys: g.Store.Stats(), Skipped: g.Skipped.Count(), StoreBytes: n.storeBytes(g),
+			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.storeBytes(g),
 		})
 		s.ClosedIndex = index
 	}

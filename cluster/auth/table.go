@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/witan-kv/witan/internal/stored"
 )
 
 // Names with a fixed meaning.
@@ -86,13 +88,13 @@ func (t *Table) Encode() string {
 	return string(b)
 }
 
-// Decode is the inverse of Encode. It returns nil for "".
+// Decode is the inverse of Encode. It returns nil for "", and fails for a field that it does not know.
 func Decode(text string) (*Table, error) {
 	if text == "" {
 		return nil, nil
 	}
 	t := new(Table)
-	if err := json.Unmarshal([]byte(text), t); err != nil {
+	if err := stored.Decode([]byte(text), t); err != nil {
 		return nil, fmt.Errorf("auth: read users and roles: %w", err)
 	}
 	return t, nil

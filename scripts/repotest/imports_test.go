@@ -24,7 +24,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored", "it uses only the public API and the backup format"},
 
 	{"httpapi", "admission apidocs audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store store/backup watch openapi", "it knows a member through Backend and the types in it"},
@@ -38,24 +38,24 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
-	{"cluster", "cluster/internal/... offline peer auth store store/backup watch", "httpapi uses it, not the other way round"},
+	{"cluster", "cluster/internal/... offline peer auth store store/backup watch stored", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace proposal groupstore raftlog datadir peer auth store store/backup durable dirglob", "it needs no Node"},
 	{"cluster/internal/metrics", "membership keyspace replica peer watch", "it only observes"},
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
 	{"cluster/internal/authlease", "membership replica lifecycle auth", "it needs only the meta group"},
-	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth", "it knows no keys"},
+	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth stored", "it knows no keys"},
 	{"cluster/internal/keyspace", "groupclock proposal replica store watch", "it knows no members"},
 	{"cluster/internal/groupclock", "proposal replica store", "it only proposes advances"},
-	{"cluster/internal/proposal", "replica peer store", "it knows one key group and no watchers"},
+	{"cluster/internal/proposal", "replica peer store stored", "it knows one key group and no watchers"},
 	{"cluster/internal/replica", "raftlog", "it does not know what entries mean"},
 	{"cluster/internal/groupstore", "raftlog datadir peer store", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob", "it does not know what entries mean"},
-	{"cluster/internal/datadir", "auth durable dirglob", "it opens neither the log nor a store"},
+	{"cluster/internal/datadir", "auth durable dirglob stored", "it opens neither the log nor a store"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
 	{"cluster/peer", "", "it only moves bytes between members"},
-	{"cluster/auth", "store", "it is a deterministic table; of store it uses Key"},
+	{"cluster/auth", "store stored", "it is a deterministic table; of store it uses Key"},
 
 	{"watch", "store", "it needs only events, keys and the history"},
 
@@ -70,6 +70,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/client/...", "openapi/client/... freeport", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/durable", "", "it knows only files"},
+	{"internal/stored", "", "it knows only JSON"},
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/freeport", "", "it knows only sockets"},
 

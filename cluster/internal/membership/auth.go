@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"slices"
 
@@ -25,22 +24,20 @@ func (t *Table) auth() *auth.Table {
 
 // changeAuth is a compare-and-swap on the version, so that a repeated or delayed proposal cannot
 // grant a permission that was revoked since.
-func (t *Table) changeAuth(cmd *command) (result, error) {
+func (t *Table) changeAuth(cmd *command) result {
 	switch {
-	case cmd.Auth == nil:
-		return result{}, errors.New("a change of users and roles is empty")
 	case slices.Contains(t.AuthNonces, cmd.Nonce):
-		return result{status: done}, nil
+		return result{status: done}
 	case cmd.AuthVersion != t.auth().Version:
-		return result{status: authOutdated}, nil
+		return result{status: authOutdated}
 	}
 	next, err := t.auth().Apply(cmd.Auth)
 	if err != nil {
-		return result{}, err // malformed: a proposer tries its command on this version first
+		return result{status: authOutdated} // a proposer tries its command first, so it had another table
 	}
 	t.Auth = next
 	t.AuthNonces = append([]uint64{cmd.Nonce}, t.AuthNonces[:min(len(t.AuthNonces), keptAuthNonces-1)]...)
-	return result{status: done}, nil
+	return result{status: done}
 }
 
 func (t *Table) confirmAuth(cmd *command) result {

@@ -2,17 +2,24 @@ package membership
 
 import (
 	"encoding/binary"
-	"encoding/json"
+	"errors"
 	"fmt"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/stored"
 )
+
+// format is the version of the meta group's log entries and snapshots, with the users and roles in
+// them. A new field or operation, or another meaning of an old one, needs a new format, and may be
+// written only when all members know that format.
+const format = 1
 
 // command is one entry of the meta group's log, encoded as JSON. Every command is idempotent, so a
 // proposal without a result can be sent again.
 type command struct {
+	stored.Format
 	Op         op       `json:"op"`
 	ID         uint64   `json:"id,string,omitempty"`    // of the member
 	Nonce      uint64   `json:"nonce,string,omitempty"` // equal in all copies of one request
@@ -45,25 +52,47 @@ const (
 	opAuthSeed   op = "authSeed"   // install AuthSeed, after a restore or a recovery
 )
 
-// CheckCommand validates an entry that another member proposes to the meta group, before it enters
-// the log.
-func CheckCommand(data []byte) error {
-	var cmd command
-	if err := json.Unmarshal(data, &cmd); err != nil {
-		return err
+// decodeCommand reads a log entry. Its error wraps stored.ErrNotUnderstood.
+func decodeCommand(data []byte) (*command, error) {
+	cmd := new(command)
+	if err := stored.DecodeFormat(data, cmd, format); err != nil {
+		return nil, err
 	}
-	switch cmd.Op {
-	case opAdd, opUpdate:
-		_, err := ParsePeerURLs(cmd.PeerURLs)
-		return err
-	case opPublish, opRemove, opClaim, opReached, opAuthChange, opAuthSeen, opAuthSeed:
+	if err := cmd.checkOp(); err != nil {
+		return nil, stored.NotUnderstood(err)
+	}
+	return cmd, nil
+}
+
+func (c *command) checkOp() error {
+	switch c.Op {
+	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed:
 		return nil
+	case opAuthChange:
+		if c.Auth == nil {
+			return errors.New("a change of users and roles is empty")
+		}
+		switch c.Auth.Op {
+		case auth.OpEnable, auth.OpDisable, auth.OpCreateUser, auth.OpPutUser, auth.OpUpdateUser, auth.OpDeleteUser,
+			auth.OpCreateRole, auth.OpUpdateRole, auth.OpDeleteRole:
+			return nil
+		}
+		return fmt.Errorf("the operation %q on users and roles is unknown", c.Auth.Op)
 	}
-	return fmt.Errorf("the unknown operation %q", cmd.Op)
+	return fmt.Errorf("the operation %q is unknown", c.Op)
+}
+
+// CheckCommand validates an entry that another member proposes to the meta group, before it enters
+// the log. There, an entry that cannot be decoded would stop every member.
+func CheckCommand(data []byte) error {
+	cmd, err := decodeCommand(data)
+	if err == nil && (cmd.Op == opAdd || cmd.Op == opUpdate) {
+		_, err = ParsePeerURLs(cmd.PeerURLs)
+	}
+	return err
 }
 
 // status says whether a command was applied, or why it was refused.
-
 type status uint64
 
 const (

@@ -14,8 +14,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/stored"
 )
 
 // State is the meta group's state machine on this member. The table is small, so it lives in memory
@@ -23,8 +23,6 @@ import (
 //
 // A State is safe for concurrent use. Reads are local and may be stale.
 type State struct {
-	Skipped replica.Skipped // counts malformed log entries
-
 	mu      sync.RWMutex // no other lock of the member is taken under it
 	table   Table
 	changed chan struct{} // closed and replaced when the table changes
@@ -36,7 +34,7 @@ var _ sm.IStateMachine = (*State)(nil)
 
 // NewState returns the state before the first log entry. It depends only on the parts of the
 // identity that are equal on all members.
-func NewState(id *datadir.Identity, log zerolog.Logger) *State {
+func NewState(id *datadir.Identity, _ zerolog.Logger) *State {
 	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed)}
 	var ids []uint64
 	for _, im := range id.Members {
@@ -46,7 +44,7 @@ func NewState(id *datadir.Identity, log zerolog.Logger) *State {
 	for range id.Groups {
 		t.Replicas = append(t.Replicas, slices.Clone(ids))
 	}
-	s := &State{Skipped: replica.Skipped{Log: log}, table: t, changed: make(chan struct{})}
+	s := &State{table: t, changed: make(chan struct{})}
 	s.auth.Store(noAuth)
 	return s
 }
@@ -121,20 +119,43 @@ func (s *State) Freeze() (thaw func()) {
 // NewStateMachine is the sm.CreateStateMachineFunc that starts the meta group.
 func (s *State) NewStateMachine(_, _ uint64) sm.IStateMachine { return s }
 
-// Update implements sm.IStateMachine.
+// HaltingStateMachine is NewStateMachine for a running member. It passes an entry or a snapshot that
+// it cannot read to halt, because Dragonboat panics on an error.
+func (s *State) HaltingStateMachine(halt func(error)) sm.CreateStateMachineFunc {
+	return func(_, _ uint64) sm.IStateMachine { return halting{s, halt} }
+}
+
+type halting struct {
+	*State
+	halt func(error)
+}
+
+func (h halting) Update(e sm.Entry) (sm.Result, error) {
+	res, err := h.State.Update(e)
+	if err != nil {
+		h.halt(err)
+	}
+	return res, err
+}
+
+func (h halting) RecoverFromSnapshot(r io.Reader, files []sm.SnapshotFile, stop <-chan struct{}) error {
+	err := h.State.RecoverFromSnapshot(r, files, stop)
+	if err != nil {
+		h.halt(err)
+	}
+	return err
+}
+
+// Update implements sm.IStateMachine. An entry that this build cannot decode is an error: it may be
+// the one that enables auth or removes a member.
 func (s *State) Update(e sm.Entry) (sm.Result, error) {
-	var cmd command
-	if err := json.Unmarshal(e.Cmd, &cmd); err != nil {
-		s.Skipped.Add(e.Index, err)
-		return sm.Result{}, nil
+	cmd, err := decodeCommand(e.Cmd)
+	if err != nil {
+		return sm.Result{}, fmt.Errorf("cluster: meta group: log entry %d: %w", e.Index, err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	res, err := s.table.apply(&cmd, e.Index)
-	if err != nil {
-		s.Skipped.Add(e.Index, err)
-		return sm.Result{}, nil
-	}
+	res := s.table.apply(cmd, e.Index)
 	s.notifyLocked()
 	return res.encode(), nil
 }
@@ -142,11 +163,17 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 // Lookup implements sm.IStateMachine. It is unused: readers call the methods of State.
 func (s *State) Lookup(any) (any, error) { return nil, nil }
 
+// snapshot is the content of a snapshot of the meta group.
+type snapshot struct {
+	stored.Format
+	Table
+}
+
 // SaveSnapshot implements sm.IStateMachine.
 func (s *State) SaveSnapshot(w io.Writer, _ sm.ISnapshotFileCollection, _ <-chan struct{}) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if err := json.NewEncoder(w).Encode(&s.table); err != nil {
+	if err := json.NewEncoder(w).Encode(snapshot{stored.Format{Format: format}, s.table}); err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
 	}
 	return nil
@@ -154,13 +181,17 @@ func (s *State) SaveSnapshot(w io.Writer, _ sm.ISnapshotFileCollection, _ <-chan
 
 // RecoverFromSnapshot implements sm.IStateMachine.
 func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan struct{}) error {
-	var t Table
-	if err := json.NewDecoder(r).Decode(&t); err != nil {
+	var saved snapshot
+	data, err := io.ReadAll(r)
+	if err == nil {
+		err = stored.DecodeFormat(data, &saved, format)
+	}
+	if err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.table = t
+	s.table = saved.Table
 	s.notifyLocked()
 	return nil
 }

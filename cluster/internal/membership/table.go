@@ -37,30 +37,29 @@ type change struct {
 	Pending []uint64 `json:"left"` // shards that have not applied it
 }
 
-// apply executes the command at a log index. It is deterministic. A refusal is a result; an error
-// means that the command is malformed.
-func (t *Table) apply(cmd *command, index uint64) (result, error) {
+// apply executes a decoded command at a log index. It is deterministic.
+func (t *Table) apply(cmd *command, index uint64) result {
 	switch cmd.Op {
 	case opPublish:
-		return t.publish(cmd), nil
+		return t.publish(cmd)
 	case opAdd:
-		return t.add(cmd, index), nil
+		return t.add(cmd, index)
 	case opRemove:
-		return t.remove(cmd, index), nil
+		return t.remove(cmd, index)
 	case opUpdate:
-		return t.update(cmd), nil
+		return t.update(cmd)
 	case opClaim:
-		return t.claim(cmd), nil
+		return t.claim(cmd)
 	case opReached:
-		return t.reached(cmd), nil
+		return t.reached(cmd)
 	case opAuthChange:
 		return t.changeAuth(cmd)
 	case opAuthSeen:
-		return t.confirmAuth(cmd), nil
+		return t.confirmAuth(cmd)
 	case opAuthSeed:
-		return t.seedAuth(cmd), nil
+		return t.seedAuth(cmd)
 	}
-	return result{}, fmt.Errorf("the unknown operation %q: this version is older than the one that wrote it", cmd.Op)
+	panic("membership: decodeCommand has passed the operation " + cmd.Op)
 }
 
 // find returns a member that is not being removed, or the reason why there is none.

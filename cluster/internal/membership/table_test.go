@@ -34,11 +34,7 @@ var logIndex uint64 // of the test's only log; tests of this package do not run 
 func do(t *testing.T, m *State, cmd command) result {
 	t.Helper()
 	logIndex++
-	res, err := m.table.apply(&cmd, logIndex)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return res
+	return m.table.apply(&cmd, logIndex)
 }
 
 func add(id uint64, strict bool) command {

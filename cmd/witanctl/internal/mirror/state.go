@@ -9,12 +9,17 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/stored"
 	"github.com/witan-kv/witan/openapi/client"
 )
+
+// stateFormat is the version of a saved state.
+const stateFormat = 1
 
 // state records the progress of a copy. If it exists, the destination belongs to this copy and may
 // be overwritten.
 type state struct {
+	stored.Format
 	// Source and Destination are each a cluster id followed by a prefix.
 	Source      string `json:"source"`
 	Destination string `json:"destination"`
@@ -41,7 +46,10 @@ func (m *mirror) loadState(ctx context.Context) error {
 		return fmt.Errorf("read the state: %w", err)
 	}
 	var saved state
-	if json.Unmarshal(data, &saved) != nil || saved.Source != m.state.Source || saved.Destination != m.state.Destination {
+	if err := stored.DecodeFormat(data, &saved, stateFormat); err != nil {
+		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", m.stateFile+m.stateKey, err)
+	}
+	if saved.Source != m.state.Source || saved.Destination != m.state.Destination {
 		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", m.stateFile+m.stateKey)
 	}
 	m.state, m.started = saved, true
@@ -80,7 +88,7 @@ func (m *mirror) checkState(ctx context.Context) error {
 
 // saveState records that all is copied up to index.
 func (m *mirror) saveState(ctx context.Context, index uint64) error {
-	m.state.Index, m.started = index, true
+	m.state.Format.Format, m.state.Index, m.started = stateFormat, index, true
 	data, err := json.Marshal(m.state)
 	switch {
 	case err != nil:
