@@ -85,7 +85,7 @@ func requestDeviations() []deviation {
 		why:   "a body that would not be read is refused if the value or a condition may be in it; etcd writes an empty value, or ignores the condition",
 		amend: amendUnread,
 	}, {
-		name: "two-lengths", where: "docs/internals/design.md §10",
+		name: "two-lengths", where: "docs/differences.md",
 		why:   "a request with both Content-Length and Transfer-Encoding is refused, since a proxy may go by the other one; etcd goes by the second",
 		amend: amendLengths,
 	}, {
@@ -93,15 +93,15 @@ func requestDeviations() []deviation {
 		why:   "a ttl above 7,000,000,000 s is a 202; in etcd it overflows and wraps",
 		amend: amendTTL,
 	}, {
-		name: "value-limit", where: "docs/internals/design.md §10",
+		name: "value-limit", where: "docs/differences.md",
 		why:   "a value above 1 MiB is refused with 413 and code 210; etcd takes up to 10 MiB of form",
 		amend: amendValue,
 	}, {
-		name: "key-limit", where: "docs/internals/design.md §10",
+		name: "key-limit", where: "docs/differences.md",
 		why:   "a key longer than 32,768 bytes is refused with 209; etcd has no limit of its own",
 		amend: amendKey,
 	}, {
-		name: "key-depth", where: "docs/internals/design.md §10",
+		name: "key-depth", where: "docs/differences.md",
 		why:   "a key of more than 128 parts is refused with 209; etcd has no limit, and work that grows with the square of the depth",
 		amend: amendDepth,
 	}}
@@ -255,19 +255,19 @@ func answerDeviations() []deviation {
 			return d.class == "header:Transfer-Encoding" && l.chunked && r.length > 2048
 		},
 	}, {
-		name: "long-body", where: "docs/internals/design.md §10",
+		name: "long-body", where: "docs/differences.md",
 		why: "a body that is too long is refused before anything else, by member and gateway alike: without the cluster's id, and the connection ends",
 		explains: func(x *exchange, d difference) bool {
 			return (d.class == "header:X-Etcd-Cluster-Id" || d.class == "connection") && strings.Contains(string(x.answers[right].body), `"http: POST too large"`)
 		},
 	}, {
-		name: "head", where: "docs/internals/design.md §10",
+		name: "head", where: "docs/differences.md",
 		why: "there is a HEAD wherever there is a GET, for those who check whether a member is there; etcd answers 405",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].method == "HEAD" && x.answers[left].status == 405 && x.answers[right].status != 405
 		},
 	}, {
-		name: "index", where: "docs/internals/design.md §10",
+		name: "index", where: "docs/differences.md",
 		why: "GET / names the main paths, and other methods there get 405; etcd answers 404",
 		explains: func(x *exchange, _ difference) bool {
 			return x.reqs[left].path() == "/" && x.answers[left].status == 404 && (x.answers[right].status == 200 || x.answers[right].status == 405)
@@ -279,13 +279,13 @@ func answerDeviations() []deviation {
 			return d.class == "body:cause" && errorCode(x.answers[left]) == 202 && strings.Contains(string(x.answers[right].body), "is too large")
 		},
 	}, {
-		name: "etag", where: "docs/internals/design.md §10",
+		name: "etag", where: "docs/differences.md",
 		why: "a read of a key has its modifiedIndex as ETag, for conditional requests",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:Etag" && x.answers[left].header.Get("Etag") == "" && x.answers[right].status == 200
 		},
 	}, {
-		name: "unbuffered", where: "docs/internals/design.md §10",
+		name: "unbuffered", where: "docs/differences.md",
 		why: "the head of a watch asks reverse proxies not to hold events back",
 		explains: func(x *exchange, d difference) bool {
 			return d.class == "header:X-Accel-Buffering" && x.answers[right].header.Get("X-Accel-Buffering") == "no"

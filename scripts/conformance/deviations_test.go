@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -195,5 +197,27 @@ func TestWatchDeviations(t *testing.T) {
 	if !ancestor(past, []string{"delete /a/foo"}, nil) || ancestor(past, []string{"set /a/foo"}, nil) ||
 		ancestor(past, []string{"delete /b"}, nil) || ancestor(live, []string{"delete /a/foo"}, nil) || ancestor(past, []string{"delete /a/foobar"}, nil) {
 		t.Error("history-ancestor")
+	}
+}
+
+// TestDifferencesPage checks that the page for users marks a row with the name of each deviation,
+// and with no other name.
+func TestDifferencesPage(t *testing.T) {
+	page, err := os.ReadFile("../../docs/differences.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	marked := make(map[string]bool)
+	for _, m := range regexp.MustCompile(`<!--([a-z0-9-]+)-->`).FindAllStringSubmatch(string(page), -1) {
+		marked[m[1]] = true
+	}
+	for _, d := range deviations() {
+		if !marked[d.name] {
+			t.Errorf("docs/differences.md has no row marked <!--%s-->: %s", d.name, d.why)
+		}
+		delete(marked, d.name)
+	}
+	for name := range marked {
+		t.Errorf("docs/differences.md marks a row with %s, which is not a deviation", name)
 	}
 }
