@@ -25,7 +25,7 @@ type Read struct {
 // Get reads a key or a directory. The contents of a directory are in Answer.Tree, which the caller
 // must close. A *store.Error, such as for a missing key, comes with a valid Answer.Index.
 func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
-	if refused := r.Key.Check(); refused != nil {
+	if refused := r.Key.CheckLength(); refused != nil {
 		return n.refuse(refused)
 	}
 	if err := n.keys.WaitSeen(ctx, r.Seen); err != nil {

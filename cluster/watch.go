@@ -9,7 +9,7 @@ import (
 // Watch registers a watcher on this member. The caller must close it. Every matching event above
 // Answer.Index is delivered, so a client can resume from there.
 func (n *Node) Watch(_ context.Context, req watch.Request) (*watch.Watcher, Answer, error) {
-	if refused := req.Key.Check(); refused != nil {
+	if refused := req.Key.CheckLength(); refused != nil {
 		a, err := n.refuse(refused)
 		return nil, a, err
 	}

@@ -308,7 +308,7 @@ func (f *form) base64() bool { return f.choice(paramEncoding, "base64") != "" }
 // key returns a key, the root if it is not given.
 func (f *form) key(p param) store.Key {
 	k := store.ParseKey(f.values[p])
-	if refused := k.Check(); refused != nil {
+	if refused := k.CheckLength(); refused != nil {
 		f.fail(refused.Code, "invalid value for "+p.quoted()+": "+refused.Cause)
 	}
 	return k

@@ -10,8 +10,9 @@ import (
 )
 
 // Limits of a key. Badger allows 65,000 bytes, and half of that leaves room for prefixes. The depth
-// has its own limit because each ancestor is stored under its whole path: the work for a new key
-// grows with the square of its depth.
+// has its own limit because each ancestor is stored under its whole path: the work for a key whose
+// directories are new grows with the square of its depth. A tree can hold deeper keys, which only
+// a command with Old can write.
 const (
 	MaxKeyBytes = wire.MaxPathBytes // 32,768
 	MaxDepth    = 128
@@ -69,19 +70,23 @@ func (k Key) String() string {
 // IsRoot reports whether k is the root of the tree.
 func (k Key) IsRoot() bool { return k.path == "" }
 
-// Check returns an error if k is too long or too deep. The limits apply to reads and writes.
+// Depth returns the number of components of k, which is 0 for the root.
+func (k Key) Depth() int { return strings.Count(k.path, "/") }
+
+// Check returns an error if k is too long or has more than MaxDepth components.
 func (k Key) Check() *Error {
-	if e := k.checkLength(); e != nil {
+	if e := k.CheckLength(); e != nil {
 		return e
 	}
-	if depth := strings.Count(k.path, "/"); depth > MaxDepth {
+	if depth := k.Depth(); depth > MaxDepth {
 		return &Error{Code: CodeInvalidField, Cause: fmt.Sprintf(
 			"the key has %d parts, the limit is %d; use fewer directories", depth, MaxDepth)}
 	}
 	return nil
 }
 
-func (k Key) checkLength() *Error {
+// CheckLength returns an error if k is too long for any tree. It is the only limit for reads.
+func (k Key) CheckLength() *Error {
 	if len(k.path) > MaxKeyBytes {
 		return &Error{Code: CodeInvalidField, Cause: fmt.Sprintf("the key is longer than %d bytes", MaxKeyBytes)}
 	}

@@ -79,7 +79,7 @@ func (tx *txn) checkKey(k Key) *Error {
 	}
 	check := Key.Check
 	if tx.old {
-		check = Key.checkLength
+		check = Key.CheckLength
 	}
 	if e := check(k); e != nil {
 		return tx.refuse(e.Code, e.Cause)
