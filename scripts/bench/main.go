@@ -59,6 +59,11 @@ func measure(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if o.write {
+		if _, _, err := splitPage(reportFile); err != nil {
+			return fmt.Errorf("--write: %w", err)
+		}
+	}
 	dir, err := os.MkdirTemp(o.dir, "witan-bench-")
 	if err != nil {
 		return err

@@ -81,6 +81,9 @@ func TestEtcdIsMeasured(t *testing.T) {
 	if err := os.Mkdir("docs", 0o755); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(reportFile, []byte(resultBegin+resultEnd), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	out, code := runHere(t, "--servers", "etcd,floor", "--workloads", "put,mixed,cas,post,refresh,list,idle,open-loop,watch-one,watch-many,stream,watch-idle,start-empty,start-loaded",
 		"--connections", "2", "--value-size", "64,1000", "--members", "1", "--groups", "1", "--watchers", "20", "--rounds", "1",
 		"--duration", "100ms", "--warm-up", "0s", "--start-keys", "500", "--write")
@@ -95,12 +98,16 @@ func TestEtcdIsMeasured(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"`put`", "values of 1,000 bytes", "| 2 | etcd |", "| 2 | floor |", "`idle`", "| 500 | 1,000 | etcd |", "after kill -9", "| etcd | 3.4",
-		"`cas`", "`post`", "`refresh`", "`list`", "| PUT | etcd |", "| GET | etcd |",
-		"`watch-one`", "`watch-many`", "`stream`", "`watch-idle`", "| 20 | etcd |",
+		"put, 2 connections", "values of 1,000 bytes", "cas,", "post,", "refresh,", "list,", "watch-one, 20 watchers", "watch-many,", "stream,",
+		"idle long poll", "idle member", "500 keys of 1,000 bytes", "kill -9", "- etcd: 3.4",
 	} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("%q is not in the page:\n%s", want, page)
+		}
+	}
+	for _, want := range []string{"open-loop", "floor", "first accepted PUT"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is not in the output:\n%s", want, out)
 		}
 	}
 }

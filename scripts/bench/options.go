@@ -68,8 +68,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	list("value-size", &o.valueSizes, "a comma-separated `list` of the sizes of values, bytes: everything with the first, PUT and GET with the others")
 	list("members", &o.members, "a comma-separated `list` of the sizes of clusters, 1 or 3: everything with the first, PUT, GET and both mixed with the others")
 	list("groups", &o.groups, "a comma-separated `list` of witan's numbers of key groups, used likewise")
-	fs.IntVar(&o.rounds, "rounds", 0, "how often each server is measured, in turn with the others (default 5 where targets ask for it, else 3)")
-	fs.DurationVar(&o.duration, "duration", 0, "length of one measurement (default 2s where targets ask for it, else 1s)")
+	fs.IntVar(&o.rounds, "rounds", 0, "how often each server is measured, in turn with the others (default 5 for put, get and quorum-get, else 3)")
+	fs.DurationVar(&o.duration, "duration", 0, "length of one measurement (default 2s for put, get and quorum-get, else 1s)")
 	fs.DurationVar(&o.warmUp, "warm-up", 300*time.Millisecond, "load before each measurement that is not counted")
 	list("watchers", &o.watchers, "a comma-separated `list` of how many watch: "+watchOne+" with all, other workloads with "+strconv.Itoa(usualWatchers)+" and "+watchIdle+" with the most")
 	list("scale-keys", &o.scaleKeys, "a comma-separated `list` of how many keys there are for "+scaleName+", ascending")
@@ -78,7 +78,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.etcdKeys, "etcd-keys", 100_000, "the most keys that are put into etcd, which becomes slow with many")
 	fs.StringVar(&o.dir, "dir", "", "the `directory` for the servers' data, on the disk to measure (default the system's for temporary files)")
 	fs.BoolVar(&o.json, "json", false, "print a JSON line for each sample, no table")
-	fs.BoolVar(&o.write, "write", false, "write the tables to "+reportFile+" too")
+	fs.BoolVar(&o.write, "write", false, "write the summary to "+reportFile+" too")
 	fs.DurationVar(&o.timeout, "timeout", 45*time.Minute, "give up after this time")
 	if err := fs.Parse(args); err != nil {
 		return o, err
@@ -138,8 +138,7 @@ func (o options) validate() error {
 	return errors.Join(errs...)
 }
 
-// timing returns the rounds of a measurement. main selects more and longer ones, for the measurements
-// that have a performance target.
+// timing returns the rounds of a measurement. main selects more and longer ones.
 func (o options) timing(main bool) timing {
 	p := timing{rounds: 3, warmUp: o.warmUp, duration: time.Second}
 	if main {

@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// The page that --write generates, and the hand-written page that it links to.
+// reportFile is the page whose result --write replaces. The result stands between the two marks.
 const (
-	reportFile = "docs/performance.md"
-	notesFile  = "performance-notes.md"
+	reportFile  = "docs/performance.md"
+	resultBegin = "<!-- begin result: written by the command below -->\n"
+	resultEnd   = "<!-- end result -->\n"
 )
 
 // report formats the results of a run.
@@ -26,7 +27,7 @@ func (r report) text(w io.Writer) error {
 	for _, line := range r.facts() {
 		fmt.Fprintf(w, "%-12s %s\n", line[0], line[1])
 	}
-	for _, t := range append([]*table{r.goalTable(false)}, r.tables()...) {
+	for _, t := range append(r.tables(), r.summary()) {
 		if len(t.rows) == 0 {
 			continue
 		}
@@ -52,8 +53,7 @@ func (r report) facts() [][2]string {
 	b := r.options.base()
 	facts = append(facts,
 		[2]string{"bench", fmt.Sprintf("commit %s, %s", h.Commit, h.Go)},
-		[2]string{"date", h.Date},
-		[2]string{"set-up", fmt.Sprintf("where nothing else is said: members %d, groups of witan %d, values of %d bytes",
+		[2]string{"defaults", fmt.Sprintf("members: %d, key groups: %d, values: %d bytes",
 			b.Members, b.Groups, b.ValueSize)})
 	if len(r.costs()) > 0 {
 		facts = append(facts, [2]string{"noise", r.noise()})
@@ -82,8 +82,7 @@ func (r report) costs() (list []costs) {
 func (r report) noise() string {
 	others := spreadOf(each(r.costs(), func(c costs) float64 { return c.Others }))
 	stolen := spreadOf(each(r.costs(), func(c costs) float64 { return c.Stolen }))
-	return "of the machine, other processes took " + withRange(others, percent) +
-		" and its host withheld " + withRange(stolen, percent) + " while it measured"
+	return "other processes " + withRange(others, percent) + ", steal time " + withRange(stolen, percent)
 }
 
 // filter returns the elements of list for which keep is true.
@@ -106,39 +105,37 @@ func each[T any](list []T, figure func(T) float64) []float64 {
 	return figures
 }
 
-// page is the text around the tables of reportFile.
-const page = `# Performance
+// splitPage returns the text of the page at path before and after its result, marks included.
+func splitPage(path string) (before, after string, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", "", err
+	}
+	before, rest, _ := strings.Cut(string(text), resultBegin)
+	_, after, found := strings.Cut(rest, resultEnd)
+	if !found {
+		return "", "", fmt.Errorf("%s lacks the lines %q and %q", path, resultBegin, resultEnd)
+	}
+	return before + resultBegin, resultEnd + after, nil
+}
 
-Written by ` + "`%s`" + `; do not edit, run it again. What the figures come from, what was done for them and what
-was tried in vain is in [%s](%s).
-
-Witan beside etcd 3.4 with its v2 API, and beside an empty chi handler, "floor", which is the least that a server on
-net/http and chi can cost. All run on one machine with their clients; both servers sync every write to disk before they
-acknowledge it. They are driven in turn over raw keep-alive connections, each of which waits for an answer before it sends
-the next request. Every figure is the median of the rounds, some with the lowest and the highest round in parentheses.
-Ratios are those of the medians, with the lowest and the highest ratio within a round.
-
-Times are noisy on a machine that does other things as well: the column "others" tells how much of it other processes took,
-"withheld" how much its host kept for others. The figure to compare is **server CPU**: user and system time of the server's
-processes for each request.
-`
-
-// writeFile writes the page to path.
+// writeFile replaces the result in the page at path with the summary, the command and the facts.
 func (r report) writeFile(path string) error {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, page, r.command(), notesFile, notesFile)
-	r.goalTable(true).markdown(&b)
-	b.WriteString("\n| | |\n|---|---|\n")
+	before, after, err := splitPage(path)
+	if err != nil {
+		return err
+	}
+	b := bytes.NewBufferString(before + "\n")
+	r.summary().markdown(b)
+	fmt.Fprintf(b, "\n```sh\n%s\n```\n\n", r.command())
 	for _, line := range r.facts() {
-		fmt.Fprintf(&b, "| %s | %s |\n", line[0], line[1])
+		fmt.Fprintf(b, "- %s: %s\n", line[0], line[1])
 	}
-	for _, t := range r.tables() {
-		t.markdown(&b)
-	}
+	b.WriteString("\n" + after)
 	return os.WriteFile(path, b.Bytes(), 0o644)
 }
 
 // command returns the command line that repeats this run.
 func (r report) command() string {
-	return strings.Join(append([]string{"go run ./scripts/bench"}, r.options.args...), " ")
+	return fmt.Sprintf("make bench ARGS=%q", strings.Join(r.options.args, " "))
 }

@@ -33,76 +33,97 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-func TestPage(t *testing.T) {
-	sample := func(server string, rate, cpu float64) loadSample {
+// sampleReport has three rounds of PUTs that witan wins, and a restart that it loses.
+func sampleReport(t *testing.T) report {
+	t.Helper()
+	load := func(server string, rate, cpu float64) loadSample {
 		return loadSample{Workload: "put", Connections: 64, setup: setup{1, 1, 64}, sampleID: sampleID{Server: server}, Rate: rate,
 			costs: costs{CPU: cpu, Others: 0.1, Stolen: 0.3}, latencies: latencies{P50: 100, P99: 200, P999: 300},
 			Memory: memory{RSS: 30 << 20}}
 	}
-	o, err := parseFlags([]string{"--workloads", "put,start-empty", "--connections", "64", "--etcd-keys", "10", "--start-keys", "20"}, new(bytes.Buffer))
+	start := func(server string, keys int, read float64) startSample {
+		return startSample{Workload: startLoaded, Keys: keys, ValueSize: 1000, sampleID: sampleID{Server: server}, Read: read}
+	}
+	o, err := parseFlags([]string{"--connections", "64", "--etcd-keys", "10", "--start-keys", "10,20"}, new(bytes.Buffer))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := report{
+	return report{
 		options: o,
-		host: host{CPU: "a processor", Cores: 2, Kernel: "6.1", Go: "go1.26", Commit: "abc", Date: "today",
+		host: host{CPU: "a processor", Cores: 2, Kernel: "6.1", Go: "go1.26", Commit: "abc",
 			Versions: map[string]string{etcdName: "3.4.23", witanName: "1.0"}},
 		found: samples{
 			loads: []loadSample{
-				sample(etcdName, 1000, 50), sample(witanName, 2000, 20),
-				sample(etcdName, 1100, 60), sample(witanName, 1500, 30),
-				sample(etcdName, 900, 40), sample(witanName, 1800, 28),
+				load(etcdName, 1000, 50), load(witanName, 2000, 20),
+				load(etcdName, 1100, 60), load(witanName, 1500, 30),
+				load(etcdName, 900, 40), load(witanName, 1800, 28),
 			},
-			starts: []startSample{
-				{Workload: startEmpty, sampleID: sampleID{Server: etcdName}, Write: 400, Read: 410},
-				{Workload: startEmpty, sampleID: sampleID{Server: witanName}, Write: 200, Read: 205},
-				{Workload: startLoaded, Keys: 20, sampleID: sampleID{Server: witanName}, Write: 300, Read: 305},
-			},
+			starts: []startSample{start(etcdName, 10, 200), start(witanName, 10, 300), start(witanName, 20, 305)},
 		},
 	}
+}
+
+func TestWriteReplacesOnlyTheResult(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "performance.md")
-	if err := r.writeFile(path); err != nil {
+	if err := os.WriteFile(path, []byte("above\n"+resultBegin+"old\n"+resultEnd+"below\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(path)
+	if err := sampleReport(t).writeFile(path); err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := string(text)
-	_, tables, _ := strings.Cut(page, "\n### `put`")
-	want := ": PUT over one of 1,000 keys in 10 directories\n\n" +
-		"| connections | server | requests/s | server CPU, µs | p50, µs | p99, µs | p99.9, µs | RSS, MiB | client CPU, µs | others | withheld |\n" +
-		"| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n" +
-		"| 64 | etcd | 1,000 (900–1,100) | 50.0 (40.0–60.0) | 100 | 200 | 300 | 30 | 0.0 | 10 % | 30 % |\n" +
-		"| 64 | witan | 1,800 (1,500–2,000) | 28.0 (20.0–30.0) | 100 | 200 | 300 | 30 | 0.0 | 10 % | 30 % |\n" +
-		"| 64 | witan/etcd | 1.80 (1.36–2.00) | 0.56 (0.40–0.70) | 1.00 | 1.00 | 1.00 | 1.00 |  |  |  |\n" +
-		"\n### Start: from exec to the first answer\n\n" +
-		"| data | server | first accepted PUT, ms | first quorum GET, ms | RSS a second later, MiB | of it not file pages, MiB |\n" +
-		"| --- | --- | ---: | ---: | ---: | ---: |\n" +
-		"| none | etcd | 400 | 410 | 0 | 0 |\n" +
-		"| none | witan | 200 | 205 | 0 | 0 |\n" +
-		"| none | witan/etcd | 0.50 | 0.50 |  |  |\n" +
-		"| 20 keys of 1,000 bytes, after kill -9 | witan | 300 | 305 | 0 | 0 |\n" +
-		"| 20 keys of 1,000 bytes, after kill -9 | etcd | not filled with so many |  |  |  |\n"
-	if diff := cmp.Diff(want, tables); diff != "" {
-		t.Errorf("tables (-want +got):\n%s", diff)
+	want := "above\n" + resultBegin + `
+| measurement | etcd | witan | cost ratio | witan per second | throughput ratio | p50 ratio |
+|---|---:|---:|---:|---:|---:|---:|
+| put, 64 connections | 50 µs | 28 µs | 0.56 (0.40–0.70) | 1,800 | 1.80 (1.36–2.00) | 1.00 |
+| from kill -9 to a quorum read, 10 keys of 1,000 bytes | 200 ms | 300 ms | **1.50** |  |  |  |
+| from kill -9 to a quorum read, 20 keys of 1,000 bytes | – | 305 ms | – |  |  |  |
+
+` + "```" + `sh
+make bench ARGS="--connections 64 --etcd-keys 10 --start-keys 10,20"
+` + "```" + `
+
+- machine: 2 cores, a processor, Linux 6.1
+- disk: append of 512 bytes with fsync: median 0 µs, p99 0 µs
+- etcd: 3.4.23
+- witan: 1.0
+- bench: commit abc, go1.26
+- defaults: members: 1, key groups: 1, values: 64 bytes
+- noise: other processes 10 %, steal time 30 %
+
+` + resultEnd + "below\n"
+	if diff := cmp.Diff(want, string(got)); diff != "" {
+		t.Errorf("page (-want +got):\n%s", diff)
 	}
-	for _, fact := range []string{
-		"a processor", "3.4.23", "commit abc", "today", "go run ./scripts/bench --workloads put,start-empty --connections 64",
-		"other processes took 10 % and its host withheld 30 %", "(performance-notes.md)",
-		"| PUT over 64 connections, CPU, of etcd's | ≤ 0.60 | 0.56 (0.40–0.70) | yes |",
-		"| PUT over 64 connections, throughput, of etcd's | ≥ 1.40 | 1.80 (1.36–2.00) | yes |",
-		"| Idle: RSS | ≤ 40 MiB | – | not measured |",
-	} {
-		if !strings.Contains(page, fact) {
-			t.Errorf("%q is not in the page:\n%s", fact, page[:min(len(page), 4000)])
-		}
+}
+
+func TestPageHasItsMarks(t *testing.T) {
+	if _, _, err := splitPage("../../" + reportFile); err != nil {
+		t.Error(err)
 	}
+	if _, _, err := splitPage("doc.go"); err == nil {
+		t.Error("a file without marks was accepted")
+	}
+}
+
+func TestText(t *testing.T) {
 	var out bytes.Buffer
-	if err := r.text(&out); err != nil {
+	if err := sampleReport(t).text(&out); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(out.String(), "1.80 (1.36–2.00)") || strings.Contains(out.String(), "`") || strings.Contains(out.String(), "not measured") {
-		t.Errorf("as text:\n%s", out.String())
+	text := strings.Join(strings.Fields(out.String()), " ")
+	for _, want := range []string{
+		"put: PUT over one of 1,000 keys",
+		"64 etcd 1,000 (900–1,100) 50.0 (40.0–60.0) 100 200 300 30 0.0 10 % 30 %",
+		"64 witan/etcd 1.80 (1.36–2.00) 0.56 (0.40–0.70) 1.00 1.00 1.00 1.00",
+		"20 keys of 1,000 bytes, after kill -9 etcd skipped: --etcd-keys",
+		"put, 64 connections 50 µs 28 µs 0.56 (0.40–0.70)",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is not in:\n%s", want, &out)
+		}
 	}
 }

@@ -19,10 +19,10 @@ type scaleSample struct {
 
 // The kinds of reads.
 const (
-	readAmong = "GET of one of so many keys"
-	readDeep  = "GET of a key so many levels down"
-	readWide  = "GET of a key in a directory of so many"
-	readList  = "Listing of a directory of so many keys"
+	readAmong = "GET of one key, by the number of keys"
+	readDeep  = "GET of a key, by its depth"
+	readWide  = "GET of a key, by the size of its directory"
+	readList  = "Listing of a directory, by its size"
 )
 
 func scaleKinds() []string { return []string{readAmong, readWide, readDeep, readList} }

@@ -28,32 +28,14 @@ func (t *table) text(w io.Writer) error {
 	return tabs.Flush()
 }
 
-// markdown prints the table as Markdown.
+// markdown prints the table as Markdown, without its title. All columns but the first are figures.
 func (t *table) markdown(w io.Writer) {
-	fmt.Fprintf(w, "\n### %s\n\n", t.title)
 	line := func(row []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(row, " | ")) }
 	line(t.header)
-	rule := make([]string, len(t.header))
-	for i := range rule {
-		rule[i] = "---:"
-		if i < t.leftAligned() {
-			rule[i] = "---"
-		}
-	}
-	line(rule)
+	fmt.Fprintf(w, "|---|%s\n", strings.Repeat("---:|", len(t.header)-1))
 	for _, row := range t.rows {
 		line(row)
 	}
-}
-
-// leftAligned returns how many columns are names rather than figures.
-func (t *table) leftAligned() int {
-	for i, name := range t.header {
-		if name == "server" {
-			return i + 1
-		}
-	}
-	return 1
 }
 
 // onlyMedian shows a median without its range.
@@ -101,4 +83,5 @@ func mebibytes(bytes float64) string { return decimals(0)(bytes / (1 << 20)) }
 func inKibibytes(bytes float64) string { return kibibytes(bytes) + " KiB" }
 func inMebibytes(bytes float64) string { return mebibytes(bytes) + " MiB" }
 func inMilliseconds(v float64) string  { return whole(v) + " ms" }
+func inMicroseconds(v float64) string  { return whole(v) + " µs" }
 func inPercent(v float64) string       { return decimals(1)(v) + " %" }

@@ -60,7 +60,7 @@ func header[T any](label []string, columns []column[T]) []string {
 	return names
 }
 
-// tables returns all non-empty tables except the table of targets.
+// tables returns all non-empty tables except the summary.
 func (r report) tables() []*table {
 	var list []*table
 	for _, w := range workloads() {
@@ -85,7 +85,7 @@ func costColumns[T any](of func(T) costs) []column[T] {
 	return []column[T]{
 		{"client CPU, µs", func(s T) float64 { return of(s).ClientCPU }, decimals(1), onlyMedian, false},
 		{"others", func(s T) float64 { return of(s).Others }, percent, onlyMedian, false},
-		{"withheld", func(s T) float64 { return of(s).Stolen }, percent, onlyMedian, false},
+		{"steal", func(s T) float64 { return of(s).Stolen }, percent, onlyMedian, false},
 	}
 }
 
@@ -135,7 +135,7 @@ func (r report) unlikeBase(u setup) string {
 		text += fmt.Sprintf(", members %d", u.Members)
 	}
 	if u.Groups != b.Groups {
-		text += fmt.Sprintf(", groups of witan %d", u.Groups)
+		text += fmt.Sprintf(", key groups %d", u.Groups)
 	}
 	return text
 }
@@ -183,7 +183,7 @@ func (r report) watcherTable() *table {
 		{"RSS with them, MiB", func(s watcherSample) float64 { return float64(s.After.RSS) }, mebibytes, onlyMedian, false},
 	}
 	t := &table{
-		title:  "`" + watchIdle + "`: Long polls for whom nothing happens, each on a key of its own",
+		title:  "`" + watchIdle + "`: Idle long polls, each on a key of its own",
 		header: header([]string{"watchers"}, list),
 	}
 	for _, n := range r.options.watchers {
@@ -201,7 +201,7 @@ func (r report) scaleTable(kind string) *table {
 		list = append(list, column[scaleSample]{"server CPU for each key, µs", scaleCPUPerKey, decimals(2), withRange, true})
 	}
 	list = append(list, costColumns(func(s scaleSample) costs { return s.costs })...)
-	t := &table{title: "`" + scaleName + "`: " + kind, header: header([]string{"so many"}, list)}
+	t := &table{title: "`" + scaleName + "`: " + kind, header: header([]string{"size"}, list)}
 	seen := make(map[int]bool)
 	for _, s := range r.found.scales {
 		if s.Kind != kind || seen[s.Size] {
@@ -220,7 +220,7 @@ func (r report) scaleTable(kind string) *table {
 // addLeftOut adds a row that explains why etcd is missing, if keys exceeds --etcd-keys.
 func (r report) addLeftOut(t *table, label []string, keys int) {
 	if _, measured := r.host.Versions[etcdName]; measured && keys > r.options.etcdKeys {
-		row := append(append([]string(nil), label...), etcdName, "not filled with so many")
+		row := append(append([]string(nil), label...), etcdName, "skipped: --etcd-keys")
 		for len(row) < len(t.header) {
 			row = append(row, "")
 		}
@@ -237,7 +237,7 @@ func (r report) idleTable() *table {
 		{"RSS, MiB", func(s idleSample) float64 { return float64(s.Memory.RSS) }, mebibytes, withRange, false},
 		{"of it not file pages, MiB", func(s idleSample) float64 { return float64(s.Memory.Anon) }, mebibytes, withRange, false},
 	}
-	t := &table{title: "`" + idleName + "`: Freshly started, asked for nothing", header: header(nil, list)}
+	t := &table{title: "`" + idleName + "`: Just started, without requests", header: header(nil, list)}
 	addSamples(t, nil, r.found.idle, list)
 	return t
 }

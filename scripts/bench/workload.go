@@ -36,7 +36,7 @@ type workload struct {
 	first *requestTemplate  // sent once on each connection, before anything is measured
 	keys  keyChoice
 
-	main  bool // has a performance target, and so gets more rounds
+	main  bool // gets more rounds, and is measured on the floor too
 	sized bool // measured with all value sizes
 	wide  bool // measured with all numbers of members and groups
 }

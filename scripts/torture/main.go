@@ -2,7 +2,7 @@
 //
 // It is a black-box test: it starts binaries, speaks HTTP, sends signals and imports nothing of the
 // server, so the same scenarios can test witan and etcd 3.4. README.md describes the scenarios, and
-// docs/reliability.md records the results.
+// docs/reliability.md has the current result.
 package main
 
 import (
@@ -15,7 +15,6 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/witan-kv/witan/scripts/torture/report"
 	"github.com/witan-kv/witan/scripts/torture/scenario"
 )
 
@@ -32,9 +31,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) == 0 {
 		usage(stderr)
 		return 2
-	}
-	if args[0] == "ledger" {
-		return exitStatus(updatePage(args[1:], stderr), stderr)
 	}
 	s := scenario.Find(args[0])
 	if s == nil {
@@ -59,24 +55,10 @@ func exitStatus(err error, stderr io.Writer) int {
 	return 2
 }
 
-// updatePage is the command "torture ledger".
-func updatePage(args []string, stderr io.Writer) error {
-	f := flag.NewFlagSet("torture ledger", flag.ContinueOnError)
-	f.SetOutput(stderr)
-	ledger := f.String("in", "docs/reliability.jsonl", "the ledger, as --ledger writes it")
-	page := f.String("page", "docs/reliability.md", "the page whose tables are regenerated")
-	if err := f.Parse(args); err != nil {
-		return err
-	}
-	return report.UpdatePage(*page, *ledger)
-}
-
 func usage(w io.Writer) {
-	const row = "  %-21s %s\n"
 	fmt.Fprintln(w, "usage: torture SCENARIO [flags]   (torture SCENARIO -h lists the flags)")
 	for _, s := range scenario.All() {
 		name, summary := s.Describe()
-		fmt.Fprintf(w, row, name, summary)
+		fmt.Fprintf(w, "  %-21s %s\n", name, summary)
 	}
-	fmt.Fprintf(w, row, "ledger", "run nothing; regenerate the tables in docs/reliability.md from the ledger")
 }

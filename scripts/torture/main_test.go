@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"os"
 	"testing"
 )
 
@@ -11,7 +10,6 @@ func TestUsage(t *testing.T) {
 		{}, {"nonsense"}, {"kill", "--members", "2"}, {"kill", "--kind", "consul"},
 		{"kill", "--binary", "/does/not/exist"},
 		{"kill", "--binary", "/bin/sh", "--other-binary", "/does/not/exist"},
-		{"ledger", "-in", os.DevNull, "-page", os.DevNull},
 	} {
 		var out, errs bytes.Buffer
 		if code := run(t.Context(), args, &out, &errs); code != 2 || errs.Len() == 0 {

@@ -63,7 +63,7 @@ func (r *Run) Execute(ctx context.Context, scenario func(context.Context, *Run) 
 func (r *Run) Now() time.Duration { return r.History.Clock.Now() }
 
 // Rand returns a generator that depends only on the seed and on stream. Changing a stream number,
-// or the order of the draws from it, changes what the seeds in the ledger reproduce.
+// or the order of the draws from it, changes what a seed reproduces.
 func (r *Run) Rand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(r.Config.Seed, stream)) }
 
 // Logf prints a line of progress, prefixed with the time since the run began.

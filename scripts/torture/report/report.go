@@ -1,4 +1,4 @@
-// Package report collects the results of a run and keeps the ledger of past runs.
+// Package report collects the results of a run and prints them.
 package report
 
 import (
@@ -184,6 +184,7 @@ func (r *Report) PrintTable(w io.Writer) {
 	}
 	fmt.Fprintf(t, "violations\t%d\n", len(r.Violations))
 	_ = t.Flush()
+	r.printParts(w)
 	for _, v := range r.Violations {
 		fmt.Fprintln(w, "  "+v.String())
 		for _, e := range v.Evidence[:min(len(v.Evidence), 6)] {
@@ -193,11 +194,33 @@ func (r *Report) PrintTable(w io.Writer) {
 	for _, why := range r.Inconclusive {
 		fmt.Fprintln(w, "  inconclusive:", why)
 	}
-	result := "FAIL"
-	if r.Pass {
-		result = "PASS"
+	fmt.Fprintln(w, r.result())
+}
+
+// printParts writes a row for each run of a suite, as a Markdown table.
+func (r *Report) printParts(w io.Writer) {
+	if len(r.Parts) == 0 {
+		return
 	}
-	fmt.Fprintln(w, result)
+	t := tabwriter.NewWriter(w, 0, 0, 1, ' ', 0)
+	fmt.Fprint(t, "\n| scenario\t| members × groups\t| seconds\t| operations\t| faults\t| result\t|\n")
+	fmt.Fprint(t, "| ---\t| ---\t| ---:\t| ---:\t| ---:\t| ---\t|\n")
+	for _, p := range r.Parts {
+		faults := 0
+		for _, n := range p.Faults {
+			faults += n
+		}
+		fmt.Fprintf(t, "| %s\t| %d × %d\t| %.0f\t| %d\t| %d\t| %s\t|\n", p.Scenario, p.Members, p.Groups, p.Seconds, p.Ops, faults, p.result())
+	}
+	fmt.Fprintln(t)
+	_ = t.Flush()
+}
+
+func (r *Report) result() string {
+	if r.Pass {
+		return "PASS"
+	}
+	return "FAIL"
 }
 
 func formatCounts(m map[string]int) string {

@@ -58,3 +58,28 @@ func TestReportEndsInJSON(t *testing.T) {
 		t.Errorf("the line says %+v", got)
 	}
 }
+
+func TestSuiteShowsItsParts(t *testing.T) {
+	suite := New(Setup{Scenario: "quick"})
+	for _, name := range []string{"kill", "ttl"} {
+		p := New(Setup{Scenario: name, Members: 3, Groups: 4})
+		p.CountFault("kill")
+		p.CountFault("pause")
+		if name == "ttl" {
+			p.Violate(check.Violation{Check: "expiry"})
+		}
+		p.Finish(history.NewRecorder(), 5*time.Second)
+		suite.Merge(p)
+	}
+	var out bytes.Buffer
+	suite.PrintTable(&out)
+	want := `
+| scenario | members × groups | seconds | operations | faults | result |
+| ---      | ---              | ---:    | ---:       | ---:   | ---    |
+| kill     | 3 × 4            | 5       | 0          | 2      | PASS   |
+| ttl      | 3 × 4            | 5       | 0          | 2      | FAIL   |
+`
+	if !strings.Contains(out.String(), want) {
+		t.Errorf("got:\n%s\nwant in it:%s", &out, want)
+	}
+}

@@ -9,7 +9,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/harness"
 )
 
-// long is the suite whose runs fill the ledger.
+// long is the suite that runs for as long as it is given.
 type long struct {
 	common
 	duration time.Duration
@@ -74,11 +74,6 @@ func (s *long) execute(ctx context.Context, run *harness.Run) error {
 			return err
 		}
 		r.PrintTable(run.Progress)
-		if c := part.shared(); s.ledger != "" {
-			if err := r.AppendToLedger(s.ledger, c.Binary, c.OtherBinary); err != nil {
-				return err
-			}
-		}
 	}
 	return nil
 }

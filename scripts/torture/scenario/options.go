@@ -18,7 +18,6 @@ type common struct {
 	harness.Config
 	wantsSeam  bool   // prefer bin/witan-torture to bin/witan
 	binaryFlag string // value of --binary; Config.Binary is the resolved path
-	ledger     string
 }
 
 func (c *common) Describe() (name, summary string) { return c.name, c.summary }
@@ -45,7 +44,6 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 		c.ServerFlags = append(c.ServerFlags, s)
 		return nil
 	})
-	f.StringVar(&c.ledger, "ledger", "", "append the result to this file, such as docs/reliability.jsonl")
 	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
 }
 

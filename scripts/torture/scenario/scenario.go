@@ -12,7 +12,6 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/report"
 )
 
 // Scenario is one test with its options. A value is good for one run.
@@ -38,10 +37,10 @@ func All() []Scenario {
 	}
 }
 
-// Find returns the named scenario, or nil. It also accepts the names in older ledger entries.
+// Find returns the named scenario, or nil.
 func Find(name string) Scenario {
 	for _, s := range All() {
-		if s.shared().name == report.ScenarioName(name) {
+		if s.shared().name == name {
 			return s
 		}
 	}
@@ -62,7 +61,7 @@ func Parse(s Scenario, args []string, stderr io.Writer) error {
 }
 
 // Run executes s in a temporary directory, and writes the progress and the report to out. Parse
-// must have succeeded. An error concerns the directory or the ledger, not the cluster.
+// must have succeeded. An error concerns the directory, not the cluster.
 func Run(ctx context.Context, s Scenario, out io.Writer) (passed bool, err error) {
 	c := s.shared()
 	if c.Dir, err = os.MkdirTemp("", "torture-"); err != nil {
@@ -71,9 +70,5 @@ func Run(ctx context.Context, s Scenario, out io.Writer) (passed bool, err error
 	fmt.Fprintf(out, "torture %s\n", c.headline())
 	r := harness.NewRun(c.name, c.Config, out).Execute(ctx, s.execute)
 	r.Print(out)
-	// A suite has no ledger entry of its own. long appends one for each of its parts.
-	if c.ledger != "" && len(r.Parts) == 0 {
-		err = r.AppendToLedger(c.ledger, c.Binary, c.OtherBinary)
-	}
-	return r.Pass, err
+	return r.Pass, nil
 }

@@ -1,36 +1,14 @@
 package scenario
 
 import (
-	"bytes"
-	"encoding/json"
 	"io"
-	"os"
-	"strings"
 	"testing"
-
-	"github.com/witan-kv/witan/scripts/torture/report"
 )
 
 func TestEveryScenarioParses(t *testing.T) {
 	for _, s := range All() {
 		if err := Parse(s, []string{"--binary", "/bin/sh"}, io.Discard); err != nil {
 			t.Errorf("%s: %v", s.shared().name, err)
-		}
-	}
-}
-
-func TestScenariosInTheLedgerExist(t *testing.T) {
-	ledger, err := os.ReadFile("../../../docs/reliability.jsonl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range bytes.Lines(ledger) {
-		var setup report.Setup
-		if err := json.Unmarshal(line, &setup); err != nil {
-			t.Fatal(err)
-		}
-		if name, _, _ := strings.Cut(setup.Scenario, " "); Find(name) == nil {
-			t.Errorf("there is no scenario %q", name)
 		}
 	}
 }
