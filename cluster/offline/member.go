@@ -143,21 +143,15 @@ func (m *member) applyUpTo(ctx context.Context, group int, last uint64) error {
 		if st.Lineage() != m.id.Lineage {
 			return keyspace.ErrOtherLineage
 		}
-		_, err := st.ApplyEntry(index, decodeEntry(data), nil)
+		commands, err := proposal.DecodeEntry(data, nil)
+		if err != nil {
+			return fmt.Errorf("log entry %d: %w", index, err)
+		}
+		_, err = st.ApplyEntry(index, commands, nil)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	return st.Flush()
-}
-
-// decodeEntry returns the commands of a key group's log entry. As on a running replica, a malformed
-// entry only advances the raft index.
-func decodeEntry(data []byte) []store.Command {
-	commands, err := proposal.DecodeEntry(data, nil)
-	if err != nil {
-		return []store.Command{{Op: store.OpTick}}
-	}
-	return commands
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -157,7 +158,11 @@ func (s *Survivor) findUndecided(group int, from uint64) error {
 	seen := map[[3]uint64]bool{} // a proposal that was sent again is in the log twice
 	log := s.open.logs[group]
 	return log.Scan(from, log.Last, func(_ uint64, data []byte) error {
-		for _, c := range decodeEntry(data) {
+		commands, err := proposal.DecodeEntry(data, nil)
+		if err != nil {
+			return err
+		}
+		for _, c := range commands {
 			if id := [3]uint64{c.Origin, c.Boot, c.Seq}; !seen[id] {
 				seen[id] = true
 				s.Undecided.addCommand(&c)
