@@ -19,15 +19,15 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "cluster s3 tlsconn", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell buildinfo", "it uses only the public API and the backup format"},
 
 	{"httpapi", "admission apidocs audit budget httpserver longpoll observe password v3compat " +
-		"cluster auth store store/backup watch openapi", "it knows a member through Backend and the types in it"},
+		"cluster auth store store/backup watch openapi loglimit", "it knows a member through Backend and the types in it"},
 	{"httpapi/gateway", "admission httpserver observe tlsconn store durable", "it sees members from outside; of store it uses Error"},
 	{"httpapi/longpoll", "httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver store", "members and gateways share it"},
@@ -71,6 +71,9 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/stored", "", "it knows only JSON"},
+	{"internal/shell", "", "it knows only words"},
+	{"internal/buildinfo", "", "it knows only this program"},
+	{"internal/loglimit", "", "it only counts"},
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/freeport", "", "it knows only sockets"},
 
