@@ -98,6 +98,7 @@ func (s *Server) authorize(next http.Handler) http.Handler {
 		need := accessOf(r)
 		c, err := s.admitCaller(r, need)
 		if err != nil {
+			s.logRefusedLogin(w, r, err)
 			s.refuseCaller(w, r, need, err)
 			return
 		}
@@ -126,8 +127,8 @@ func (s *Server) admitCaller(r *http.Request, need access) (*caller, error) {
 		return nil, err
 	}
 	c := s.guest
-	if who.User != "" {
-		c = &caller{Caller: who, users: s.guest.users}
+	if slash := endsKeyWithSlash(r); who.User != "" || slash {
+		c = &caller{Caller: who, users: s.guest.users, slash: slash}
 		auditOf(r.Context()).setUser(who.User)
 	}
 	if need == rootOnly {

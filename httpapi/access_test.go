@@ -65,6 +65,8 @@ func direct(h http.Handler, method, target, body string, headers ...string) *htt
 			r.TLS = &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}
 		case "Unverified-CN":
 			r.TLS = &tls.ConnectionState{PeerCertificates: chain}
+		case "Content-Type":
+			r.Header.Set(name, value)
 		case "Host":
 			r.Host = value
 		default:

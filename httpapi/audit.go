@@ -41,7 +41,7 @@ func (s *Server) auditRequests(next http.Handler) http.Handler {
 		}
 		a := &auditWriter{ResponseWriter: w, entry: audit.Entry{
 			Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
-			Address: r.RemoteAddr, ForwardedFor: clip(forwardedFor(r), maxAuditText),
+			Certificate: certificateName(r), Address: r.RemoteAddr, ForwardedFor: clip(forwardedFor(r), maxAuditText),
 			Method: clip(r.Method, maxAuditText), Path: clip(routePath(r.URL.Path), maxAuditText),
 			Status: http.StatusOK, Outcome: "aborted", // if the handler panics
 		}}
@@ -97,6 +97,12 @@ func (a *auditWriter) setUser(name string) {
 func (a *auditWriter) setClaimedUser(name string) {
 	if a != nil {
 		a.entry.ClaimedUser = name
+	}
+}
+
+func (a *auditWriter) setChange(c *audit.Change) {
+	if a != nil {
+		a.entry.Change = c
 	}
 }
 

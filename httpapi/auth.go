@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/go-chi/chi/v5"
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/store"
 )
 
 // maxAuthBytes is the longest body of a request to change a user or a role.
@@ -107,18 +107,25 @@ func readAuthBody(r *http.Request, v any) error {
 	if len(body) > maxAuthBytes {
 		return badBodyError(fmt.Sprintf("The body is longer than %d bytes. Grant in several requests.", maxAuthBytes))
 	}
+	if !utf8.Valid(body) { // encoding/json would store U+FFFD, and so a password that nobody has typed
+		return badBodyError("The body is not UTF-8. Names, passwords and patterns must be.")
+	}
 	if json.Unmarshal(body, v) != nil {
 		return badBodyError("Invalid JSON in request body.")
 	}
 	return nil
 }
 
-// changeAuth applies a change to users or roles and logs it.
+// changeAuth applies a change to users or roles and records it.
 func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
+	change := describeAuthChange(cmd)
+	auditOf(r.Context()).setChange(change)
 	before, after, err = s.backend.ChangeAuth(r.Context(), cmd)
 	if after != nil {
-		s.log.Info().Str("change", string(cmd.Op)).Str("name", cmd.Name).Str("by", userOf(r.Context())).
-			Str("client", r.RemoteAddr).Msg("users and roles were changed")
+		if cmd.Op == auth.OpEnable { // cmd.Grant applies only if there was no role guest
+			change.GrantRead, change.GrantWrite = after.Roles[auth.Guest].Read, after.Roles[auth.Guest].Write
+		}
+		s.logAuthChange(r, change)
 	}
 	return before, after, err
 }
@@ -152,12 +159,6 @@ func guestPermissions(setting string) auth.Permissions {
 		return auth.Permissions{Read: auth.Everything().Read, Write: []string{}}
 	}
 	return auth.Permissions{Read: []string{}, Write: []string{}}
-}
-
-func (s *Server) warnOfOpenGuest(table *auth.Table) {
-	if table.Enabled && table.Grant(auth.Caller{}).Writes(store.Key{}).Below {
-		s.log.Warn().Msg("auth is enabled, but the role guest lets everybody write every key; revoke /* from it")
-	}
 }
 
 // showCaller returns the response body of GET /v2/auth/whoami.

@@ -109,7 +109,7 @@ func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (c
 }
 
 // checkCommand is checkWrite for a command or for all operations of a batch.
-func (b *authBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *store.Command) error {
+func (b *authBackend) checkCommand(ctx context.Context, grant requestGrant, cmd *store.Command) error {
 	if cmd.Op != store.OpBatch {
 		return b.checkWrite(ctx, grant, cmd, nil)
 	}
@@ -127,7 +127,7 @@ func (b *authBackend) checkCommand(ctx context.Context, grant auth.Grant, cmd *s
 
 // checkWrite returns an error unless grant allows all that cmd can do after the
 // earlier operations of its batch.
-func (b *authBackend) checkWrite(ctx context.Context, grant auth.Grant, cmd *store.Command, earlier []store.Command) error {
+func (b *authBackend) checkWrite(ctx context.Context, grant requestGrant, cmd *store.Command, earlier []store.Command) error {
 	writes := grant.Writes(cmd.Key)
 	allowed := writes.Node
 	switch {
@@ -174,7 +174,7 @@ func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier 
 
 // redact removes from the event of a write the stored values that the writer may not read. The
 // value that the writer sent is kept.
-func redact(grant auth.Grant, e *store.Event) *store.Event {
+func redact(grant requestGrant, e *store.Event) *store.Event {
 	if e == nil || e.Prev == nil || grant.Reads(e.Node.Key).Node {
 		return e
 	}

@@ -42,18 +42,29 @@ app 401 GET /v2/search?q=E&prefix=/app/..
 app 400 GET /v2/search?q=E&prefix=/app&after=/apple
 app 401 GET /v2/events?since=4
 app 401 GET /v2/history/app/../apple
-app 401 DELETE /v2/keys/app/?recursive=true
+app 401 DELETE /v2/keys/app?recursive=true
+app 401 DELETE /v2/keys/?recursive=true
+app 401 DELETE /v2/keys/app/../?recursive=true
+app 401 GET /v2/keys/apple/
 app 401 POST /v2/batch {"ops":[{"op":"set","key":"/app/never","value":"1"},{"op":"delete","key":"/app/../apple"}]}
 app 404 GET /v2/keys/app/never
 app 401 POST /v2/batch {"ops":[{"op":"check","key":"/apple","prevValue":"x"}]}
 
 below 401 GET /v2/keys/apple
-below 401 GET /v2/keys/apple/?recursive=true
+below 401 GET /v2/keys/apple?recursive=true
 below 401 GET /v2/history/apple
 below 401 GET /v2/search?prefix=/apple&q=E
 below 200 GET /v2/events?prefix=/apple&since=4
 below 200 GET /v2/keys/apple?wait=true&waitIndex=4
-below 401 PUT /v2/keys/apple/ value=x
+below 401 PUT /v2/keys/apple value=x
+
+tenant 201 PUT /v2/keys/home/ value=mine
+tenant 200 GET /v2/keys/home/
+tenant 401 GET /v2/keys/home
+tenant 200 DELETE /v2/keys/home/
+tenant 201 PUT /v2/keys/home/ dir=true&ttl=9999
+tenant 201 PUT /v2/keys/home/a value=1
+tenant 200 DELETE /v2/keys/home/?recursive=true
 
 exact 401 GET /v2/keys/
 exact 401 GET /v2/keys/dir
@@ -74,8 +85,11 @@ exact 201 POST /v2/keys/dir
 
 - 401 GET /v2/keys/dir?recursive=true
 - 401 GET /v2/events?prefix=/dir&since=4
-- 404 GET /v2/keys/pub/a
+- 400 GET /v2/keys/pub/a
 - 401 PUT /v2/keys/pub/a
+- 200 GET /v2/keys/pub/
+- 401 GET /v2/keys/pub
+- 401 DELETE /v2/keys/pub/
 
 blind 401 GET /v2/keys/drop/1
 blind 401 PUT /v2/keys/drop/1 value=x&prevValue=guess
@@ -93,9 +107,11 @@ func TestPermissionsOnKeys(t *testing.T) {
 			setKey(t, b, key, "SECRET")
 		}
 		setKey(t, b, "/app/a", "open")
+		setKey(t, b, "/pub", "open")
 		early := openStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
 		addUser(t, b, "app", "/app/*", "/app/*")
 		addUser(t, b, "below", "/apple/*", "/apple/*")
+		addUser(t, b, "tenant", "/home/*", "/home/*")
 		addUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
 		addUser(t, b, "blind", "", "/drop/*")
 		enableAuth(t, b)
@@ -173,7 +189,7 @@ func trickyPath() *rapid.Generator[string] {
 }
 
 // However a key is spelled, authorization, the choice of the group and the store
-// agree on it: a write is allowed exactly if its cleaned key is, and lands there.
+// agree on it: a write is allowed exactly if its cleaned key, with its trailing slash, is; and it lands there.
 func TestPathTricks(t *testing.T) {
 	onGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
 		setKey(t, b, "/secret", "SECRET")
@@ -186,7 +202,7 @@ func TestPathTricks(t *testing.T) {
 			prefix := rapid.SampledFrom([]string{"/v2/keys", "//v2/./keys", "/version/../v2/keys", "/v2%2fkeys", "http://evil/v2/keys"}).Draw(rt, "prefix")
 			decoded, _ := url.PathUnescape(rest)
 			key := path.Clean(decoded)
-			inside := strings.HasPrefix(key, "/app/")
+			inside := strings.HasPrefix(key, "/app/") || key == "/app" && strings.HasSuffix(decoded, "/")
 
 			writes++
 			value := fmt.Sprint(writes)

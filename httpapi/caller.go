@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -16,9 +17,31 @@ import (
 type caller struct {
 	auth.Caller
 	users Users
+	slash bool // the request names its one key with a trailing slash
 }
 
-// callerKey is the context key of a *caller. Requests of guests have none.
+// endsKeyWithSlash reports whether r is for /v2/keys/KEY/.
+func endsKeyWithSlash(r *http.Request) bool {
+	key, ok := httpserver.KeyPath(r.URL.Path)
+	return ok && strings.HasSuffix(key, "/")
+}
+
+// requestGrant is what one request may do. etcd matches patterns against the path as it is written,
+// so "/app/*" covers the key /app itself if it is written "/app/" (docs/internals/v2-contract.md §4.8).
+type requestGrant struct {
+	auth.Grant
+	slash bool
+}
+
+func (g requestGrant) Reads(k store.Key) auth.Coverage  { return g.widen(g.Grant.Reads(k)) }
+func (g requestGrant) Writes(k store.Key) auth.Coverage { return g.widen(g.Grant.Writes(k)) }
+
+func (g requestGrant) widen(c auth.Coverage) auth.Coverage {
+	c.Node = c.Node || c.Below && g.slash
+	return c
+}
+
+// callerKey is the context key of a *caller. Requests of guests may have none.
 type callerKey struct{}
 
 // userOf returns the verified user of a request that has passed Server.authorize. It is "" for
@@ -39,18 +62,22 @@ func callerOf(ctx context.Context, guest *caller) *caller {
 }
 
 // grant returns the caller's current permissions.
-func (c *caller) grant(ctx context.Context) (auth.Grant, error) {
+func (c *caller) grant(ctx context.Context) (requestGrant, error) {
 	table, err := c.users.Auth(ctx)
 	if err != nil {
-		return auth.Grant{}, err
+		return requestGrant{}, err
 	}
-	return table.Grant(c.Caller), nil
+	return c.grantUnder(table), nil
+}
+
+func (c *caller) grantUnder(table *auth.Table) requestGrant {
+	return requestGrant{table.Grant(c.Caller), c.slash}
 }
 
 // Check implements watch.Guard.
 func (c *caller) Check(scope store.Scope) watch.Access {
 	table, current := c.users.LocalAuth()
-	reads := table.Grant(c.Caller).Reads(scope.Key)
+	reads := c.grantUnder(table).Reads(scope.Key)
 	switch {
 	case !mayRead(reads, scope.Recursive):
 		return watch.Denied

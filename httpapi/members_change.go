@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/audit"
 )
 
 // addMember serves POST /v2/members. It adds a member that has not started yet, and responds with
@@ -16,7 +17,12 @@ func (s *Server) addMember(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+	change := &audit.Change{Op: "addMember", PeerURLs: urls}
+	auditOf(r.Context()).setChange(change)
 	m, err := s.backend.AddMember(r.Context(), urls)
+	if m.ID != 0 {
+		change.Name = formatID(m.ID)
+	}
 	if err != nil {
 		s.writeChangeError(w, r, m.ID, err)
 		return
@@ -34,6 +40,7 @@ func (s *Server) updateMember(w http.ResponseWriter, r *http.Request, rawID stri
 	if !ok {
 		return
 	}
+	auditOf(r.Context()).setChange(&audit.Change{Op: "updateMember", Name: formatID(id), PeerURLs: urls})
 	if err := s.backend.UpdateMember(r.Context(), id, urls); err != nil {
 		s.writeChangeError(w, r, id, err)
 		return
@@ -47,6 +54,7 @@ func (s *Server) removeMember(w http.ResponseWriter, r *http.Request, rawID stri
 	if !ok {
 		return
 	}
+	auditOf(r.Context()).setChange(&audit.Change{Op: "removeMember", Name: formatID(id)})
 	if err := s.backend.RemoveMember(r.Context(), id); err != nil {
 		s.writeChangeError(w, r, id, err)
 		return

@@ -23,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/loglimit"
 )
 
 const (
@@ -112,8 +113,9 @@ type Server struct {
 	limiter      *admission.Limiter
 	validator    *validator.Validate // validates JSON bodies
 
-	passwords *password.Checker
-	guest     *caller // the caller of requests without a user; set by Start
+	passwords     *password.Checker
+	refusedLogins loglimit.Counter
+	guest         *caller // the caller of requests without a user; set by Start
 
 	handler  atomic.Pointer[http.Handler] // answerStarting before Start, then the router
 	waiting  atomic.Pointer[string]       // why the member has not started yet

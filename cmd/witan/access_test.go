@@ -68,6 +68,12 @@ func TestUsersOverTLS(t *testing.T) {
 	if got := auditedRequests(t, auditFile); !slices.Equal(got, want) {
 		t.Errorf("audited: %q, want %q", got, want)
 	}
+	if text, _ := os.ReadFile(auditFile); !bytes.Contains(text, []byte(`"claimedUser":"root","certificate":"CN=stranger"`)) {
+		t.Errorf("the audit log does not name the certificate:\n%s", text)
+	}
+	if log := m.logged(); !strings.Contains(log, `"certificate":"CN=stranger","user":"root","attempts":1`) {
+		t.Errorf("the wrong password is not logged:\n%s", log)
+	}
 	expectNoCanary(t, "the logs", m.logged()+g.logged())
 	if err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -23,15 +23,31 @@ type Entry struct {
 	RequestID    string    `json:"requestId"`
 	User         string    `json:"user"`                  // verified; "" for a guest
 	ClaimedUser  string    `json:"claimedUser,omitempty"` // an existing user whose password was not accepted
+	Certificate  string    `json:"certificate,omitempty"` // subject of the client's verified certificate
 	Address      string    `json:"address"`
 	ForwardedFor string    `json:"forwardedFor,omitempty"` // not verified
 	Method       string    `json:"method"`
 	Path         string    `json:"path"`
 	Key          string    `json:"key,omitempty"`
 	Keys         []string  `json:"keys,omitempty"` // of a batch
+	Change       *Change   `json:"change,omitempty"`
 	Outcome      string    `json:"outcome"`
 	Status       int       `json:"status"`
 	Index        uint64    `json:"index,omitempty"`
+}
+
+// Change is what a request asks of users, roles or members. Entry.Outcome says whether it was done.
+type Change struct {
+	Op          string   `json:"op"`
+	Name        string   `json:"name,omitempty"` // of the user or role, or the id of the member
+	NewPassword bool     `json:"newPassword,omitempty"`
+	GrantRoles  []string `json:"grantRoles,omitempty"`
+	RevokeRoles []string `json:"revokeRoles,omitempty"`
+	GrantRead   []string `json:"grantRead,omitempty"` // key patterns, as the next three
+	GrantWrite  []string `json:"grantWrite,omitempty"`
+	RevokeRead  []string `json:"revokeRead,omitempty"`
+	RevokeWrite []string `json:"revokeWrite,omitempty"`
+	PeerURLs    []string `json:"peerURLs,omitempty"`
 }
 
 // Log is an open audit log. Its methods may be called concurrently.
