@@ -1,11 +1,9 @@
 package cluster_test
 
 import (
-	"testing"
+
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/store"
 )
 
 // mustPosition returns the position of a member's first group.

@@ -19,7 +19,7 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "cluster s3 tlsconn", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
@@ -39,10 +39,10 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup watch stored", "httpapi uses it, not the other way round"},
-	{"cluster/offline", "bootstrap membership keyspace proposal groupstore raftlog datadir peer auth store store/backup durable dirglob", "it needs no Node"},
+	{"cluster/offline", "bootstrap membership keyspace proposal groupstore raftlog datadir peer auth store store/backup durable dirglob stored", "it needs no Node"},
 	{"cluster/internal/metrics", "membership keyspace replica peer watch", "it only observes"},
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer", "it chooses an identity before stores are open"},
-	{"cluster/internal/healthlog", "membership replica lifecycle peer", "it only observes"},
+	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
 	{"cluster/internal/authlease", "membership replica lifecycle auth", "it needs only the meta group"},
 	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth stored", "it knows no keys"},
@@ -52,7 +52,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/replica", "raftlog", "it does not know what entries mean"},
 	{"cluster/internal/groupstore", "raftlog datadir peer store", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob", "it does not know what entries mean"},
-	{"cluster/internal/datadir", "auth durable dirglob stored", "it opens neither the log nor a store"},
+	{"cluster/internal/datadir", "auth durable dirglob stored writable", "it opens neither the log nor a store"},
 	{"cluster/internal/lifecycle", "", "every part of a member may ask for the phase"},
 	{"cluster/peer", "", "it only moves bytes between members"},
 	{"cluster/auth", "store stored", "it is a deterministic table; of store it uses Key"},
@@ -74,6 +74,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/shell", "", "it knows only words"},
 	{"internal/buildinfo", "", "it knows only this program"},
 	{"internal/loglimit", "", "it only counts"},
+	{"internal/writable", "shell", "it knows only permissions"},
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/freeport", "", "it knows only sockets"},
 

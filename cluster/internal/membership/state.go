@@ -26,6 +26,8 @@ type State struct {
 	mu      sync.RWMutex // no other lock of the member is taken under it
 	table   Table
 	changed chan struct{} // closed and replaced when the table changes
+	// founding is derived from the log and is no part of the table: snapshots do not hold it.
+	founding uint64
 
 	auth atomic.Pointer[auth.Table] // table.auth(), for requests to read without mu
 }
@@ -96,6 +98,15 @@ func (s *State) Table() Table {
 	return t
 }
 
+// Founding returns the founding id that the log gives: the random nonce of the first member that
+// published itself. It is 0 before that entry, and if a snapshot has replaced it. A started member
+// always remains in the table, so no later entry is taken for the first.
+func (s *State) Founding() uint64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.founding
+}
+
 // Changed returns a channel that is closed at the next change of the table. To miss no change, call
 // it before reading the table.
 func (s *State) Changed() <-chan struct{} {
@@ -155,7 +166,11 @@ func (s *State) Update(e sm.Entry) (sm.Result, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	started, _ := s.table.count(0)
 	res := s.table.apply(cmd, e.Index)
+	if cmd.Op == opPublish && res.status == done && started == 0 && s.founding == 0 {
+		s.founding = cmd.Nonce
+	}
 	s.notifyLocked()
 	return res.encode(), nil
 }
