@@ -14,6 +14,25 @@ const (
 	pageBytes  = 64 << 10 // of keys and values in a page from the Source, unless it is one event
 )
 
+// nearEvents is how many events of the tail a watcher may have left to read without lagging.
+const nearEvents = 4 * pageEvents
+
+// Lagging reports whether the next event has to be found in the stored history, or far back in the
+// tail. Poll is then slow, and a reader that serves many watchers should serve this one apart. Only
+// the reader may call it.
+func (w *Watcher) Lagging() bool {
+	w.mu.Lock()
+	cheap := w.live || w.done || len(w.queue) > 0
+	w.mu.Unlock()
+	if cheap {
+		return false
+	}
+	w.hub.mu.Lock()
+	defer w.hub.mu.Unlock()
+	i, inTail := w.hub.tail.find(w.pos)
+	return !inTail || w.hub.tail.n-i > nearEvents
+}
+
 // checkRetained returns an error if the Source has cleared index from. It ignores the tail, which
 // may reach further back: the result must be the same on every member and after a restart.
 func (h *Hub) checkRetained(from, last uint64) error {

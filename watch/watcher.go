@@ -22,8 +22,8 @@ const (
 // Watcher returns the events that match one Request. While it catches up, it is a cursor over the
 // history. Once it has reached the newest event it is live: a queue that the hub fills.
 //
-// Only one goroutine at a time, the reader, may call Next, Poll, Position and DropBuffered. The
-// other methods are safe for concurrent use.
+// Only one goroutine at a time, the reader, may call Next, Poll, Position, Lagging and
+// DropBuffered. The other methods are safe for concurrent use.
 type Watcher struct {
 	hub   *Hub
 	req   Request

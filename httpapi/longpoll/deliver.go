@@ -19,24 +19,30 @@ type watchState uint8
 const (
 	stateWaiting watchState = iota // the watcher will call Wake
 	stateMore                      // more events may be available now
+	stateLagging                   // the next events are far back in the history
 	stateDone                      // the response is complete
 )
 
-// deliver sends the available events, with b as scratch space.
-func (c *conn) deliver(b *buffer) {
+// deliver sends the available events, with b as scratch space. Only with history does it read for a
+// watcher that lags; otherwise it leaves that to the backlog.
+func (c *conn) deliver(b *buffer, history bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.watcher != nil && !c.blocked {
 		b.reset()
-		c.deliverLocked(b)
+		c.sendLocked(b, history)
 	}
 }
 
-// deliverLocked sends the content of b and then the available events. It never waits for the
+// deliverLocked is the first delivery of a watch, after the content of b. A long poll looks into the
+// history at once, because it mostly finds its one event there.
+func (c *conn) deliverLocked(b *buffer) { c.sendLocked(b, !c.stream) }
+
+// sendLocked sends the content of b and then the available events. It never waits for the
 // client: if the socket is full, writeBlocking takes over.
-func (c *conn) deliverLocked(b *buffer) {
+func (c *conn) sendLocked(b *buffer, history bool) {
 	defer c.recoverLocked()
-	next := c.gatherLocked(b)
+	next := c.gatherLocked(b, history)
 	rest, err := b.tryWrite(c)
 	switch {
 	case err != nil:
@@ -57,14 +63,19 @@ func (c *conn) continueLocked(next watchState) {
 	case stateWaiting:
 	case stateMore:
 		c.Wake() // requeue behind the other connections
+	case stateLagging:
+		c.deferLocked()
 	case stateDone:
 		c.finishLocked()
 	}
 }
 
-// gatherLocked appends available events to b, up to about batchBytes.
-func (c *conn) gatherLocked(b *buffer) watchState {
+// gatherLocked appends available events to b, up to about batchBytes. See deliver for history.
+func (c *conn) gatherLocked(b *buffer, history bool) watchState {
 	for len(b.b) < batchBytes {
+		if !history && c.watcher.Lagging() {
+			return stateLagging
+		}
 		e, err := c.watcher.Poll(c)
 		switch {
 		case err != nil:
@@ -148,7 +159,7 @@ func (c *conn) nextBatch(b *buffer, next watchState, err error) watchState {
 		return stateDone
 	}
 	if next != stateDone {
-		next = c.gatherLocked(b)
+		next = c.gatherLocked(b, false)
 	}
 	if b.isEmpty() {
 		c.blocked = false

@@ -60,6 +60,7 @@ type Pool struct {
 	conns map[*conn]struct{}
 
 	queue   sendQueue
+	backlog backlog
 	stalled stalledWrites
 	workers *workers
 }
@@ -72,6 +73,7 @@ func New(c Config) *Pool {
 		handoff: newHandoffListener(),
 		conns:   map[*conn]struct{}{},
 		queue:   sendQueue{idle: runtime.GOMAXPROCS(0)},
+		backlog: backlog{queued: map[*conn]bool{}, idle: max(1, runtime.GOMAXPROCS(0)/2)},
 		stalled: stalledWrites{limit: c.MaxStalled},
 		workers: newWorkers(),
 	}

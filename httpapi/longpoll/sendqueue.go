@@ -62,7 +62,7 @@ func (p *Pool) send(sender bool) bool {
 	b := takeBuffer()
 	defer b.release()
 	for _, c := range batch[:n] {
-		c.deliver(b)
+		c.deliver(b, false)
 	}
 	return true
 }
