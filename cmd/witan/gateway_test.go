@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -332,25 +331,19 @@ func TestGatewayMistakes(t *testing.T) {
 	}
 }
 
-// TestPagesThroughGateway runs the examples of README.md and of the page about
-// gateways against one.
+// TestPagesThroughGateway runs the requests of the tutorial and of the page about gateways against
+// one.
 func TestPagesThroughGateway(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("curl is not installed")
-	}
+	needCurl(t)
 	f := append(peerFlags(t, "default"), clientFlags(t)...)
 	a := startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "default="+f[3])
 	eventually(t, "the gateway is ready", func() bool { _, ok := tryGet(t, g.url+"/readyz"); return ok })
 	const shownClient, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	shown := strings.NewReplacer(a.url, shownClient, f[3], shownPeer)
-	for _, page := range []string{"../../README.md", "../../docs/gateway.md"} {
-		all := examples(t, page)
+	for _, all := range [][]example{tutorialRequests(t), examples(t, "../../docs/gateway.md")} {
 		if len(all) < 3 {
-			t.Fatalf("found only %d examples in %s", len(all), page)
+			t.Fatalf("found only %d examples", len(all))
 		}
 		for _, e := range all {
 			command := strings.ReplaceAll(e.command, shownClient, g.url)

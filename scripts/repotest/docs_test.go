@@ -127,17 +127,46 @@ func TestCitedFilesExist(t *testing.T) {
 	}
 }
 
-func TestIndexHasEveryPage(t *testing.T) {
-	const index = "docs/README.md"
-	text := read(t, index)
+func TestReadmeLinksToEveryPage(t *testing.T) {
+	readme := read(t, "README.md")
 	for _, name := range files(t, ".md") {
-		if path.Dir(name) == "docs" && name != index && !strings.Contains(text, "]("+path.Base(name)+")") {
-			t.Errorf("%s does not link to %s", index, name)
+		if strings.HasPrefix(name, "docs/") && !strings.Contains(readme, "]("+name+")") {
+			t.Errorf("README.md does not link to %s", name)
 		}
 	}
 }
 
-func TestEnginePageHasPinnedVersions(t *testing.T) {
+// TestLinkedHeadingsExist checks links such as page.md#heading.
+func TestLinkedHeadingsExist(t *testing.T) {
+	link := regexp.MustCompile(`\]\(([\w./-]+\.md)?#([\w-]+)\)`)
+	pages := map[string]map[string]bool{}
+	for _, name := range files(t, ".md") {
+		pages[name] = anchors(read(t, name))
+	}
+	for name := range pages {
+		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+			page := name
+			if m[1] != "" {
+				page = path.Join(path.Dir(name), m[1])
+			}
+			if !pages[page][m[2]] {
+				t.Errorf("%s links to #%s, but %s has no such heading", name, m[2], page)
+			}
+		}
+	}
+}
+
+// anchors returns the fragments that GitHub makes of a page's headings.
+func anchors(page string) map[string]bool {
+	found := map[string]bool{}
+	punctuation := regexp.MustCompile(`[^\w -]`)
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
+		found[strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+	}
+	return found
+}
+
+func TestLibrariesPageHasPinnedVersions(t *testing.T) {
 	pins := regexp.MustCompile(`(dragonboat|badger)/v4 (\S+)`).FindAllStringSubmatch(read(t, "go.mod"), -1)
 	if len(pins) != 2 {
 		t.Fatalf("go.mod pins %v, want Dragonboat and Badger", pins)

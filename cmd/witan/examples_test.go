@@ -13,17 +13,17 @@ type example struct{ command, want string }
 
 // TestReadme runs the examples of README.md, in order, against a new member.
 // In what they should print, "…" stands for anything on the line.
-func TestReadme(t *testing.T) { runCurlPage(t, "../../README.md") }
+func TestReadme(t *testing.T) { runCurlPage(t, "../../README.md", 2) }
 
 // TestAPIPage does the same for the examples of the OpenAPI document.
-func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md") }
+func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
 
-func runCurlPage(t *testing.T, page string) {
+func runCurlPage(t *testing.T, page string, atLeast int) {
 	t.Parallel()
 	const shown, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	p := startProcess(t, t.TempDir(), "--initial-advertise-peer-urls", shownPeer)
 	all := examples(t, page)
-	if len(all) < 15 {
+	if len(all) < atLeast {
 		t.Fatalf("found only %d examples", len(all))
 	}
 	real := strings.NewReplacer(shown, p.url)
@@ -32,8 +32,8 @@ func runCurlPage(t *testing.T, page string) {
 	}
 }
 
-// runExample runs an example after it has replaced the URLs in it.
-func runExample(t *testing.T, e example, real *strings.Replacer) {
+// needCurl skips the test if curl is missing, except in CI.
+func needCurl(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("curl"); err != nil {
 		if os.Getenv("CI") != "" {
@@ -41,6 +41,12 @@ func runExample(t *testing.T, e example, real *strings.Replacer) {
 		}
 		t.Skip("curl is not installed")
 	}
+}
+
+// runExample runs an example after it has replaced the URLs in it.
+func runExample(t *testing.T, e example, real *strings.Replacer) {
+	t.Helper()
+	needCurl(t)
 	command := real.Replace(e.command) + " --silent --show-error --max-time 30"
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", command).Output()
 	if err != nil {
@@ -59,9 +65,13 @@ func examples(t *testing.T, path string) []example {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return parseExamples(string(b))
+}
+
+func parseExamples(markdown string) []example {
 	var all []example
 	inside := false
-	for line := range strings.SplitSeq(string(b), "\n") {
+	for line := range strings.SplitSeq(markdown, "\n") {
 		command, isCommand := strings.CutPrefix(line, "$ ")
 		switch {
 		case strings.HasPrefix(line, "```"):

@@ -1,0 +1,132 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+const tutorialPage = "../../docs/tutorial.md"
+
+// TestTutorial types the tutorial into one shell, with free ports in place of those on the page,
+// and compares what each command prints.
+func TestTutorial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds witanctl and waits for elections")
+	}
+	t.Parallel()
+	needCurl(t)
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "../witanctl").CombinedOutput(); err != nil {
+		t.Fatalf("building witanctl: %v\n%s", err, out)
+	}
+	ports := newTutorialPorts(t)
+	steps := tutorialSteps(t)
+	script := "curl() { command curl --silent --show-error \"$@\"; }\n"
+	for i, step := range steps {
+		script += fmt.Sprintf("{ %s\n} >\"$TMPDIR/%d\" 2>&1\n", ports.replace(step.command), i)
+	}
+	// The last command on the page stops the members. Waiting for them proves that it does.
+	runShell(t, script+"wait\n", append(ports.environment(), "TMPDIR="+dir, "PATH="+dir+":"+os.Getenv("PATH")))
+
+	jobNotice := regexp.MustCompile(`(?m)^.*\bKilled\b.*\n`)
+	for i, step := range steps {
+		out, err := os.ReadFile(filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			t.Fatalf("%s was not reached: %v", step.command, err)
+		}
+		got := strings.TrimRight(jobNotice.ReplaceAllString(string(out), ""), "\n")
+		if want := ports.replace(step.want); !matches(want, got) {
+			t.Errorf("%s\n got %s\nwant %s", step.command, got, want)
+		}
+	}
+}
+
+// tutorialSteps returns the commands of the tutorial in order. An "sh" block is one command that
+// prints nothing.
+func tutorialSteps(t *testing.T) (steps []example) {
+	t.Helper()
+	page, err := os.ReadFile(tutorialPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		if block[1] == "sh" {
+			steps = append(steps, example{command: block[2]})
+		}
+		steps = append(steps, parseExamples(block[0])...)
+	}
+	if len(steps) < 25 {
+		t.Fatalf("found only %d commands", len(steps))
+	}
+	return steps
+}
+
+// tutorialRequests returns the tutorial's curl commands, which need only a new member.
+func tutorialRequests(t *testing.T) []example {
+	t.Helper()
+	return slices.DeleteFunc(tutorialSteps(t), func(e example) bool { return !strings.HasPrefix(e.command, "curl ") })
+}
+
+// runShell runs a script, and kills what it leaves running.
+func runShell(t *testing.T, script string, env []string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 3*testTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-c", script)
+	cmd.Env = append(os.Environ(), env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Wait(); err != nil {
+		t.Errorf("the shell: %v", err)
+		_ = cmd.Cancel() // nothing may be left
+	}
+}
+
+// tutorialPorts maps the ports on the page to free ones.
+type tutorialPorts map[string]string
+
+func newTutorialPorts(t *testing.T) tutorialPorts {
+	t.Helper()
+	ports := tutorialPorts{}
+	for _, shown := range []string{"2379", "2380", "12379", "12380", "22379", "22380", "32379", "32380"} {
+		ports[shown] = strings.TrimPrefix(freeURL(t), "http://127.0.0.1:")
+	}
+	return ports
+}
+
+// replace replaces the ports in text. One that the shell computes, such as ${1}2379, is looked up
+// in the environment.
+func (p tutorialPorts) replace(text string) string {
+	return regexp.MustCompile(`:(\d?|\$\{\w+\})23(79|80)\b`).ReplaceAllStringFunc(text, func(port string) string {
+		if free, ok := p[port[1:]]; ok {
+			return ":" + free
+		}
+		return ":$(printenv PORT_" + port[1:] + ")"
+	})
+}
+
+// environment moves the default addresses to free ports, and gives witanctl time on a busy machine.
+func (p tutorialPorts) environment() []string {
+	client, peer := "http://127.0.0.1:"+p["2379"], "http://127.0.0.1:"+p["2380"]
+	env := []string{
+		"WITAN_LISTEN_CLIENT_URLS=" + client, "WITAN_ADVERTISE_CLIENT_URLS=" + client,
+		"WITAN_LISTEN_PEER_URLS=" + peer, "WITAN_INITIAL_ADVERTISE_PEER_URLS=" + peer,
+		"WITANCTL_ENDPOINTS=" + client, "WITANCTL_TIMEOUT=30s", "WITANCTL_TOTAL_TIMEOUT=1m",
+	}
+	for shown, free := range p {
+		env = append(env, "PORT_"+shown+"="+free)
+	}
+	return env
+}
