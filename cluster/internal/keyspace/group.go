@@ -44,7 +44,6 @@ type Group struct {
 	Store    *store.Store
 	Hub      *watch.Hub
 	Proposer *proposal.Proposer
-	Skipped  replica.Skipped
 
 	merger  *merger // nil with one group
 	lineage string
@@ -62,7 +61,6 @@ func newGroup(id int, c GroupConfig) *Group {
 		Store:    c.Store,
 		Hub:      watch.NewHub(c.Store, c.Store.Frontier(), c.TailBytes),
 		Proposer: proposal.New(c.Replica, c.Store, c.BootCount, c.Latency.Proposal),
-		Skipped:  replica.Skipped{Log: log},
 		lineage:  c.Lineage,
 		logSize:  newLogSize(c.LogBytes),
 		halt:     c.Halt,

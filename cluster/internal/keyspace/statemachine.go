@@ -57,8 +57,7 @@ func (m *stateMachine) update(entries []sm.Entry) error {
 		first := len(m.commands)
 		var err error
 		if m.commands, err = proposal.DecodeEntry(e.Cmd, m.commands); err != nil {
-			m.g.Skipped.Add(e.Index, err)
-			m.commands = append(m.commands[:first], store.Command{Op: store.OpTick}) // only advances the raft index
+			return fmt.Errorf("log entry %d: %w", e.Index, err)
 		}
 		if m.results, err = m.g.Store.ApplyEntry(e.Index, m.commands[first:], m.results); err != nil {
 			return err

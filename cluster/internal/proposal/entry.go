@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/witan-kv/witan/internal/stored"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -28,17 +29,17 @@ func EncodeEntry(cmd *store.Command) []byte {
 
 var errEntry = errors.New("an entry with a broken length")
 
-// DecodeEntry appends the commands of an entry to commands. They share no memory with entry. With
-// an error it returns the commands decoded so far.
+// DecodeEntry appends the commands of an entry to commands. They share no memory with entry. An
+// error wraps stored.ErrNotUnderstood, and comes with the commands decoded so far.
 func DecodeEntry(entry []byte, commands []store.Command) ([]store.Command, error) {
 	for len(entry) > 0 {
 		size, n := binary.Uvarint(entry)
 		if n <= 0 || size > uint64(len(entry)-n) {
-			return commands, errEntry
+			return commands, stored.NotUnderstood(errEntry)
 		}
 		cmd, err := store.Decode(entry[n : n+int(size)])
 		if err != nil {
-			return commands, err
+			return commands, stored.NotUnderstood(err)
 		}
 		commands = append(commands, cmd)
 		entry = entry[n+int(size):]
