@@ -12,8 +12,8 @@ import (
 // A *store.Error means that the command was refused, and comes with a valid Answer.Index. After a
 // timeout, ErrStopped or the end of ctx, the command may still be applied.
 func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, error) {
-	if refused := cmd.Check(); refused != nil {
-		return n.refuse(refused)
+	if a, err := n.checkLimits(ctx, &cmd); err != nil {
+		return a, err
 	}
 	if err := n.keys.WaitSeen(ctx, seen); err != nil {
 		return Answer{}, err

@@ -37,9 +37,9 @@ func checkCommand(cmd *store.Command, member, bootCount, highest uint64) error {
 	case cmd.Origin != 0 && (cmd.Origin != member || cmd.Boot != bootCount):
 		// With another member's id, a sender could declare all future commands of that member settled.
 		return peer.ErrRelayed
-	case cmd.Old:
+	case cmd.Old && !cmd.IsDeep():
 		return errors.New("a command of an earlier version")
-	case cmd.Check() != nil:
+	case !cmd.Old && cmd.Check() != nil:
 		return cmd.Check()
 	case cmd.Origin == 0 && cmd.Op != store.OpAdvance && cmd.Op != store.OpTick:
 		return errors.New("a command that names no proposer")

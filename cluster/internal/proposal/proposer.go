@@ -141,7 +141,8 @@ func (p *Proposer) enqueue(cmd *store.Command) (prop *proposal, first bool) {
 	}
 	cmd.Origin, cmd.Boot, cmd.Seq, cmd.Settled = p.replica.Self, p.bootCount, prop.seq, p.oldest-1
 
-	if commandBytes(cmd) < largeCommand {
+	// A leader of e413b1c drops an entry with an Old command, which must not take others with it.
+	if commandBytes(cmd) < largeCommand && !cmd.Old {
 		prop.bundle = p.bundles.current(time.Now())
 	} else {
 		prop.bundle = newBundle(time.Now()) // limited by the throttle, not by the pipeline
