@@ -122,7 +122,7 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: bench
-bench: build bin/bench ## compare performance with etcd 3.4 and an empty handler (ARGS="-write" updates docs/performance.md)
+bench: build bin/bench ## compare performance with etcd 3.4 and an empty handler (docs/performance.md has the ARGS of its table)
 	bin/bench $(ARGS)
 
 .PHONY: gobench

@@ -100,7 +100,7 @@ func TestWatchEndsWithClient(t *testing.T) {
 // A watch from a cleared index gets an error status, with the current index.
 func TestWatchHistoryCleared(t *testing.T) {
 	m := newMember(t)
-	for i := range 2004 { // indexes 4…2007, as in appendix A
+	for i := range 2004 { // indexes 4…2007
 		set(m, "/other", fmt.Sprint(i))
 	}
 	address := serve(t, m, httpapi.Config{})
