@@ -8,6 +8,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	_ "github.com/witan-kv/witan/cmd/witan/internal/hangup"
 )
 
 // signalled is the cause of a context that a signal ended.

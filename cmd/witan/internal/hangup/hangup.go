@@ -1,0 +1,19 @@
+// Package hangup keeps SIGHUP from ending a member or a gateway, for the whole life of the
+// process. It is imported for that effect. The parts that act on the signal subscribe to it
+// themselves, while they run.
+//
+// It imports little, so that it is initialized before the large libraries are.
+package hangup
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+func init() { //nolint:gochecknoinits // a supervisor may ask for a reload before main runs
+	// A subcommand, such as restore, ends with its terminal like any other tool.
+	if len(os.Args) < 2 || len(os.Args[1]) > 0 && os.Args[1][0] == '-' {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
+}
