@@ -11,15 +11,24 @@ import (
 	"testing"
 )
 
-// TestConfigurationPage runs the examples of docs/configuration.md against a cluster of three, one
-// of which has lost its data. See matchesLines for "…" in the expected output.
+// TestConfigurationPage runs the examples of docs/configuration.md.
 func TestConfigurationPage(t *testing.T) {
-	shown := shownCluster(t)
-	dir := t.TempDir()
-	all := examples(t, "../../docs/configuration.md")
-	if len(all) < 45 {
-		t.Fatalf("found only %d examples", len(all))
+	runTranscript(t, examples(t, "../../docs/configuration.md"), names{strings.NewReplacer(), strings.NewReplacer()})
+}
+
+// TestFailedStarts runs testdata/startup.md against a cluster of three, one of which has lost its
+// data.
+func TestFailedStarts(t *testing.T) {
+	runTranscript(t, examples(t, "testdata/startup.md"), shownCluster(t))
+}
+
+// runTranscript runs commands in one directory. See matchesLines for "…" in the expected output.
+func runTranscript(t *testing.T, all []example, shown names) {
+	t.Helper()
+	if len(all) == 0 {
+		t.Fatal("found no examples")
 	}
+	dir := t.TempDir()
 	for _, e := range all {
 		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		cmd := exec.CommandContext(ctx, "sh", "-c", shown.real.Replace(e.command))

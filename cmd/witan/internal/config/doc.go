@@ -7,3 +7,5 @@
 // A caller runs [Parse], then [Config.Validate], and [Config.ValidateStart] before it starts a
 // server. The last two report all errors at once.
 package config
+
+//go:generate go test -vet=off -run TestFlagTable . -update

@@ -52,7 +52,7 @@ type Config struct {
 	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
 
 	StrictReconfig  bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
-	ForceNewCluster bool `flag:"force-new-cluster" help:"go on alone with this member's data; the others are lost for good"`
+	ForceNewCluster bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
@@ -65,8 +65,8 @@ type Config struct {
 	_ section `title:"Gateway (times in milliseconds)" env:"WITAN ETCD"`
 
 	Proxy             string `flag:"proxy" default:"off" validate:"oneof=off on readonly" help:"on or readonly: keep no data, forward requests to the members"`
-	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long a member that failed is left alone"`
-	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" validate:"min=1" help:"time between two looks at the list of members"`
+	ProxyFailureWait  uint   `flag:"proxy-failure-wait" default:"5000" help:"how long a failed member is skipped"`
+	ProxyRefresh      uint   `flag:"proxy-refresh-interval" default:"30000" validate:"min=1" help:"time between two refreshes of the member list"`
 	ProxyDialTimeout  uint   `flag:"proxy-dial-timeout" default:"1000" help:"limit for connecting, 0 for none"`
 	ProxyWriteTimeout uint   `flag:"proxy-write-timeout" default:"5000" help:"limit for sending a request, 0 for none"`
 	ProxyReadTimeout  uint   `flag:"proxy-read-timeout" help:"limit for reading an answer, 0 for none (watches need that)"`
@@ -90,7 +90,7 @@ type Config struct {
 	BackupTo        string        `flag:"backup-to" path:"true" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
 	BackupKeep      int           `flag:"backup-keep" default:"7" validate:"min=1" help:"how many backups are kept"`
-	Groups          int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; fixed for good"`
+	Groups          int           `flag:"groups" default:"1" validate:"min=1,max=64" help:"raft groups the keys are spread over, 1 to 64; cannot be changed later"`
 	EventHistory    int           `flag:"event-history" default:"100000" validate:"min=1" help:"past events of each group kept for watches"`
 	MaxValueBytes   int           `flag:"max-value-bytes" default:"1048576" validate:"min=1,max=10485760" help:"longest value accepted, in bytes"`
 	MaxBatchBytes   int           `flag:"max-batch-bytes" default:"1048576" validate:"min=1,max=4194304" help:"longest batch accepted, in bytes of JSON"`
