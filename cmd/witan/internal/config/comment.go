@@ -9,22 +9,39 @@ import (
 	"unicode/utf8"
 )
 
-// cleanValue removes a trailing comment and surrounding quotes from the value of a setting. Both
-// come from environment files that were written as if a shell read them. what names the flag or
-// variable in the warnings.
+// cleanValue removes a carriage return, a trailing comment and surrounding quotes from the value of
+// a setting. They come from environment files that were saved on Windows, or written as if a shell
+// read them. what names the flag or variable in the warnings.
 func cleanValue(what string, spec flagSpec, raw string) (value string, warnings []string) {
-	value, comment := cutComment(raw, spec.holdsPath())
+	value, comment := cutComment(cutCarriageReturn(raw, spec), spec.holdsPath())
 	if comment != "" {
-		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a remark and cut off; its value is %q", what, comment, maskPassword(value)))
+		warnings = append(warnings, fmt.Sprintf("%s: %q is taken for a comment and cut off; its value is %q", what, comment, maskPassword(value)))
 	}
 	if bare, quoted := cutQuotes(value); quoted {
 		warnings = append(warnings, fmt.Sprintf("%s: the quotes around %s are taken off", what, maskPassword(value)))
 		value = bare
 	}
 	if strings.Contains(value, "#") {
-		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a remark begins there, remove it", what, maskPassword(value)))
+		warnings = append(warnings, fmt.Sprintf("%s: %q has a # in it, which stays; if a comment begins there, remove it", what, maskPassword(value)))
 	}
 	return value, warnings
+}
+
+// cutCarriageReturn removes what a CRLF file leaves at the end of a value, unless a file has that
+// name: a member would start without its data.
+func cutCarriageReturn(value string, spec flagSpec) string {
+	bare := strings.TrimRight(value, "\r")
+	if bare == value || !spec.holdsPath() && spec.name != "name" {
+		return bare
+	}
+	path := value
+	if spec.name == "name" {
+		path = defaultDataDir(value)
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return value
+	}
+	return bare
 }
 
 // commentMarkers start the comments in published examples of environment files.

@@ -104,7 +104,7 @@ func TestCutComment(t *testing.T) {
 		{"http://h:1", "http://h:1", "", false},
 		{"http://h:1 // see http://g // there", "http://h:1", "// see http://g // there", false},
 		{"a=http://h:1, b=http://g:2", "a=http://h:1, b=http://g:2", "", false},
-		{"  // nothing but a remark", "", "// nothing but a remark", false},
+		{"  // nothing but a comment", "", "// nothing but a comment", false},
 		{" spaces stay ", " spaces stay ", "", false},
 		{"", "", "", false},
 		{"2000#ms", "2000", "#ms", false},
@@ -139,13 +139,13 @@ func TestTrailingComments(t *testing.T) {
 		"WITAN_BACKUP_DIR=/disk#1",
 	})
 	want := []string{
-		`--name: "// this member's name" is taken for a remark and cut off; its value is "etcd_node1"`,
-		`--data-dir: "// its data" is taken for a remark and cut off; its value is "/var/lib/etcd"`,
+		`--name: "// this member's name" is taken for a comment and cut off; its value is "etcd_node1"`,
+		`--data-dir: "// its data" is taken for a comment and cut off; its value is "/var/lib/etcd"`,
 		`environment variable ETCD_ADVERTISE_CLIENT_URLS: the quotes around "http://10.0.0.1:2379" are taken off`,
-		`environment variable ETCD_ELECTION_TIMEOUT: "# ms" is taken for a remark and cut off; its value is "2000"`,
-		`environment variable ETCD_LISTEN_CLIENT_URLS: "// for clients" is taken for a remark and cut off; its value is "http://10.0.0.1:2379,http://127.0.0.1:2379"`,
-		`environment variable ETCD_INITIAL_CLUSTER_TOKEN: "// nothing" is taken for a remark and cut off; its value is ""`,
-		`environment variable WITAN_BACKUP_DIR: "/disk#1" has a # in it, which stays; if a remark begins there, remove it`,
+		`environment variable ETCD_ELECTION_TIMEOUT: "# ms" is taken for a comment and cut off; its value is "2000"`,
+		`environment variable ETCD_LISTEN_CLIENT_URLS: "// for clients" is taken for a comment and cut off; its value is "http://10.0.0.1:2379,http://127.0.0.1:2379"`,
+		`environment variable ETCD_INITIAL_CLUSTER_TOKEN: "// nothing" is taken for a comment and cut off; its value is ""`,
+		`environment variable WITAN_BACKUP_DIR: "/disk#1" has a # in it, which stays; if a comment begins there, remove it`,
 		`environment variable ETCD_BACKUP_DIR is not known and has no effect; did you mean WITAN_BACKUP_DIR?`,
 	}
 	if diff := cmp.Diff(want, warnings); diff != "" {

@@ -70,12 +70,13 @@ func (p *parser) nearestVariable(unknown string) string {
 	return ""
 }
 
-// ownVariables returns the non-empty ETCD_* and WITAN_* variables.
+// ownVariables returns the non-empty ETCD_* and WITAN_* variables. The first one of an environment
+// file may begin with its byte order mark.
 func ownVariables(env []string) map[string]string {
 	values := map[string]string{}
 	for _, assignment := range env {
-		name, value, _ := strings.Cut(assignment, "=")
-		if value != "" && (strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "WITAN_")) {
+		name, value, _ := strings.Cut(strings.TrimPrefix(assignment, "\ufeff"), "=")
+		if value != "" && value != "\r" && (strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "WITAN_")) {
 			values[name] = value
 		}
 	}

@@ -2,16 +2,20 @@ package config
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // configFile reads a configuration file: YAML or JSON, with flag names as keys. A null value leaves
@@ -28,24 +32,35 @@ type configFile struct {
 // line numbers, and warns of settings that a variable overrides.
 func (p *parser) applyFile(path string) (warnings []string, err error) {
 	f := &configFile{parser: p, path: path, lines: map[string]int{}}
-	root, err := f.parse()
-	if err != nil {
-		return nil, err
-	}
-	if root != nil {
-		f.settings(root)
-	}
-	return f.warnings, errors.Join(f.errs...)
-}
-
-// parse returns the top-level mapping of the file, or nil if the file is empty.
-func (f *configFile) parse() (*yaml.Node, error) {
-	b, err := os.ReadFile(f.path)
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.origin(), err)
 	}
+	root, err := f.parse(text)
+	if root != nil {
+		f.settings(root)
+		err = errors.Join(f.errs...)
+	}
+	if err != nil && strings.EqualFold(filepath.Ext(path), ".json") {
+		err = cmp.Or(f.jsonError(text), err) // what YAML makes of broken JSON misleads
+	}
+	return f.warnings, err
+}
+
+// jsonError returns the first syntax error of text as JSON, or nil.
+func (f *configFile) jsonError(text []byte) error {
+	text, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // what cannot be decoded is a syntax error
+	syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(any)))
+	if !ok {
+		return nil
+	}
+	return fmt.Errorf("%s:%d: this is not JSON: %w", f.path, 1+bytes.Count(text[:max(syntax.Offset-1, 0)], []byte("\n")), syntax)
+}
+
+// parse returns the top-level mapping of the file, or nil if the file is empty.
+func (f *configFile) parse(text []byte) (*yaml.Node, error) {
 	var document, second yaml.Node
-	dec := yaml.NewDecoder(bytes.NewReader(b))
+	dec := yaml.NewDecoder(bytes.NewReader(text))
 	if err := dec.Decode(&document); errors.Is(err, io.EOF) {
 		return nil, nil //nolint:nilnil // the file is empty
 	} else if err != nil {
@@ -171,7 +186,7 @@ func (f *configFile) warnIfOverridden(name, text, at string) {
 func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
 	switch {
 	case value.Kind == yaml.ScalarNode:
-		return value.Value, nil
+		return scalarText(spec, value), nil
 	case value.Kind != yaml.SequenceNode:
 		return "", errors.New("there is a block of settings where a value should be")
 	case !f.parser.takesList(spec):
@@ -191,27 +206,6 @@ func (f *configFile) text(spec flagSpec, value *yaml.Node) (string, error) {
 func (f *configFile) errorf(at *yaml.Node, format string, args ...any) {
 	f.errs = append(f.errs, fmt.Errorf("%s:%d: "+format, append([]any{f.path, at.Line}, args...)...))
 }
-
-// entries yields the keys and values of a mapping.
-func entries(mapping *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
-	return func(yield func(key, value *yaml.Node) bool) {
-		for i := 0; i+1 < len(mapping.Content); i += 2 {
-			if !yield(resolveAlias(mapping.Content[i]), resolveAlias(mapping.Content[i+1])) {
-				return
-			}
-		}
-	}
-}
-
-// resolveAlias returns the node that a YAML alias refers to, or n if it is not an alias.
-func resolveAlias(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return n.Alias
-	}
-	return n
-}
-
-func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 // blocks returns the blocks that a file may contain. Each maps its keys to the names of flags.
 func (p *parser) blocks() map[string]map[string]string {

@@ -132,11 +132,11 @@ func TestFileErrors(t *testing.T) {
 			`witan.yml:3: no setting is called "shards"`,
 		}},
 		{"a flag with its dashes", "--name: a\n", []string{`witan.yml:1: no setting is called "--name"; did you mean name?`}},
-		{"types", "snapshot-count: often\nheartbeat-interval: -1\ngroups: 1.5\ndebug: yes\nbackup-interval: 3\n", []string{
+		{"types", "snapshot-count: often\nheartbeat-interval: -1\ngroups: 1.5\ndebug: maybe\nbackup-interval: 3\n", []string{
 			`witan.yml:1: snapshot-count: "often" is not a whole number, 0 or more`,
 			`witan.yml:2: heartbeat-interval: "-1" is not a whole number, 0 or more`,
 			`witan.yml:3: groups: "1.5" is not a number`,
-			`witan.yml:4: debug: "yes" is not true or false`,
+			`witan.yml:4: debug: "maybe" is not true or false`,
 			`witan.yml:5: backup-interval: "3" is not a time such as 6h30m`,
 		}},
 		{"shapes", "name: [a, b]\ntoken: x\ninitial-cluster:\n  a: http://h:1\nlisten-peer-urls:\n- http://h:1\n-\n- [b]\n", []string{

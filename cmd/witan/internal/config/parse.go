@@ -58,7 +58,7 @@ func (c *Config) derive() {
 		*urls = unique(*urls)
 	}
 	if c.DataDir == "" {
-		c.DataDir = c.Name + ".etcd"
+		c.DataDir = defaultDataDir(c.Name)
 	}
 	if c.InitialCluster == nil && c.Discovery == "" && c.DiscoverySRV == "" {
 		// etcd does this for a name other than "default"; there is no reason to
@@ -72,6 +72,8 @@ func (c *Config) derive() {
 		c.LogLevel = "debug"
 	}
 }
+
+func defaultDataDir(name string) string { return name + ".etcd" }
 
 // IsSet reports whether the command line, a variable or the file has set the named flag.
 func (c *Config) IsSet(name string) bool { return c.sources[name] != "" }

@@ -98,7 +98,11 @@ func (d *TLSSide) check(prefix string, urls []string) []error {
 	failIf((d.ClientCertFile == "") != (d.ClientKeyFile == ""), "--client-cert-file and --client-key-file belong together; set both")
 	if hasHTTPS(urls) {
 		failIf(d.CertFile == "" && !d.Auto, "listening on https needs a certificate; set --cert-file and --key-file, or --auto-tls")
-		failIf(d.CAFile == "" && (d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0),
+		verifies := d.CertAuth || d.CRLFile != "" || len(d.AllowedCNs)+len(d.AllowedHosts) > 0
+		unverifiable := prefix == "peer-" && d.SelfSigned() // a CA file would be refused too
+		failIf(verifies && unverifiable, "--auto-tls makes self-signed certificates, which no peer can verify; "+
+			"leave out --client-cert-auth, allowed names and revocation lists, or use --cert-file, --key-file and --trusted-ca-file instead")
+		failIf(verifies && !unverifiable && d.CAFile == "",
 			"--client-cert-auth, allowed names and revocation lists need a CA to verify certificates with; set --trusted-ca-file")
 	}
 	return errs

@@ -141,7 +141,7 @@ func TestTLSErrors(t *testing.T) {
 		"--tls-min-version TLS1.1":              `--tls-min-version: "TLS1.1" is not one of: TLS1.2, TLS1.3`,
 		"--cipher-suites ROT13":                 `"ROT13" is not known`,
 
-		"--listen-peer-urls https://h:1 --peer-auto-tls --peer-cert-allowed-cn a": "set --peer-trusted-ca-file",
+		"--listen-peer-urls https://h:1 --peer-auto-tls --peer-cert-allowed-cn a": "no peer can verify",
 	} {
 		c, _ := parse(t, strings.Fields(args), nil)
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
