@@ -215,6 +215,8 @@ func testResume(p pair) {
 	p.from.set("/resume/b", "1", nil)
 	p.run(line, 0, "Copied")
 	p.run("mirror /other --state-key /_state", 1, "not the state of this copy")
+	p.to.set("/_later", `{"format":2}`, nil)
+	p.run("mirror /resume --state-key /_later", 1, "format 2 is unknown")
 
 	// As after a crash between a write and the saving of the state.
 	p.from.set("/resume/c", "1", nil)
