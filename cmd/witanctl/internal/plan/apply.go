@@ -17,6 +17,7 @@ import (
 const (
 	maxBatchOps   = 1000
 	maxBatchBytes = 1 << 20
+	maxBatchDepth = 128 // parts of a key
 )
 
 // ErrTooLarge says that changes do not fit into one batch.
@@ -52,6 +53,9 @@ func Apply(ctx context.Context, c *client.Client, changes []Change, progress fun
 func nextBatch(changes []Change, grouped bool) []Change {
 	ops, bytes := 0, 0
 	for i, c := range changes {
+		if c.isDeep() {
+			return changes[:max(i, 1)]
+		}
 		for _, op := range c.ops() {
 			ops, bytes = ops+1, bytes+len(op.Key)+len(op.Value)
 		}
@@ -69,8 +73,8 @@ func topLevel(c Change) string {
 
 // ApplyAtomically makes all changes or none.
 func ApplyAtomically(ctx context.Context, c *client.Client, changes []Change) error {
-	if len(changes) == 1 && changes[0].New != nil && !changes[0].New.Dir {
-		return explain(put(ctx, c, changes[0]), changes[0].Key())
+	if len(changes) == 1 && (changes[0].isDeep() || changes[0].New != nil && !changes[0].New.Dir) {
+		return explain(applyAlone(ctx, c, changes[0]), changes[0].Key())
 	}
 	var ops []client.Op
 	for _, change := range changes {
@@ -94,13 +98,24 @@ func ApplyAtomically(ctx context.Context, c *client.Client, changes []Change) er
 	return err
 }
 
-// put writes one key without a batch, into which the largest values do not fit.
-func put(ctx context.Context, c *client.Client, change Change) error {
-	opts := client.SetOptions{TTL: time.Duration(change.New.TTL) * time.Second, PrevExist: new(change.Old != nil)}
-	if change.Old != nil {
-		opts.PrevIndex = change.Old.Index
+// isDeep reports whether the key has too many parts for a batch. The server writes such a key if
+// its directory exists, and a plan creates parents first.
+func (c Change) isDeep() bool { return strings.Count(c.Key(), "/") > maxBatchDepth }
+
+// applyAlone makes one change without a batch, into which the largest values and the deepest keys
+// do not fit. Outside a batch a directory cannot be compared by its index.
+func applyAlone(ctx context.Context, c *client.Client, change Change) error {
+	var prevIndex uint64
+	if change.Old != nil && !change.Old.Dir {
+		prevIndex = change.Old.Index
 	}
-	_, err := c.Set(ctx, change.Key(), change.New.Value, &opts)
+	if change.New == nil {
+		_, err := c.Delete(ctx, change.Key(), &client.DeleteOptions{Dir: change.Old.Dir, PrevIndex: prevIndex})
+		return err
+	}
+	_, err := c.Set(ctx, change.Key(), change.New.Value, &client.SetOptions{
+		TTL: time.Duration(change.New.TTL) * time.Second, Dir: change.New.Dir, PrevExist: new(change.Old != nil), PrevIndex: prevIndex,
+	})
 	return err
 }
 
