@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,8 +29,9 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 			return nil, fmt.Errorf("cluster: backup: %w", err)
 		}
 		b, err := store.NewBackup(n.keys.Stores(), backup.Info{
-			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(), Version: n.cfg.Version,
-			Auth: users.Encode(),
+			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(),
+			Version: fmt.Sprintf("%.64s", cmp.Or(n.cfg.ProgramVersion, n.cfg.Version)), // the header has one block
+			Auth:    users.Encode(),
 		})
 		var gone *store.Error
 		if errors.As(err, &gone) && gone.Code == store.CodeEventIndexCleared && try < backupTries {

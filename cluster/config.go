@@ -84,6 +84,8 @@ type Config struct {
 
 	Logger  zerolog.Logger
 	Version string // served on the peer port
+	// ProgramVersion names this build in backups. Without it they name Version.
+	ProgramVersion string
 }
 
 // DefaultConfig returns the default settings. They are etcd's where etcd has the setting.
