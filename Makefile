@@ -102,7 +102,7 @@ imports: ## check which package imports which, and what comments and pages cite
 	go test -count=1 ./scripts/repotest
 
 .PHONY: spec
-spec: ## validate the OpenAPI document, and fail if it breaks clients of the last tag (BASE=commit for another)
+spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI document, and fail if it or a Go name breaks users of a release (BASE=commit for another)
 	go test -count=1 -run '^TestDocument' ./httpapi
 	scripts/apidiff.sh $(BASE)
 
@@ -155,6 +155,12 @@ bin/conformance bin/torture bin/bench: bin/%:
 .PHONY: bin/witan-torture
 bin/witan-torture:
 	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -tags torture -ldflags '$(LDFLAGS)' -o $@ ./cmd/witan
+
+bin/tools/oasdiff:
+	GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
+
+bin/tools/apidiff:
+	GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
 $(LINT):
 	@mkdir -p $(@D)

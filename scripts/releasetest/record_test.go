@@ -1,0 +1,82 @@
+package releasetest
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/scripts/internal/procs"
+)
+
+var record = flag.String("record", "", "the release whose samples TestRecord writes")
+
+// TestRecord writes the samples of a new release with that release's own binaries.
+func TestRecord(t *testing.T) {
+	if *record == "" {
+		t.Skip("needs -record COMMIT")
+	}
+	all := releases(t, "data")
+	i := slices.IndexFunc(all, func(r release) bool { return r.commit == *record })
+	if i < 0 {
+		t.Fatalf("%s is not in scripts/releases.txt", *record)
+	}
+	r := all[i]
+	must(t, os.Mkdir(r.file(""), 0o755)) // fails if it has samples
+	bin := r.build(t)
+	witan := filepath.Join(bin, "witan")
+	for _, d := range directories {
+		m := newMember(t, witan, d.groups, d.flags...)
+		if d.name == restored.name {
+			restore(t, witan, r, m)
+			start(t, m)
+		} else {
+			start(t, m)
+			addAndRemoveMember(t, m)
+			fill(t, r, m)
+		}
+		if d.name == clean.name {
+			recordFiles(t, r, m, filepath.Join(bin, "witanctl"))
+		}
+		save(t, r.file(d.name+".txt"), answers(t, r, d, m))
+		if d.name == killed.name {
+			succeed(t, m, "PUT", "/v2/keys/_unflushed", "value=1")
+			must(t, m.Kill())
+		} else {
+			must(t, m.Stop())
+		}
+		pack(t, m.DataDir, r.file(d.name+".tar.zst"))
+	}
+}
+
+func save(t *testing.T, file, content string) {
+	t.Helper()
+	must(t, os.WriteFile(file, []byte(content), 0o644))
+}
+
+// addAndRemoveMember puts membership changes into the meta group.
+func addAndRemoveMember(t *testing.T, m *procs.Member) {
+	t.Helper()
+	var added struct{ ID string }
+	must(t, json.Unmarshal([]byte(succeed(t, m, "POST", "/v2/members", `{"peerURLs":["http://`+freeport.Address(t)+`"]}`)), &added))
+	succeed(t, m, "PUT", "/v2/members/"+added.ID, `{"peerURLs":["http://`+freeport.Address(t)+`"]}`)
+	succeed(t, m, "DELETE", "/v2/members/"+added.ID, "")
+}
+
+// recordFiles saves what users keep outside a data directory.
+func recordFiles(t *testing.T, r release, m *procs.Member, witanctl string) {
+	t.Helper()
+	save(t, r.file("backup"), succeed(t, m, "GET", "/v2/backup", ""))
+	if !r.has("witanctl") {
+		return
+	}
+	save(t, r.file("dump.txt"), dumped(t, r, m))
+	for file, flags := range map[string][]string{"dump.json": nil, "dump.yaml": {"--yaml"}} {
+		dump, _ := run(t, witanctl, append([]string{"dump", "--no-sync", "-C", m.Client, "-u", "root:pw"}, flags...)...)
+		save(t, r.file(file), dump)
+	}
+	run(t, witanctl, mirrorArgs(m, r.file("mirror.json"))...)
+}

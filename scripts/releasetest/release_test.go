@@ -1,0 +1,142 @@
+package releasetest
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+)
+
+// release is a line of scripts/releases.txt.
+type release struct {
+	commit   string
+	promises []string
+}
+
+func (r release) has(promise string) bool { return slices.Contains(r.promises, promise) }
+
+func (r release) file(name string) string { return filepath.Join("testdata", r.commit, name) }
+
+// releases returns those that make a promise. There is at least one.
+func releases(t *testing.T, promise string) (found []release) {
+	t.Helper()
+	text, err := os.ReadFile("../releases.txt")
+	must(t, err)
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); len(f) > 0 && f[0] != "#" && slices.Contains(f[1:], promise) {
+			found = append(found, release{f[0], f[1:]})
+		}
+	}
+	if len(found) == 0 {
+		t.Fatalf("no release promises %q", promise)
+	}
+	return found
+}
+
+// build compiles the programs of the release from git's history, and returns their directory.
+func (r release) build(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "source.tar")
+	run(t, "git", "-C", "../..", "archive", "--output", archive, r.commit)
+	run(t, "tar", "-xf", archive, "-C", dir)
+	run(t, "go", "-C", dir, "build", "-buildvcs=false", "-trimpath", "-o", "bin/", "./cmd/...")
+	return filepath.Join(dir, "bin")
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// run returns the standard output and error of a command that must succeed.
+func run(t *testing.T, program string, args ...string) (stdout, stderr string) {
+	t.Helper()
+	var out, errs strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	if err := cmd.Run(); err != nil {
+		t.Fatalf("%s %q: %v\n%s%s", program, args, err, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+// newCluster prepares members that end with the test.
+func newCluster(t *testing.T, c procs.Config) *procs.Cluster {
+	t.Helper()
+	c.Kind, c.Dir = procs.Witan, t.TempDir()
+	cluster, err := procs.New(c)
+	must(t, err)
+	t.Cleanup(cluster.Close)
+	return cluster
+}
+
+// founder are the flags from which the ids in all samples are derived. A single member never
+// connects to its own peer URL.
+var founder = []string{
+	"--name", "m0", "--initial-advertise-peer-urls", "http://sample.invalid:2380",
+	"--initial-cluster", "m0=http://sample.invalid:2380", "--initial-cluster-token", "sample",
+}
+
+// newMember prepares the one member of a sample.
+func newMember(t *testing.T, binary string, groups int, flags ...string) *procs.Member {
+	t.Helper()
+	extra := slices.Concat(founder, []string{"--advertise-client-urls", "http://sample.invalid:2379"}, flags)
+	return newCluster(t, procs.Config{Binary: binary, Members: 1, Groups: groups, Extra: extra}).Members[0]
+}
+
+func start(t *testing.T, members ...*procs.Member) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, m := range members {
+		must(t, m.Start())
+	}
+	for _, m := range members {
+		if err := m.Ready(ctx); err != nil {
+			t.Fatal(m.WithLog(err))
+		}
+	}
+}
+
+var client = &http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
+
+// request sends a form or JSON as a user whose password is "pw", or as a guest if user is "".
+func request(t *testing.T, m *procs.Member, user, method, target, body string) (status int, answer string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, m.Client+target, strings.NewReader(body))
+	must(t, err)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if strings.HasPrefix(body, "{") {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	if user != "" {
+		req.SetBasicAuth(user, "pw")
+	}
+	resp, err := client.Do(req)
+	must(t, err)
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	must(t, err)
+	return resp.StatusCode, string(text)
+}
+
+// succeed is request as root, for a request that must succeed.
+func succeed(t *testing.T, m *procs.Member, method, target, body string) string {
+	t.Helper()
+	status, answer := request(t, m, "root", method, target, body)
+	if status >= http.StatusMultipleChoices {
+		t.Fatalf("%s: %s %.100s: %d %s", m.Name, method, target, status, answer)
+	}
+	return answer
+}
