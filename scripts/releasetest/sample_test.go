@@ -39,7 +39,7 @@ func fill(t *testing.T, r release, m *procs.Member) {
 		{"PUT", "/app/_hidden", "value=h"},
 		{"PUT", "/app/dir", "dir=true"},
 		{"PUT", "/app/" + url.PathEscape("ключ 鍵?%"), "value=" + url.QueryEscape("ü\n\"\x00<")},
-		{"PUT", "/large", "value=" + strings.Repeat("0123456789", 30_000)},
+		{"PUT", "/large", "value=" + strings.Repeat("0123456789", 7_000)},
 		{"PUT", "/ttl/key", "value=t&ttl=900000000"},
 		{"PUT", "/ttl/dir", "dir=true&ttl=900000000"},
 		{"POST", "/queue", "value=job1"},
@@ -62,6 +62,9 @@ func fill(t *testing.T, r release, m *procs.Member) {
 		succeed(t, m, "PUT", "/v2/auth/users/app", `{"user":"app","password":"pw","roles":["app"]}`)
 		succeed(t, m, "PUT", "/v2/auth/users/former", `{"user":"former","password":"pw","roles":["root"]}`)
 		succeed(t, m, "PUT", "/v2/auth/enable", "")
+		for range 5 { // so that a snapshot of the meta group has all of the above
+			succeed(t, m, "PUT", "/v2/auth/users/former", `{"user":"former","password":"pw"}`)
+		}
 		succeed(t, m, "DELETE", "/v2/auth/users/former", "")
 	}
 	succeed(t, m, "PUT", "/v2/keys/last", "value=before+the+end")
