@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/witan-kv/witan/internal/freeport"
@@ -40,6 +41,9 @@ func TestRecord(t *testing.T) {
 		}
 		if d.name == clean.name {
 			recordFiles(t, r, m, filepath.Join(bin, "witanctl"))
+		}
+		if d.name != restored.name { // goes into Badger's value log, and is too large for a sample dump
+			succeed(t, m, "PUT", "/v2/keys/_huge", "value="+strings.Repeat("7", 1<<20))
 		}
 		save(t, r.file(d.name+".txt"), answers(t, r, d, m))
 		if d.name == killed.name {

@@ -111,10 +111,10 @@ func users(t *testing.T, r release, m *procs.Member) (lines string) {
 	return lines
 }
 
-// past returns the answers that only a data directory can give: its members and its history.
+// past returns the answers that only a data directory can give: members, history and the largest value.
 func past(t *testing.T, m *procs.Member) string {
 	t.Helper()
-	lines := ask(t, m, "root", "/v2/members")
+	lines := ask(t, m, "root", "/v2/members") + ask(t, m, "root", "/v2/keys/_huge")
 	for _, key := range []string{"/app/host", "/gone", "/queue", "/large"} {
 		lines += ask(t, m, "root", "/v2/keys"+key+"?wait=true&recursive=true&waitIndex=4")
 	}
