@@ -3,6 +3,7 @@ package raftlog
 import (
 	"fmt"
 	stdlog "log"
+	"runtime"
 	"strings"
 	"sync"
 
@@ -53,21 +54,43 @@ func installLoggers(log zerolog.Logger) {
 			return l
 		})
 		stdlog.SetFlags(0)
-		stdlog.SetOutput(pebbleLog{log.With().Str("component", "pebble").Logger()})
+		stdlog.SetOutput(standardLog{log})
 	})
 }
 
-// pebbleLog receives Pebble's lines through the standard logger. When Pebble cannot write its
-// manifest, it panics in its own goroutine. The line before that is the only chance to halt first.
-type pebbleLog struct{ log zerolog.Logger }
+// standardLog receives the lines of Go's standard logger, which Pebble shares with every other
+// package in the process. When Pebble cannot write its manifest, it panics in its own goroutine. The
+// line before that is the only chance to halt first.
+type standardLog struct{ log zerolog.Logger }
 
 // Write implements io.Writer for one line.
-func (l pebbleLog) Write(line []byte) (int, error) {
+func (l standardLog) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
+	if caller := logCaller(); !strings.HasPrefix(caller, pebbleLogger) {
+		l.log.Warn().Str("function", caller).Str("text", text).Msg("a library has logged a message")
+		return len(line), nil
+	}
 	if halt := panicHandler.Load(); halt != nil && mentionsDiskError(text) {
-		l.log.Error().Msg(text)
+		l.log.Error().Str("component", "pebble").Msg(text)
 		(*halt)(text)
 	}
-	l.log.Debug().Msg(text)
+	l.log.Debug().Str("component", "pebble").Msg(text)
 	return len(line), nil
+}
+
+// pebbleLogger begins the names of the methods of pebble.DefaultLogger.
+const pebbleLogger = "github.com/cockroachdb/pebble.defaultLogger."
+
+// logCaller returns the name of the function that has called package log. The text of a line cannot
+// tell its origin, because it may quote another server. Only standardLog.Write may call it.
+func logCaller() string {
+	const skip = 3 // runtime.Callers, logCaller and Write
+	var calls [8]uintptr
+	frames := runtime.CallersFrames(calls[:runtime.Callers(skip, calls[:])])
+	for {
+		frame, more := frames.Next()
+		if !more || !strings.HasPrefix(frame.Function, "log.") {
+			return frame.Function
+		}
+	}
 }

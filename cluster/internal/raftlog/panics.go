@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // Dragonboat and Pebble report disk errors and damage by panicking. Where they do so in a call of
@@ -68,10 +69,10 @@ func panicError(p any) error {
 	return fmt.Errorf("%v", p)
 }
 
-// mentionsDiskError reports whether a text contains the message of EIO or ENOSPC. Some errors reach
+// mentionsDiskError reports whether a text gives EIO or ENOSPC as its cause. Some errors reach
 // us only as text.
 func mentionsDiskError(text string) bool {
-	return strings.Contains(text, unix.EIO.Error()) || strings.Contains(text, unix.ENOSPC.Error())
+	return durable.NamesErrno(text, unix.EIO, unix.ENOSPC)
 }
 
 // firstLine formats a panic value without the stack trace that it may contain.

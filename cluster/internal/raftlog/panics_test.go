@@ -3,9 +3,11 @@ package raftlog
 import (
 	"errors"
 	stdlog "log"
+	"log/slog"
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble"
 	"github.com/lni/dragonboat/v4/raftpb"
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
@@ -47,16 +49,19 @@ func TestLogFailureHalts(t *testing.T) {
 	}
 }
 
-// A line of Pebble halts the member only if it names a disk error.
+// A line of the standard logger halts the member only if it is Pebble's and names a disk error.
 func TestPebbleDiskErrorHalts(t *testing.T) {
 	var heard []string
 	f := func(text string) { heard = append(heard, text) }
 	before := panicHandler.Swap(&f)
 	defer panicHandler.Store(before)
 	installLoggers(zerolog.Nop())
-	stdlog.Print("[JOB 3] flushed")
-	stdlog.Print("MANIFEST sync failed: sync logdb-0/MANIFEST-000001: input/output error")
-	if len(heard) != 1 || !strings.HasPrefix(heard[0], "MANIFEST sync failed") {
+	stdlog.Print("traces export: 507 from the collector: no space left on device")
+	slog.Error("MANIFEST sync failed: input/output error")
+	pebble.DefaultLogger.Infof("[JOB 3] flushed")
+	pebble.DefaultLogger.Infof("[JOB 4] WAL file /no space left on device/000002.log stopped reading")
+	pebble.DefaultLogger.Infof("MANIFEST sync failed: sync logdb-0/MANIFEST-000001: input/output error")
+	if len(heard) != 1 || !strings.HasPrefix(heard[0], "MANIFEST sync failed: sync") {
 		t.Errorf("heard %q", heard)
 	}
 }
