@@ -9,12 +9,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/lni/dragonboat/v4/raftio"
 	pb "github.com/lni/dragonboat/v4/raftpb"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -116,8 +116,9 @@ func (l relocatedLog) GetSnapshot(shard, member uint64) (pb.Snapshot, error) {
 	}
 	name := fmt.Sprintf("snapshot-%016X", s.Index)
 	// If the file is gone, the pattern remains. The stored path could lead to the original of a copy.
-	s.Filepath = filepath.Join(snapshotDirPattern(l.dataDir, shard, member), name, name+".gbsnap")
-	found, err := filepath.Glob(s.Filepath)
+	dir, pattern := datadir.RaftDir(l.dataDir), filepath.Join(snapshotDirPattern(shard, member), name, name+".gbsnap")
+	s.Filepath = filepath.Join(dir, pattern)
+	found, err := dirglob.Glob(dir, pattern)
 	if len(found) > 0 {
 		s.Filepath = found[0]
 	}
@@ -127,15 +128,14 @@ func (l relocatedLog) GetSnapshot(shard, member uint64) (pb.Snapshot, error) {
 // Compacted reports whether a group has a snapshot, so that its log cannot be replayed from the
 // first entry. It only looks at file names, and works before Open.
 func Compacted(dataDir string, shard, member uint64) bool {
-	found, err := filepath.Glob(filepath.Join(snapshotDirPattern(dataDir, shard, member), "snapshot-*"))
+	found, err := dirglob.Glob(datadir.RaftDir(dataDir), snapshotDirPattern(shard, member)+"/snapshot-*")
 	return err != nil || len(found) > 0
 }
 
-// snapshotDirPattern matches the directory with a replica's snapshots. The first two wildcards
-// stand for the host name and the cluster id.
-func snapshotDirPattern(dataDir string, shard, member uint64) string {
-	literal := strings.NewReplacer(`\`, `\\`, `[`, `\[`, `*`, `\*`, `?`, `\?`).Replace(datadir.RaftDir(dataDir))
-	return filepath.Join(literal, "*", "*", "snapshot-part-*", fmt.Sprintf("snapshot-%d-%d", shard, member))
+// snapshotDirPattern matches the directory with a replica's snapshots, below the raft directory. The
+// first two wildcards stand for the host name and the cluster id.
+func snapshotDirPattern(shard, member uint64) string {
+	return fmt.Sprintf("*/*/snapshot-part-*/snapshot-%d-%d", shard, member)
 }
 
 // validHeader reports whether the header's message has a 4-byte field that is the CRC-32 of the

@@ -11,6 +11,8 @@ import (
 	_ "unsafe" // for go:linkname
 
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // Badger creates sparse files and writes them through memory maps. On a full disk such a write
@@ -185,7 +187,7 @@ func (d *DB) allocateFile(path string, flag int, length int64) error {
 
 // allocateValueLog allocates space in the active value log for a value of size bytes.
 func (d *DB) allocateValueLog(size int) error {
-	logs, err := filepath.Glob(filepath.Join(d.dir, "*.vlog"))
+	logs, err := dirglob.Glob(d.dir, "*.vlog")
 	if err != nil || len(logs) == 0 {
 		return err
 	}

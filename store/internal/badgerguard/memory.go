@@ -2,18 +2,19 @@ package badgerguard
 
 import (
 	"os"
-	"path/filepath"
 	"reflect"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/ristretto/v2/z"
+
+	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // largerMemtable reports whether dir has a memtable log of more than size bytes, as left by a
 // killed process that had more memory. Badger replays a log into an arena of the configured size,
 // and exits the process if the log does not fit.
 func largerMemtable(dir string, size int64) bool {
-	logs, _ := filepath.Glob(filepath.Join(dir, "*.mem")) // the only possible error is a bad pattern
+	logs, _ := dirglob.Glob(dir, "*.mem") // Open has just read the directory
 	for _, log := range logs {
 		if info, err := os.Stat(log); err == nil && info.Size() > size {
 			return true

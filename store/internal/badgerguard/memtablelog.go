@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 
+	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -18,7 +18,7 @@ import (
 // newest log, because a log is synced before the next one is started. The high-water mark
 // protects the newest log.
 func verifyMemtables(dir string) error {
-	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	logs, err := dirglob.Glob(dir, "*.mem")
 	if err != nil {
 		return fmt.Errorf("store: %w", err)
 	}

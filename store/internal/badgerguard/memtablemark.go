@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // activeMemtable is the writer's knowledge of the memtable that Badger is filling.
@@ -68,7 +70,7 @@ func (d *DB) verifyMarks() error {
 
 // newestMemtable returns the file number of the active memtable of an open database.
 func newestMemtable(dir string) (newest int) {
-	logs, _ := filepath.Glob(filepath.Join(dir, "*.mem"))
+	logs, _ := dirglob.Glob(dir, "*.mem")
 	for _, path := range logs {
 		number, err := strconv.Atoi(strings.TrimSuffix(filepath.Base(path), ".mem"))
 		if err == nil && inUse(path) {

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 )
 
@@ -142,7 +142,11 @@ func verifyFiles(dir string) (lastTable uint64, err error) {
 // manifest first, so it was lost. Badger would create a new one and delete all tables.
 func verifyEmpty(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "*.vlog"} {
-		if files, _ := filepath.Glob(filepath.Join(dir, pattern)); len(files) > 0 {
+		files, err := dirglob.Glob(dir, pattern)
+		if err != nil {
+			return fmt.Errorf("store: %w", err)
+		}
+		if len(files) > 0 {
 			return fmt.Errorf("store: %s has %s and no MANIFEST: %w", dir, filepath.Base(files[0]), ErrDamaged)
 		}
 	}
@@ -152,11 +156,11 @@ func verifyEmpty(dir string) error {
 // classifyOpenError wraps err in ErrDamaged, unless its cause is the disk, a permission or a
 // resource limit. In those cases the data may be intact.
 func classifyOpenError(dir string, err error) error {
-	for _, e := range []error{
+	for _, e := range []syscall.Errno{
 		syscall.EIO, syscall.ENOSPC, syscall.EROFS, syscall.EACCES, syscall.EPERM, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM,
 	} {
 		// Badger formats most causes into the text instead of wrapping them.
-		if errors.Is(err, e) || strings.Contains(err.Error(), e.Error()) {
+		if errors.Is(err, e) || durable.NamesErrno(err.Error(), e) {
 			return fmt.Errorf("store: open %s: %w", dir, err)
 		}
 	}

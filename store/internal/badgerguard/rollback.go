@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4/pb"
+
+	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // rollBackCompactions undoes the latest compactions of a closed database if their input tables
@@ -114,7 +116,7 @@ func difference(from, to tables) *pb.ManifestChangeSet {
 type tableFiles map[uint64]bool
 
 func listTables(dir string) (tableFiles, error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "*.sst"))
+	paths, err := dirglob.Glob(dir, "*.sst")
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}

@@ -3,9 +3,10 @@ package fdlimit
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"syscall"
+
+	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // Reserved is the minimum number of file descriptors kept for the store, the raft log and peer
@@ -42,9 +43,10 @@ func reserveFor(open, groups int) int {
 // CheckDataDir returns an error if limit, the number of files that may be open, is too low for a
 // member with the data in dir.
 func CheckDataDir(limit, groups int, dir string) error {
-	found, _ := filepath.Glob(filepath.Join(dir, "group-*")) // fails only for a malformed pattern
-	tables, _ := filepath.Glob(filepath.Join(dir, "group-*", "db-*", "*.sst"))
-	logs, _ := filepath.Glob(filepath.Join(dir, "raft", "*", "*", "*", "*.sst"))
+	// A directory that cannot be read is reported when the member opens it.
+	found, _ := dirglob.Glob(dir, "group-*")
+	tables, _ := dirglob.Glob(dir, "group-*/db-*/*.sst")
+	logs, _ := dirglob.Glob(dir, "raft/*/*/*/*.sst")
 	groups = max(groups, len(found))
 	need := reserveFor(memberFiles+filesPerGroup*groups+len(tables)+len(logs), groups) + minClients
 	if limit >= need {

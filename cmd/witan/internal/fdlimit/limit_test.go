@@ -24,7 +24,7 @@ func TestFilesNeededToStart(t *testing.T) {
 		{"many tables", 1000, 1, 900, "with 1 groups and 900 tables needs 1"},
 		{"groups that the flag does not tell of", 400, 1, 300, "and 300 tables needs 4"},
 	} {
-		data := filepath.Join(dir, strings.ReplaceAll(tt.name, " ", "-"))
+		data := filepath.Join(dir, tt.name+` [1]\x`) // a path is no pattern
 		db := filepath.Join(data, "group-0", "db-1")
 		if err := os.MkdirAll(db, 0o700); err != nil {
 			t.Fatal(err)
