@@ -99,6 +99,25 @@ func TestScheduledBackups(t *testing.T) {
 	}
 }
 
+// A backup from a time when the clock was ahead neither delays a new one nor outlives it.
+func TestBackupDatedInTheFuture(t *testing.T) {
+	data, dir := t.TempDir(), t.TempDir()
+	flags := append(peerFlags(t, "a/b"), "--backup-dir", dir, "--backup-keep", "1")
+	p := startProcess(t, data, flags...)
+	first := awaitBackups(t, dir, 1, "")[0]
+	p.stop(t, syscall.SIGTERM)
+	future := first[:strings.LastIndexByte(first, '-')] + "-20990101T000000Z.wbk"
+	if err := os.Rename(filepath.Join(dir, first), filepath.Join(dir, future)); err != nil {
+		t.Fatal(err)
+	}
+	p = startProcess(t, data, flags...)
+	p.awaitLog(t, "a backup is dated in the future")
+	eventually(t, "the new backup is the only one", func() bool {
+		names := ownBackups(t, dir)
+		return len(names) == 1 && names[0] != future
+	})
+}
+
 func ownBackups(t *testing.T, dir string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "a%2Fb-*.wbk"))

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
 )
@@ -34,22 +35,28 @@ func Open(ctx context.Context, from string) (io.ReadCloser, error) {
 	}
 	// Do not pick the newest backup: all members must be restored from the same one, and the newest
 	// may already contain the damage.
-	urls, listErr := newestBackups(ctx, location)
+	names, listErr := location.List(ctx, "")
+	urls := newestBackups(names, time.Now(), location.Path)
 	if len(urls) == 0 {
 		return nil, errors.Join(err, listErr)
 	}
 	return nil, fmt.Errorf("name one of the backups there; the newest are:\n  %s", strings.Join(urls, "\n  "))
 }
 
-// newestBackups returns the URLs of the scheduled backups of all members below a prefix, newest first.
-func newestBackups(ctx context.Context, prefix *s3.Location) (urls []string, err error) {
-	names, err := prefix.List(ctx, "")
-	stamp := func(name string) string { return name[strings.LastIndexByte(name, '-')+1:] }
+// newestBackups returns the URLs of the newest backups among names, of any member or cluster. Those
+// that are dated in the future follow with a note, so that they are not taken for the newest.
+func newestBackups(names []string, now time.Time, url func(name string) string) []string {
+	stamp := func(name string) string { return strings.TrimSuffix(name[strings.LastIndexByte(name, '-')+1:], suffix) }
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(stamp(b), stamp(a)) })
+	var past, future []string
 	for _, name := range names {
-		if strings.HasSuffix(name, suffix) && len(urls) < suggestedBackups {
-			urls = append(urls, prefix.Path(name))
+		switch created, _ := time.Parse(timeLayout, stamp(name)); {
+		case !strings.HasSuffix(name, suffix):
+		case created.After(now):
+			future = append(future, url(name)+" (dated in the future)")
+		default:
+			past = append(past, url(name))
 		}
 	}
-	return urls, err
+	return slices.Concat(past[:min(len(past), suggestedBackups)], future[:min(len(future), suggestedBackups)])
 }

@@ -3,12 +3,9 @@ package backups
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -17,18 +14,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
-// The name of a backup consists of the member's name, the cluster ID, the index and the time:
-//
-//	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
-//
-// A backup gets this name only when it is complete.
-const (
-	suffix     = ".wbk"
-	timeLayout = "20060102T150405Z"
-
-	// retryInterval is the longest wait after a failed backup.
-	retryInterval = time.Minute
-)
+// retryInterval is the longest wait after a failed backup.
+const retryInterval = time.Minute
 
 // Target stores backups by name. Dir and s3.Location implement it.
 type Target interface {
@@ -87,7 +74,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 			timer.Stop()
 			return
 		}
-		path, err := s.save(ctx)
+		made, err := s.save(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -97,83 +84,67 @@ func (s *Scheduler) Run(ctx context.Context) {
 			s.log.Error().Err(err).Stringer("retry", wait).Msg("a scheduled backup has failed")
 			continue
 		}
-		s.metrics.newest.Store(time.Now().Unix())
-		s.log.Info().Str("file", path).Msg("a scheduled backup was made")
-		if err := s.prune(ctx); err != nil && ctx.Err() == nil {
+		s.metrics.setNewest(time.Now())
+		s.log.Info().Str("file", s.target.Path(made.name)).Msg("a scheduled backup was made")
+		if err := s.prune(ctx, made); err != nil && ctx.Err() == nil {
 			s.log.Error().Err(err).Msg("old backups could not be removed")
 		}
 		wait = s.interval
 	}
 }
 
-// due returns how long to wait before the first backup.
+// due returns how long to wait before the first backup. A backup that is dated in the future does
+// not count, since its age is unknown.
 func (s *Scheduler) due(ctx context.Context, now time.Time) time.Duration {
 	own, err := s.list(ctx)
-	if err != nil || len(own) == 0 {
+	if err != nil {
+		return 0 // the backup reports what is wrong with the target
+	}
+	for _, b := range own {
+		if b.created.After(now) {
+			s.log.Warn().Str("file", s.target.Path(b.name)).Msg("a backup is dated in the future")
+		}
+	}
+	age, found := newestAge(own, now)
+	if !found {
 		return 0
 	}
-	last := own[len(own)-1].created
-	s.metrics.newest.Store(last.Unix())
-	return min(max(last.Add(s.interval).Sub(now), 0), s.interval) // last may be in the future
+	s.metrics.setNewest(now.Add(-age))
+	return max(s.interval-age, 0)
 }
 
-// stored is a complete backup of this member.
-type stored struct {
-	name    string
-	created time.Time
-}
-
-// list returns the complete backups of this member, oldest first.
+// list returns the complete backups of this member.
 func (s *Scheduler) list(ctx context.Context) ([]stored, error) {
 	names, err := s.target.List(ctx, s.prefix)
-	if err != nil {
-		return nil, err
-	}
-	var all []stored
-	for _, name := range names {
-		rest, ok := strings.CutPrefix(name, s.prefix)
-		rest, whole := strings.CutSuffix(rest, suffix)
-		digits, stamp, _ := strings.Cut(rest, "-")
-		_, indexErr := strconv.ParseUint(digits, 10, 64)
-		at, timeErr := time.Parse(timeLayout, stamp)
-		if ok && whole && indexErr == nil && timeErr == nil {
-			all = append(all, stored{name, at})
-		}
-	}
-	slices.SortFunc(all, func(x, y stored) int {
-		if c := x.created.Compare(y.created); c != 0 {
-			return c
-		}
-		return strings.Compare(x.name, y.name)
-	})
-	return all, nil
+	return parseNames(s.prefix, names), err
 }
 
-// prune removes all but the newest s.keep backups.
-func (s *Scheduler) prune(ctx context.Context) error {
+// prune removes old backups after made was saved.
+func (s *Scheduler) prune(ctx context.Context, made stored) error {
 	own, err := s.list(ctx)
 	if err != nil {
 		return err
 	}
-	var errs []error
-	for len(own) > s.keep {
-		errs = append(errs, s.target.Remove(ctx, own[0].name))
-		own = own[1:]
+	remove, ahead := surplus(own, made, s.keep)
+	for _, b := range ahead {
+		s.log.Warn().Str("file", s.target.Path(b.name)).Uint64("index", made.index).Msg("a backup has a higher index than the cluster and is kept")
 	}
-	return errors.Join(errs...)
+	for _, b := range remove {
+		err = errors.Join(err, s.target.Remove(ctx, b.name))
+	}
+	return err
 }
 
-// save makes a backup and returns its path or URL.
-func (s *Scheduler) save(ctx context.Context) (path string, err error) {
+// save makes a backup.
+func (s *Scheduler) save(ctx context.Context) (stored, error) {
 	if err := s.target.RemoveUnfinished(ctx, s.prefix); err != nil {
-		return "", err
+		return stored{}, err
 	}
 	source, err := s.node.OpenBackup(ctx)
 	if err != nil {
-		return "", err
+		return stored{}, err
 	}
 	defer source.Close()
-	info := source.Info()
-	name := fmt.Sprintf("%s%020d-%s%s", s.prefix, info.Index, info.Time.UTC().Format(timeLayout), suffix)
-	return s.target.Path(name), s.target.Save(ctx, name, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
+	made := newStored(s.prefix, source.Info().Index, source.Info().Time)
+	return made, s.target.Save(ctx, made.name, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
 }

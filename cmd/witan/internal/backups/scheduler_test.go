@@ -1,34 +1,102 @@
 package backups
 
 import (
+	"fmt"
+	"math"
 	"os"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
-// A restart neither advances nor delays the next backup.
-func TestDue(t *testing.T) {
-	dir := Dir{Root: t.TempDir()}
-	s := Scheduler{target: dir, prefix: "a-1f-", interval: time.Hour}
-	newest := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
-	if due := s.due(t.Context(), newest); due != 0 {
-		t.Errorf("the first backup is due in %v", due)
-	}
-	for _, name := range []string{
-		"a-1f-7-20260102T140000Z.wbk", "a-1f-8-20260102T150000Z.wbk",
-		"a-1f-9-20260102T160000Z.wbk.tmp", "b-1f-9-20260102T160000Z.wbk",
-	} {
-		if err := os.WriteFile(dir.Path(name), nil, 0o600); err != nil {
+const prefix = "a-1f-"
+
+// parse turns "7@-2" into the backup at index 7 that is dated two hours before now.
+func parse(t *testing.T, now time.Time, text string) (all []stored) {
+	t.Helper()
+	for field := range strings.FieldsSeq(text) {
+		var index uint64
+		var hours int
+		if _, err := fmt.Sscanf(field, "%d@%d", &index, &hours); err != nil {
 			t.Fatal(err)
 		}
+		all = append(all, newStored(prefix, index, now.Add(time.Duration(hours)*time.Hour)))
 	}
-	for age, want := range map[time.Duration]time.Duration{
-		10 * time.Minute: 50 * time.Minute,
-		24 * time.Hour:   0,
-		-time.Hour:       time.Hour, // the clock was set back
+	return all
+}
+
+// A restart neither advances nor delays the next backup, and a wrong date does not delay it.
+func TestDueAndAge(t *testing.T) {
+	for _, tt := range []struct {
+		name, backups string
+		due, age      float64 // hours
+	}{
+		{"none", "", 0, math.Inf(1)},
+		{"recent", "7@-25 8@-1", 23, 1},
+		{"overdue", "7@-25", 0, 25},
+		{"only one in the future", "7@9000", 0, math.Inf(1)},
+		{"future and recent", "7@9000 8@-1", 23, 1},
+		{"future and overdue", "7@-25 8@9000", 0, 25},
+		{"the future has become the past", "7@-1 8@-5", 19, 5},
 	} {
-		if due := s.due(t.Context(), newest.Add(age)); due != want {
-			t.Errorf("the newest backup is %v old: the next is due in %v, want %v", age, due, want)
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir, now := Dir{Root: t.TempDir()}, time.Now()
+				names := []string{newStored(prefix, 9, now).name + ".tmp", newStored("b-1f-", 9, now).name}
+				for _, b := range parse(t, now, tt.backups) {
+					names = append(names, b.name)
+				}
+				for _, name := range names {
+					if err := os.WriteFile(dir.Path(name), nil, 0o600); err != nil {
+						t.Fatal(err)
+					}
+				}
+				s := Scheduler{target: dir, prefix: prefix, interval: 24 * time.Hour}
+				due := s.due(t.Context(), now).Hours()
+				if age := s.metrics.age() / 3600; due != tt.due || age != tt.age {
+					t.Errorf("due in %vh with an age of %vh, want %v and %v", due, age, tt.due, tt.age)
+				}
+				if got, want := s.metrics.timestamp(), max(float64(now.Unix())-tt.age*3600, 0); got != want {
+					t.Errorf("the timestamp is %v, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestSurplus(t *testing.T) {
+	now := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
+	made := newStored(prefix, 9, now)
+	for _, tt := range []struct {
+		name, others  string
+		keep          int
+		remove, ahead string
+	}{
+		{"room left", "7@-1", 3, "", ""},
+		{"right clock", "6@-3 7@-2 8@-1", 2, "6@-3 7@-2", ""},
+		{"no writes", "9@-1 9@-2", 2, "9@-2", ""},
+		{"one in the future", "8@9000", 1, "8@9000", ""},
+		{"one in the future, no writes", "9@9000", 1, "9@9000", ""},
+		{"the future takes no place of a newer one", "7@9000 8@-1", 2, "7@9000", ""},
+		{"the same without writes", "9@9000 9@-1", 2, "9@9000", ""},
+		{"the clock was set back", "5@1 6@2 7@3 8@-1", 3, "5@1 6@2", ""},
+		{"the clock was behind once", "7@-2 8@-90000", 2, "7@-2", ""},
+		{"the cluster has lost changes", "8@-1 500@-2", 1, "8@-1", "500@-2"},
+	} {
+		remove, ahead := surplus(append(parse(t, now, tt.others), made), made, tt.keep)
+		if !slices.Equal(remove, parse(t, now, tt.remove)) || !slices.Equal(ahead, parse(t, now, tt.ahead)) {
+			t.Errorf("%s: removes %v and reports %v, want %q and %q", tt.name, remove, ahead, tt.remove, tt.ahead)
 		}
+	}
+}
+
+func TestNewestBackupsMarksTheFuture(t *testing.T) {
+	names := []string{"a-1-7-20990101T000000Z.wbk", "a-1-8-20260101T000000Z.wbk", "b-1-9-20260102T000000Z.wbk", "notes.txt"}
+	want := []string{"/" + names[2], "/" + names[1], "/" + names[0] + " (dated in the future)"}
+	got := newestBackups(names, time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC), func(name string) string { return "/" + name })
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,0 +1,88 @@
+package backups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The name of a backup consists of the member's name, the cluster ID, the index and the time:
+//
+//	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
+//
+// A backup gets this name only when it is complete.
+const (
+	suffix     = ".wbk"
+	timeLayout = "20060102T150405Z"
+)
+
+// stored is a complete backup.
+type stored struct {
+	name    string
+	index   uint64
+	created time.Time // by the member's wall clock, which may have been wrong
+}
+
+// newStored names a backup. prefix ends with the hyphen before the index.
+func newStored(prefix string, index uint64, created time.Time) stored {
+	created = created.UTC().Truncate(time.Second)
+	return stored{fmt.Sprintf("%s%020d-%s%s", prefix, index, created.Format(timeLayout), suffix), index, created}
+}
+
+// parseNames returns the backups among names that consist of prefix, an index and a time.
+func parseNames(prefix string, names []string) (all []stored) {
+	for _, name := range names {
+		rest, ok := strings.CutPrefix(name, prefix)
+		rest, whole := strings.CutSuffix(rest, suffix)
+		digits, stamp, _ := strings.Cut(rest, "-")
+		index, indexErr := strconv.ParseUint(digits, 10, 64)
+		created, timeErr := time.Parse(timeLayout, stamp)
+		if ok && whole && indexErr == nil && timeErr == nil {
+			all = append(all, stored{name, index, created})
+		}
+	}
+	return all
+}
+
+// oldestFirst sorts the backups of one member. The index decides, because it grows whatever the
+// clock does. Among equal indexes, a date after now is known to be wrong and counts as the oldest.
+func oldestFirst(all []stored, now time.Time) {
+	date := func(b stored) time.Time {
+		if b.created.After(now) {
+			return time.Time{}
+		}
+		return b.created
+	}
+	slices.SortFunc(all, func(x, y stored) int {
+		return cmp.Or(cmp.Compare(x.index, y.index), date(x).Compare(date(y)), strings.Compare(x.name, y.name))
+	})
+}
+
+// newestAge returns the age of the newest backup that is not dated after now.
+func newestAge(all []stored, now time.Time) (age time.Duration, found bool) {
+	oldestFirst(all, now)
+	for _, b := range slices.Backward(all) {
+		if !b.created.After(now) {
+			return now.Sub(b.created), true
+		}
+	}
+	return 0, false
+}
+
+// surplus returns the backups to delete so that keep remain, with made, the one just saved, among
+// them. A backup with a higher index than made has changes that the cluster has lost. It is
+// returned in ahead and does not count.
+func surplus(all []stored, made stored, keep int) (remove, ahead []stored) {
+	oldestFirst(all, made.created)
+	for _, b := range all {
+		if b.index > made.index {
+			ahead = append(ahead, b)
+		} else if b.name != made.name {
+			remove = append(remove, b)
+		}
+	}
+	return remove[:max(len(remove)-(keep-1), 0)], ahead
+}
