@@ -3,6 +3,8 @@
 package main
 
 import (
+	"maps"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -15,12 +17,28 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 )
 
+// breakDownloads ends each download of a backup after 300 bytes.
+func breakDownloads(store http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet || !strings.HasSuffix(r.URL.Path, ".wbk") {
+			store.ServeHTTP(w, r)
+			return
+		}
+		answer := httptest.NewRecorder()
+		store.ServeHTTP(answer, r)
+		maps.Copy(w.Header(), answer.Header())
+		w.WriteHeader(answer.Code)
+		_, _ = w.Write(answer.Body.Next(300)) // net/http closes the connection after a short body
+	})
+}
+
 // TestE2EBackupsToS3 follows backups from a bucket that is missing to a restored member.
 func TestE2EBackupsToS3(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	bucket := s3mem.New()
-	server := httptest.NewServer(gofakes3.New(bucket).Server())
+	server := httptest.NewServer(breakDownloads(gofakes3.New(bucket).Server()))
 	t.Cleanup(server.Close)
 	data, to := t.TempDir(), "s3://bucket/prod?endpoint="+server.URL
 	p := startProcess(t, data, "--backup-to", to, "--backup-interval", "1s", "--backup-keep", "2")
@@ -31,7 +49,7 @@ func TestE2EBackupsToS3(t *testing.T) {
 	if err := bucket.CreateBucket("bucket"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := bucket.PutObject("bucket", foreign, map[string]string{}, strings.NewReader("x"), 1, nil); err != nil {
+	if _, err := bucket.PutObject("bucket", foreign, map[string]string{"Last-Modified": "Wed, 01 Jan 2020 00:00:00 GMT"}, strings.NewReader("x"), 1, nil); err != nil {
 		t.Fatal(err)
 	}
 	clustertest.Eventually(t, "two backups are left beside another member's", func() bool {
@@ -56,6 +74,7 @@ func TestE2EBackupsToS3(t *testing.T) {
 	_, urls, _ := strings.Cut(wantSubcommand(t, []string{"restore", "--from", to, "--data-dir", restored}, exitFailed, "newest are:"), "newest are:")
 	newest := strings.Fields(urls)[0]
 	wantSubcommand(t, []string{"verify", newest}, exitOK, "nothing is wrong")
+	wantSubcommand(t, []string{"verify", strings.Replace(to, "prod", foreign, 1)}, exitFailed, "the backup is cut off")
 	wantSubcommand(t, []string{"restore", "--from", newest, "--data-dir", restored}, exitOK, "nodes restored: 1")
 	if code, body := get(t, startProcess(t, restored).url+"/v2/keys/k"); !strings.Contains(body, `"value":"v"`) {
 		t.Errorf("after the restore: %d %s", code, body)

@@ -1,7 +1,7 @@
 package s3
 
 import (
-	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,22 +15,18 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
-const (
-	defaultEndpoint = "https://s3.amazonaws.com"
-
-	// roleTimeout bounds the request for a role's credentials, which gets no answer outside of AWS.
-	roleTimeout = 5 * time.Second
-	// attempts is how often a request is sent before it fails.
-	attempts = 4
-)
+// attempts is how often a request is sent before it fails.
+const attempts = 4
 
 // Location is a path in a bucket: of one object, or the prefix of many. Its
 // methods may be called concurrently.
 type Location struct {
-	client *minio.Client
+	client minio.Core
 	bucket string
 	path   string // without slashes at its ends
 	query  string
+
+	bundleErr error // why AWS_CA_BUNDLE is not in use; it matters only if a certificate is refused
 }
 
 // IsURL reports whether text is meant as a location and not as a local path.
@@ -39,6 +35,15 @@ func IsURL(text string) bool { return strings.HasPrefix(text, "s3://") }
 // Parse returns the location that a URL names. It sends no request, and its
 // errors do not quote the URL, which may hold a secret by mistake.
 func Parse(text string) (*Location, error) {
+	transport, err := minio.DefaultTransport(true)
+	if err != nil {
+		return nil, err
+	}
+	return parse(text, transport)
+}
+
+// parse is Parse with the transport for all requests, including those for credentials.
+func parse(text string, transport *http.Transport) (*Location, error) {
 	u, err := url.Parse(text)
 	if err != nil || !IsURL(text) || u.Fragment != "" {
 		return nil, errors.New("write s3://BUCKET/PATH, and ?endpoint=https://HOST:PORT for another store than Amazon's")
@@ -49,37 +54,20 @@ func Parse(text string) (*Location, error) {
 	if err := s3utils.CheckValidBucketName(u.Host); err != nil {
 		return nil, err
 	}
-	client, err := newClient(u.RawQuery)
+	s, err := readSettings(u.RawQuery)
 	if err != nil {
 		return nil, err
 	}
-	return &Location{client: client, bucket: u.Host, path: strings.Trim(path.Clean("/"+u.Path), "/"), query: u.RawQuery}, nil
-}
-
-func newClient(rawQuery string) (*minio.Client, error) {
-	query, err := url.ParseQuery(rawQuery)
-	if err != nil {
-		return nil, err
+	l := &Location{bucket: u.Host, path: strings.Trim(path.Clean("/"+u.Path), "/"), query: u.RawQuery}
+	l.bundleErr = trustBundle(transport.TLSClientConfig)
+	options := &minio.Options{
+		Secure: s.endpoint.Scheme == "https", Region: s.region, BucketLookup: s.style, MaxRetries: attempts, Transport: transport,
 	}
-	for name := range query {
-		if name != "endpoint" && name != "region" {
-			return nil, fmt.Errorf("the parameter %q is unknown; there are endpoint and region", name)
-		}
+	if !s.anonymous {
+		options.Creds = credentials.New(&credentialChain{client: &http.Client{Transport: transport, Timeout: roleTimeout}})
 	}
-	endpoint := cmp.Or(query.Get("endpoint"), defaultEndpoint)
-	if !strings.Contains(endpoint, "://") {
-		endpoint = "https://" + endpoint
-	}
-	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || strings.TrimSuffix(endpoint, "/") != u.Scheme+"://"+u.Host {
-		return nil, errors.New("the endpoint must be https://HOST:PORT or http://HOST:PORT")
-	}
-	return minio.New(u.Host, &minio.Options{
-		Secure: u.Scheme == "https", Region: query.Get("region"), MaxRetries: attempts,
-		Creds: credentials.NewChainCredentials([]credentials.Provider{
-			&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}},
-		}),
-	})
+	l.client.Client, err = minio.New(s.endpoint.Host, options)
+	return l, err
 }
 
 // Path returns the URL of the object with the given name below l, as Parse takes it.
@@ -95,5 +83,13 @@ func (l *Location) wrap(doing string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s s3://%s/%s: %w", doing, l.bucket, l.path, err)
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && l.bundleErr != nil {
+		err = fmt.Errorf("%w; AWS_CA_BUNDLE: %s", err, l.bundleErr.Error())
+	}
+	return fmt.Errorf("%s s3://%s/%s at %s: %w", doing, l.bucket, l.path, l.client.EndpointURL(), err)
 }
+
+// noProgressError is the cause of a time-out.
+type noProgressError time.Duration
+
+func (e noProgressError) Error() string { return fmt.Sprint("no progress for ", time.Duration(e)) }

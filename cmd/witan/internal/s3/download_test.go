@@ -1,0 +1,121 @@
+package s3
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func readAll(t *testing.T, l *Location) ([]byte, error) {
+	r, err := l.Open(t.Context())
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(r)
+}
+
+// misbehave answers a download of the store as fault says.
+func misbehave(s *fakeStore, fault string, w http.ResponseWriter, r *http.Request) {
+	switch fault {
+	case "silent":
+		<-r.Context().Done()
+		return
+	case "down":
+		panic(http.ErrAbortHandler)
+	case "denied":
+		w.WriteHeader(http.StatusForbidden)
+		return
+	case "no-ranges":
+		r.Header.Del("Range")
+	case "wrong-range":
+		r.Header.Set("Range", "bytes=1-")
+	}
+	answer := httptest.NewRecorder()
+	s.s3.ServeHTTP(answer, r)
+	for name, values := range answer.Header() {
+		w.Header()[name] = values
+	}
+	if fault == "replaced" {
+		w.Header().Set("ETag", `"other"`)
+	}
+	if strings.HasPrefix(fault, "chunked") {
+		w.Header().Del("Content-Length")
+	}
+	w.WriteHeader(answer.Code)
+	if strings.HasSuffix(fault, "break") || fault == "stall" {
+		_, _ = w.Write(answer.Body.Next(1000))
+		w.(http.Flusher).Flush()
+		if fault == "stall" {
+			<-r.Context().Done()
+		}
+		panic(http.ErrAbortHandler)
+	}
+	_, _ = w.Write(answer.Body.Bytes())
+}
+
+func TestDownloadResumes(t *testing.T) {
+	// Each word is the fault of one request. The last one repeats.
+	for faults, want := range map[string]string{
+		"break ok":              "",
+		"break":                 "",
+		"stall":                 "",
+		"silent ok":             "",
+		"break no-ranges":       "",
+		"chunked":               "",
+		"chunked-break chunked": "",
+		"break down down down down down down down down down ok": "",
+
+		"silent":            "no progress for 15s",
+		"stall silent":      "broke after 1000 bytes and could not be resumed, which says nothing about the backup: no progress",
+		"break break down":  "broke after 2000 bytes",
+		"break denied":      "Access Denied",
+		"break replaced":    "the object was replaced",
+		"break wrong-range": "wrong range",
+	} {
+		t.Run(faults, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, words := newStore(t), strings.Fields(faults)
+				data := save(t, s.location(t, "s3://bucket"), "a", 9500)
+				var requests atomic.Int64
+				s.setIntercept(func(w http.ResponseWriter, r *http.Request) bool {
+					misbehave(s, words[min(int(requests.Add(1)), len(words))-1], w, r)
+					return true
+				})
+				got, err := readAll(t, s.location(t, "s3://bucket/a?region=r"))
+				switch {
+				case !bytes.HasPrefix(data, got):
+					t.Error("wrong bytes came back")
+				case want == "" && (err != nil || len(got) != len(data)):
+					t.Errorf("%d of %d bytes, %v", len(got), len(data), err)
+				case want != "" && (err == nil || !strings.Contains(err.Error(), want)):
+					t.Errorf("got %v, want %q", err, want)
+				case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+					t.Errorf("%v looks like the end of the object", err)
+				}
+			})
+		})
+	}
+}
+
+func TestSlowReaderIsNoStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t)
+		save(t, s.location(t, "s3://bucket"), "a", 100_000)
+		r, err := s.location(t, "s3://bucket/a").Open(t.Context())
+		must(t, err)
+		defer r.Close()
+		s.seen()
+		time.Sleep(time.Hour) // of the fake clock
+		if n, err := io.Copy(io.Discard, r); n != 100_000 || err != nil || len(s.seen()) > 0 {
+			t.Errorf("%d bytes, %v; or it has connected again", n, err)
+		}
+	})
+}
