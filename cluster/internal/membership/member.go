@@ -50,9 +50,10 @@ func MemberID(sortedURLs []string, token string) uint64 {
 }
 
 // addedMemberID computes the id of a member that is added to a running cluster. The time replaces
-// the token, so that a member that is removed and added again gets a new id.
+// the token, so that a member that is removed and added again gets a new id. It counts in
+// nanoseconds: the same second can come twice, in a quick script or after the clock was set back.
 func addedMemberID(peerURLs PeerURLs, now time.Time) uint64 {
-	return MemberID(peerURLs, strconv.FormatInt(now.Unix(), 10))
+	return MemberID(peerURLs, strconv.FormatInt(now.UnixNano(), 10))
 }
 
 // ClusterID computes the id of a cluster from the ids of its founders.

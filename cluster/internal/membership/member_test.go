@@ -3,6 +3,7 @@ package membership
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 // The values are etcd's own (docs/internals/v2-contract.md §4.1).
@@ -25,5 +26,13 @@ func TestIDs(t *testing.T) {
 				t.Errorf("cluster id %x, want %x", c, tc.cluster)
 			}
 		})
+	}
+}
+
+// A removed id is refused for ever, so it must not come up again within the same second.
+func TestAddedMemberIDWithinOneSecond(t *testing.T) {
+	urls, now := PeerURLs{"http://10.0.0.4:2380"}, time.Unix(1e9, 0)
+	if id := addedMemberID(urls, now); id == addedMemberID(urls, now.Add(time.Millisecond)) {
+		t.Errorf("both additions get the id %x", id)
 	}
 }
