@@ -143,7 +143,11 @@ func (l *Lease) watchRemoval() {
 	}
 }
 
-func (l *Lease) remaining() time.Duration { return l.ttl - l.ttl/5 - time.Since(*l.renewed.Load()) }
+func (l *Lease) remaining() time.Duration { return time.Until(l.Deadline()) }
+
+// Deadline returns when the lease counts as lost unless it is renewed before.
+// Pass it to whatever must stop the work while this process is paused.
+func (l *Lease) Deadline() time.Time { return l.renewed.Load().Add(l.ttl - l.ttl/5) }
 
 // Key returns the key of the lease.
 func (l *Lease) Key() string { return l.key }

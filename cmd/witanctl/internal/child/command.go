@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
-	"syscall"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,11 +25,15 @@ const (
 type Command struct {
 	Argv        []string // empty if there is no command
 	KillTimeout time.Duration
+
+	mu     sync.Mutex // held during a start, so that no signal falls between the processes
+	latest *Process   // gets the signals that are passed on
 }
 
 // Bind makes cmd accept "-- COMMAND" after its own arguments, which cmd.Args still validates. The
-// fields of c are set when cmd runs.
+// fields of c are set when cmd runs. cmd.RunE must be set; see handleSignals.
 func (c *Command) Bind(cmd *cobra.Command) {
+	cmd.RunE = c.handleSignals(cmd.RunE)
 	cmd.Flags().DurationVar(&c.KillTimeout, "kill-timeout", 10*time.Second, "time between SIGTERM and SIGKILL when the command is stopped")
 	checkOwn := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -54,18 +59,98 @@ func (c *Command) Bind(cmd *cobra.Command) {
 // Given reports whether there is a command.
 func (c *Command) Given() bool { return len(c.Argv) > 0 }
 
-// Shell runs a line with /bin/sh. After timeout, or when ctx ends, it kills the shell and its child
-// processes. A nil output is discarded.
-func Shell(ctx context.Context, line string, timeout time.Duration, output io.Writer) error {
+// Lease is the time for which a command may run.
+type Lease struct {
+	Deadline func() time.Time // when the command gets SIGTERM; renewals move it
+	Grace    time.Duration    // from then until SIGKILL
+	Poll     time.Duration    // how often Deadline is called
+}
+
+func (l *Lease) expiry() *expiry {
+	if l == nil {
+		return nil
+	}
+	// The clock is read first, so a pause between the two readings shortens the lease.
+	return &expiry{At: now().add(time.Until(l.Deadline())), Grace: l.Grace}
+}
+
+// Start starts the command with exactly the variables in env. If lease is not
+// nil the command is stopped at its deadline, also while witanctl does not run.
+func (c *Command) Start(app *cli.App, stdin io.Reader, env []string, lease *Lease) (*Process, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p, err := start(job{Argv: c.Argv, Env: env, Expiry: lease.expiry()}, streams{stdin, app.Stdout, app.Stderr})
+	if err != nil {
+		return nil, err
+	}
+	c.latest = p
+	if lease != nil {
+		go p.extend(lease)
+	}
+	return p, nil
+}
+
+// extend tells the supervisor of each renewal.
+func (p *Process) extend(lease *Lease) {
+	ticker := time.NewTicker(lease.Poll)
+	defer ticker.Stop()
+	for sent := (time.Time{}); ; {
+		select {
+		case <-ticker.C:
+		case <-p.over:
+			return
+		}
+		if deadline := lease.Deadline(); !deadline.Equal(sent) {
+			sent = deadline
+			p.send(order{Expiry: lease.expiry()})
+		}
+	}
+}
+
+// Run runs the command without input, and stops it when ctx ends. It passes no
+// signals on, and fails only if the command cannot be started.
+func (c *Command) Run(ctx context.Context, app *cli.App, env []string) error {
+	_, err := runHook(ctx, job{Argv: c.Argv, Env: env}, streams{out: app.Stdout, err: app.Stderr}, c.KillTimeout)
+	return err
+}
+
+// Shell runs a line with /bin/sh and further variables. After timeout, or when
+// ctx ends, it kills the shell and its descendants. A nil output is discarded.
+func Shell(ctx context.Context, line string, timeout time.Duration, output io.Writer, env ...string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not finished after %s", timeout))
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line) //nolint:gosec // the user gives the command
-	cmd.Stdout, cmd.Stderr = output, output
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err := cmd.Run()
-	if err != nil && ctx.Err() != nil {
+	r, err := runHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: append(os.Environ(), env...)}, streams{out: output, err: output}, 0)
+	switch {
+	case err == nil && r.Status.ExitStatus() == 0:
+		return nil
+	case ctx.Err() != nil:
 		return context.Cause(ctx)
+	case err != nil:
+		return err
+	case r.Status.Signaled():
+		return fmt.Errorf("signal: %s", r.Status.Signal())
 	}
-	return err
+	return fmt.Errorf("exit status %d", r.Status.ExitStatus())
+}
+
+// runHook runs a command that reacts to an event. It may start a service, so daemons are never stopped.
+func runHook(ctx context.Context, j job, std streams, grace time.Duration) (report, error) {
+	if err := ctx.Err(); err != nil {
+		return report{}, err
+	}
+	j.KeepDaemons = true
+	p, err := start(j, std)
+	if err != nil {
+		return report{}, err
+	}
+	select {
+	case <-p.exited:
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil || p.interrupted() {
+		p.end(order{Stop: &stop{Grace: grace, KeepDaemons: true}})
+	} else {
+		p.end(order{Leave: true})
+	}
+	return p.report(), nil
 }

@@ -1,12 +1,12 @@
 package coordinate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -35,12 +35,12 @@ func (h *holder) bind(cmd *cobra.Command) {
 // acquire calls block for as long as --wait allows, or try if that is 0.
 func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Context) (T, error)) (T, error) {
 	if !cmd.Flags().Changed("wait") {
-		return block(cmd.Context())
+		return child.Suspendable(cmd.Context(), block)
 	}
 	if h.wait > 0 {
 		ctx, cancel := context.WithTimeout(cmd.Context(), h.wait)
 		defer cancel()
-		if result, err := block(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		if result, err := child.Suspendable(ctx, block); !errors.Is(err, context.DeadlineExceeded) {
 			return result, err
 		}
 	}
@@ -54,26 +54,34 @@ func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Conte
 	return result, err
 }
 
-// run runs the command, and stops it when ctx ends or the lease is lost.
+// run runs the command, and stops it when ctx ends or the lease is lost. When it returns, the
+// lease protects no process any more.
 func (h *holder) run(ctx context.Context, lease *recipe.Lease, stdin io.Reader, env ...string) error {
-	env = append(env, fmt.Sprint("WITAN_FENCING_TOKEN=", lease.Token()), "WITAN_LEASE_KEY="+lease.Key())
-	p, err := h.command.Start(h.app, stdin, append(os.Environ(), env...))
-	if err != nil {
-		return err
-	}
-	// A lease that cannot be renewed ends a fifth of its TTL before another holder can start.
-	stopInTime := sync.OnceFunc(func() { p.Stop(min(h.ttl.Duration/10, h.command.KillTimeout)) })
-	defer context.AfterFunc(lease.Context(), stopInTime)()
-	select {
-	case <-p.Done():
-	case <-ctx.Done():
-		p.Stop(h.command.KillTimeout)
-	}
-	if err := lease.Err(); err != nil {
-		stopInTime() // also waits for the rest of the process group
+	if err := cmp.Or(ctx.Err(), lease.Err()); err != nil {
 		return lost(err)
 	}
-	return p.Wait()
+	env = append(env, fmt.Sprint("WITAN_FENCING_TOKEN=", lease.Token()), "WITAN_LEASE_KEY="+lease.Key())
+	// A lease that cannot be renewed ends a fifth of its TTL before another holder can start.
+	grace := min(h.ttl.Duration/10, h.command.KillTimeout)
+	p, err := h.command.Start(h.app, stdin, append(os.Environ(), env...), &child.Lease{Deadline: lease.Deadline, Grace: grace, Poll: h.ttl.Duration / 50})
+	if err != nil {
+		return lost(err)
+	}
+	defer context.AfterFunc(lease.Context(), func() { p.Stop(grace) })()
+	finish(ctx, h.app, &h.command, p)
+	return lost(cmp.Or(lease.Err(), p.Wait()))
+}
+
+// finish returns when the command and what it has left behind are gone. It stops them when ctx ends.
+func finish(ctx context.Context, app *cli.App, command *child.Command, p *child.Process) {
+	if ctx.Err() != nil {
+		p.Stop(command.KillTimeout)
+		return
+	}
+	defer context.AfterFunc(ctx, func() { p.Stop(command.KillTimeout) })()
+	if p.Finish(command.KillTimeout) > 0 && ctx.Err() == nil {
+		app.Warnf("Stopped the background processes that %s left behind; start one with setsid to keep it.", command.Argv[0])
+	}
 }
 
 // release releases the lease, also after an interrupt.
@@ -83,12 +91,15 @@ func (h *holder) release(ctx context.Context, lease *recipe.Lease) {
 	ctx, cancelAtExpiry := context.WithTimeout(ctx, h.ttl.Duration)
 	defer cancelAtExpiry()
 	if err := lease.Release(ctx); err != nil {
-		h.app.Warnf("%s stays until its TTL is over: %v", lease.Key(), err)
+		h.app.Warnf("%s stays until its TTL expires: %v", lease.Key(), err)
 	}
 }
 
 // lost gives the loss of a lease its exit code, and leaves other errors as they are.
 func lost(err error) error {
+	if errors.Is(err, child.ErrExpired) {
+		err = fmt.Errorf("%w: %w", recipe.ErrLost, err)
+	}
 	if errors.Is(err, recipe.ErrLost) {
 		return cli.Failf(exitLost, "%w; another holder may have taken over, a longer --ttl survives longer pauses", err)
 	}

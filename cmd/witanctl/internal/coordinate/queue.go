@@ -31,7 +31,7 @@ func pushCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "push NAME [VALUE]",
 		Short: "Add a job and print its id",
-		Example: `  witanctl queue push mail ann@example.com
+		Example: `  witanctl queue push mail ops@example.com
   witanctl queue push mail < message.json`,
 		Args:        nameAnd(0, 1),
 		Annotations: map[string]string{cli.TakesValue: ""},
@@ -87,7 +87,10 @@ receipt to 'queue ack' within --ttl.`,
 			}
 			job.Detach()
 			result := map[string]any{"id": job.ID, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
-			return app.Result(result, "%s\n%s", job.Receipt(), job.Value)
+			if err = app.Result(result, "%s\n%s", job.Receipt(), job.Value); err != nil {
+				h.release(cmd.Context(), job.Lease) // nobody has the receipt
+			}
+			return err
 		},
 	}
 	h.bind(cmd)
@@ -108,8 +111,8 @@ func (h *holder) work(ctx context.Context, job *recipe.Job) error {
 func ackCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "ack NAME RECEIPT",
-		Short:   "Remove a job that is done",
-		Long:    "Remove a job that is done. If its claim has expired, the job stays and the exit code is 76.",
+		Short:   "Acknowledge a job",
+		Long:    "Acknowledge a job, which removes it. If its claim has expired, the job stays and the exit code is 76.",
 		Example: `  witanctl queue ack mail "$receipt"`,
 		Args:    nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -32,7 +32,7 @@ func registerCommand(app *cli.App) *cobra.Command {
 	in, ttl := &instance{app: app}, ttlFlag{recipe.DefaultTTL}
 	cmd := &cobra.Command{
 		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
-		Short: "List an instance of a service while it lives",
+		Short: "Register an instance of a service while it runs",
 		Long: `Keep ADDRESS in /services/NAME while the command runs, or until interrupted.
 With --check it is listed only while the check passes. After an interrupt the
 address is removed first, and then the command is stopped.`,
@@ -53,7 +53,7 @@ address is removed first, and then the command is stopped.`,
 		},
 	}
 	in.command.Bind(cmd)
-	cmd.Flags().Var(&ttl, "ttl", "time after which a dead instance leaves the list")
+	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
 	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
 	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
 	cmd.Flags().DurationVar(&in.checkTimeout, "check-timeout", 5*time.Second, "time after which a health check has failed")
@@ -64,7 +64,7 @@ func (in *instance) run(ctx context.Context) error {
 	if !in.command.Given() {
 		return in.keepListed(ctx)
 	}
-	p, err := in.command.Start(in.app, in.app.Stdin, os.Environ())
+	p, err := in.command.Start(in.app, in.app.Stdin, os.Environ(), nil)
 	if err != nil {
 		return err
 	}
@@ -73,8 +73,10 @@ func (in *instance) run(ctx context.Context) error {
 		<-p.Done()
 		cancel()
 	}()
-	err = in.keepListed(alive)
-	p.Stop(in.command.KillTimeout)
+	if err = in.keepListed(alive); err != nil {
+		p.Stop(in.command.KillTimeout)
+	}
+	finish(ctx, in.app, &in.command, p)
 	return cmp.Or(err, p.Wait())
 }
 

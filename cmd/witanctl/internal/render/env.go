@@ -115,6 +115,10 @@ func (e *envRun) supervise(ctx context.Context, vars variables, changes <-chan v
 	for err == nil {
 		select {
 		case <-p.Done():
+			if ctx.Err() != nil {
+				p.Stop(e.command.KillTimeout)
+			}
+			p.Leave(e.command.KillTimeout)
 			return p.Wait()
 		case <-ctx.Done():
 			p.Stop(e.command.KillTimeout)
@@ -143,5 +147,5 @@ func (e *envRun) start(ctx context.Context, vars variables) (*child.Process, err
 	for _, name := range vars.names() {
 		env = append(env, name+"="+vars[name])
 	}
-	return e.command.Start(e.app, e.app.Stdin, env)
+	return e.command.Start(e.app, e.app.Stdin, env, nil)
 }

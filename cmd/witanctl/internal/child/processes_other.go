@@ -1,0 +1,5 @@
+//go:build !linux && !darwin
+
+package child
+
+func processes() []process { return nil }
