@@ -2,8 +2,12 @@ package client
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"unicode/utf8"
 )
 
 // User is a user with its roles. While authentication is on, the methods for
@@ -72,17 +76,20 @@ func (c *Client) User(ctx context.Context, name string) (User, error) {
 
 // SetUser creates a user, or changes the password of one that exists.
 func (c *Client) SetUser(ctx context.Context, name, password string) error {
-	return c.Call(ctx, http.MethodPut, userPath(name), map[string]any{"user": name, "password": password}, nil)
+	if !utf8.ValidString(password) {
+		return errors.New("the password is not UTF-8, so it would be stored changed and never match; convert it, for example with iconv")
+	}
+	return c.put(ctx, userPath(name), map[string]any{"user": name, "password": password}, name)
 }
 
 // GrantRoles gives a user roles that it does not have yet.
 func (c *Client) GrantRoles(ctx context.Context, user string, roles ...string) error {
-	return c.Call(ctx, http.MethodPut, userPath(user), map[string]any{"user": user, "grant": roles}, nil)
+	return c.put(ctx, userPath(user), map[string]any{"user": user, "grant": roles}, append([]string{user}, roles...)...)
 }
 
 // RevokeRoles takes roles from a user.
 func (c *Client) RevokeRoles(ctx context.Context, user string, roles ...string) error {
-	return c.Call(ctx, http.MethodPut, userPath(user), map[string]any{"user": user, "revoke": roles}, nil)
+	return c.put(ctx, userPath(user), map[string]any{"user": user, "revoke": roles}, user)
 }
 
 // RemoveUser removes a user.
@@ -106,22 +113,32 @@ func (c *Client) Role(ctx context.Context, name string) (Role, error) {
 
 // AddRole creates a role without permissions. If it exists, [Error.Status] is 409.
 func (c *Client) AddRole(ctx context.Context, name string) error {
-	return c.Call(ctx, http.MethodPut, rolePath(name), map[string]any{"role": name}, nil)
+	return c.put(ctx, rolePath(name), map[string]any{"role": name}, name)
 }
 
 // GrantAccess adds patterns that a role does not have yet.
 func (c *Client) GrantAccess(ctx context.Context, role string, access Access) error {
-	return c.Call(ctx, http.MethodPut, rolePath(role), map[string]any{"role": role, "grant": Permissions{access}}, nil)
+	return c.put(ctx, rolePath(role), map[string]any{"role": role, "grant": Permissions{access}}, slices.Concat([]string{role}, access.Read, access.Write)...)
 }
 
 // RevokeAccess removes patterns from a role.
 func (c *Client) RevokeAccess(ctx context.Context, role string, access Access) error {
-	return c.Call(ctx, http.MethodPut, rolePath(role), map[string]any{"role": role, "revoke": Permissions{access}}, nil)
+	return c.put(ctx, rolePath(role), map[string]any{"role": role, "revoke": Permissions{access}}, role)
 }
 
 // RemoveRole removes a role.
 func (c *Client) RemoveRole(ctx context.Context, name string) error {
 	return c.Call(ctx, http.MethodDelete, rolePath(name), nil, nil)
+}
+
+// put changes a user or a role. It refuses names and patterns that JSON would change.
+func (c *Client) put(ctx context.Context, target string, change any, texts ...string) error {
+	for _, text := range texts {
+		if !utf8.ValidString(text) {
+			return fmt.Errorf("%q is not UTF-8, which names and patterns must be", text)
+		}
+	}
+	return c.Call(ctx, http.MethodPut, target, change, nil)
 }
 
 func userPath(name string) string { return "/v2/auth/users/" + url.PathEscape(name) }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -41,9 +42,7 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 		if err != nil {
 			return nil, err
 		}
-		resp.Body = timedBody{resp.Body.(cancelOnClose), c.config.Timeout}
-		err = decodeResponse(resp, out)
-		_ = resp.Body.Close()
+		err = c.readAnswer(resp, endpoint, left > 0 && canMove(req), out)
 		if errors.Is(err, ErrInvalidIndex) && isWrite(req) {
 			c.resetIndex() // the cluster was replaced by one with lower indexes
 		}
@@ -57,6 +56,17 @@ func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 	}
 }
 
+// readAnswer decodes and closes the body. If the request can move, a stall of the endpoint breaks it off.
+func (c *Client) readAnswer(resp *http.Response, endpoint *url.URL, movable bool, out any) error {
+	body := resp.Body.(cancelOnClose)
+	defer body.Close()
+	if movable {
+		defer c.onStall(endpoint, body.cancel)()
+	}
+	resp.Body = timedBody{body, c.config.Timeout}
+	return decodeResponse(resp, out)
+}
+
 // timedBody gives up on a member that hangs in the middle of an answer.
 type timedBody struct {
 	cancelOnClose
@@ -64,7 +74,7 @@ type timedBody struct {
 }
 
 func (b timedBody) Read(p []byte) (int, error) {
-	timer := time.AfterFunc(b.limit, b.cancel)
+	timer := time.AfterFunc(b.limit, func() { b.cancel(nil) })
 	n, err := b.ReadCloser.Read(p)
 	if !timer.Stop() && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("nothing has arrived for %s", b.limit)

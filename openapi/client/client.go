@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client/api"
@@ -40,8 +41,16 @@ type Config struct {
 	// Transport sends the requests. It must not repeat writes by itself.
 	Transport http.RoundTripper
 	// Timeout is how long one endpoint may be silent before or in its answer; 10 s by
-	// default. It does not limit how long a watch waits.
+	// default. It does not limit how long a watch waits. A request that takes a member
+	// longer by design, such as a count or a change of users, goes on while the member
+	// responds to probes. The context limits a whole call.
 	Timeout time.Duration
+	// WriteTimeout, if longer than Timeout, is how long a member that responds to
+	// probes may take for a write of keys. It outlasts an election where Timeout does not.
+	WriteTimeout time.Duration
+	// AbandonWrites ends a write with [ErrOutcomeUnknown] as soon as its member stalls,
+	// instead of after Timeout. It is for callers that can repeat all their writes.
+	AbandonWrites bool
 	// OnFailure, if set, hears of each request that the fail-over could not save,
 	// also of those that watches and recipes repeat. Calls may be concurrent.
 	OnFailure func(error)
@@ -49,7 +58,9 @@ type Config struct {
 
 // Client talks to one cluster. It is safe for concurrent use.
 type Client struct {
-	config Config
+	config   Config
+	monitors monitors
+	admitted atomic.Bool // the password was accepted last time
 
 	mu        sync.Mutex
 	endpoints []*url.URL // never empty; the first is in use; replaced, never modified
@@ -72,7 +83,7 @@ func New(config Config) (*Client, error) {
 			MaxIdleConnsPerHost: maxIdleConns,
 		}
 	}
-	c := &Client{config: config}
+	c := &Client{config: config, monitors: monitors{byEndpoint: map[*url.URL]*monitor{}}}
 	if err := c.SetEndpoints(config.Endpoints); err != nil {
 		return nil, err
 	}
@@ -160,5 +171,14 @@ func (c *Client) demote(endpoint *url.URL) {
 	defer c.mu.Unlock()
 	if i := slices.Index(c.endpoints, endpoint); i >= 0 {
 		c.endpoints = slices.Concat(c.endpoints[:i], c.endpoints[i+1:], c.endpoints[i:i+1])
+	}
+}
+
+// promote makes an endpoint the one in use.
+func (c *Client) promote(endpoint *url.URL) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.Index(c.endpoints, endpoint); i >= 0 {
+		c.endpoints = slices.Concat(c.endpoints[i:i+1], c.endpoints[:i], c.endpoints[i+1:])
 	}
 }

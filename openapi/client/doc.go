@@ -13,6 +13,10 @@
 // connection was made, or the member declined it. Otherwise the error matches
 // [ErrOutcomeUnknown], and the caller must read before it writes again.
 //
+// While a request waits and there are other endpoints, the client pings the
+// member. Watches and reads with Quorum or MinIndex leave a member that has
+// stalled, such as a frozen one, within about a second.
+//
 // # Consistency
 //
 // A member answers reads from its own replica, which may be a moment behind.

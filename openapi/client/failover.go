@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"net/url"
 	"strconv"
 	"sync/atomic"
-	"time"
 )
 
 const headerIndex = "X-Etcd-Index"
@@ -48,7 +48,7 @@ func (c *Client) tryEndpoints(req *http.Request) (*http.Response, *url.URL, erro
 		if err := ctx.Err(); err != nil {
 			return nil, nil, err
 		}
-		resp, err := c.send(req, endpoint)
+		resp, err := c.send(req, endpoint, i == len(endpoints)-1)
 		if err == nil && !isServerFailure(resp.StatusCode) {
 			return resp, endpoint, nil
 		}
@@ -73,35 +73,31 @@ func (c *Client) tryEndpoints(req *http.Request) (*http.Response, *url.URL, erro
 }
 
 // send makes one attempt at one endpoint.
-func (c *Client) send(req *http.Request, endpoint *url.URL) (*http.Response, error) {
+func (c *Client) send(req *http.Request, endpoint *url.URL, last bool) (*http.Response, error) {
 	// A request is certainly unsent only while the transport waits for a
 	// connection. A transport that reports nothing may have sent it.
 	var connecting atomic.Bool
-	ctx, cancel := context.WithCancel(httptrace.WithClientTrace(req.Context(), &httptrace.ClientTrace{
+	ctx, cancel := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), &httptrace.ClientTrace{
 		GetConn: func(string) { connecting.Store(true) },
 		GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
 	}))
 	out, err := c.address(ctx, req, endpoint)
 	if err != nil {
-		cancel()
+		cancel(nil)
 		return nil, err
 	}
-	limit := c.config.Timeout + serverWait(req)
-	timer := time.AfterFunc(limit, cancel)
+	stop := c.limitWait(req, endpoint, last, cancel)
 	resp, err := c.config.Transport.RoundTrip(out)
-	timedOut := !timer.Stop()
+	stop()
 	if err == nil {
-		c.raiseIndex(indexOf(resp.Header))
 		resp.Request = out
 		resp.Body = cancelOnClose{resp.Body, cancel}
+		c.raiseIndex(indexOf(resp.Header))
+		c.noteAdmission(req, resp)
 		return resp, nil
 	}
-	cancel()
-	if req.Context().Err() != nil {
-		err = req.Context().Err()
-	} else if timedOut {
-		err = fmt.Errorf("%s did not answer within %s", endpoint, limit)
-	}
+	err = cmp.Or(req.Context().Err(), context.Cause(ctx), err)
+	cancel(nil)
 	if isWrite(req) && !connecting.Load() {
 		err = fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
 	}
@@ -125,16 +121,6 @@ func (c *Client) address(ctx context.Context, req *http.Request, endpoint *url.U
 		out.Body, err = req.GetBody()
 	}
 	return out, err
-}
-
-// serverWait returns how long the request asks the server to wait before it answers.
-func serverWait(req *http.Request) time.Duration {
-	timeout := req.URL.Query().Get("timeout")
-	d, err := time.ParseDuration(timeout)
-	if err != nil {
-		d, _ = time.ParseDuration(timeout + "s") // a bare number is seconds
-	}
-	return max(d, 0)
 }
 
 func isWrite(req *http.Request) bool {
@@ -162,10 +148,10 @@ func indexOf(h http.Header) uint64 {
 // cancelOnClose releases the context of a request when its answer is closed.
 type cancelOnClose struct {
 	io.ReadCloser
-	cancel context.CancelFunc
+	cancel context.CancelCauseFunc
 }
 
 func (b cancelOnClose) Close() error {
-	defer b.cancel()
+	defer b.cancel(nil)
 	return b.ReadCloser.Close()
 }

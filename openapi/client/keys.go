@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client/api"
@@ -66,8 +67,15 @@ type DeleteOptions struct {
 // "/". All methods do this to their keys; no character needs escaping.
 func CleanKey(key string) string { return path.Clean("/" + key) }
 
-// keyParam returns a key as the document wants it, without the first slash.
-func keyParam(key string) string { return CleanKey(key)[1:] }
+// keyParam returns a key as the document wants it, without the first slash. A
+// final slash stays: the pattern /a/* of a role matches /a/ but not /a.
+func keyParam(key string) string {
+	param := CleanKey(key)[1:]
+	if param != "" && strings.HasSuffix(key, "/") {
+		param += "/"
+	}
+	return param
+}
 
 // Get reads a key or lists a directory. For large directories use [Client.List].
 func (c *Client) Get(ctx context.Context, key string, opts *GetOptions) (*Response, error) {

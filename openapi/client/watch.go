@@ -38,8 +38,9 @@ type WatchOptions struct {
 	// Hidden and Base64 are as in [GetOptions].
 	Hidden, Base64 bool
 	// ProbeInterval is how often the health of the member is checked while the
-	// watch waits; 10 s by default. A member that hangs or has lost its quorum
-	// reports no changes, so the watch moves to another.
+	// watch waits; 10 s by default. A member that has lost its quorum reports no
+	// changes, so the watch moves to another. It leaves one that has stalled
+	// within about a second, whatever this is.
 	ProbeInterval time.Duration
 	// Retry is called after each temporary failure. If it returns false, the
 	// watch ends with that error. By default the watch retries until ctx ends.
@@ -151,6 +152,7 @@ func (w *watcher) receive(ctx context.Context) error {
 	if err := CheckResponse(resp); err != nil {
 		return err
 	}
+	defer w.client.onStall(endpoint, cancel)()
 	go func() { cancel(w.awaitUnhealthy(ctx, endpoint)) }()
 	w.Since = cmp.Or(w.Since, indexOf(resp.Header)+1)
 	return w.readEvents(resp)
@@ -181,21 +183,13 @@ func (w *watcher) readEvents(resp *http.Response) error {
 
 // awaitUnhealthy returns when the endpoint fails a health check, or ctx ends.
 func (w *watcher) awaitUnhealthy(ctx context.Context, endpoint *url.URL) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/health", nil)
-	for err == nil && sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
-		var resp *http.Response
-		if resp, err = w.client.send(req, endpoint); err == nil {
-			_, _ = io.Copy(io.Discard, resp.Body)
-			_ = resp.Body.Close()
-			if resp.StatusCode >= http.StatusInternalServerError {
-				err = fmt.Errorf("%s is not healthy", endpoint)
-			}
+	for sleep(ctx, cmp.Or(w.ProbeInterval, defaultProbeInterval)) {
+		if !w.client.responds(ctx, endpoint, healthPath) && ctx.Err() == nil {
+			w.client.demote(endpoint)
+			return fmt.Errorf("%s is not healthy", endpoint)
 		}
 	}
-	if ctx.Err() == nil {
-		w.client.demote(endpoint)
-	}
-	return err
+	return ctx.Err()
 }
 
 // sleep waits for d and reports whether ctx lasted that long.
