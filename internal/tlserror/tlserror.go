@@ -1,0 +1,81 @@
+// Package tlserror explains failed TLS handshakes. The errors of crypto/tls do not say which
+// certificate was refused, or which side refused it.
+package tlserror
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+)
+
+// Refusal is a connection that one side has ended over a certificate. It has carried no request.
+type Refusal struct {
+	Err    error
+	Cert   *x509.Certificate // nil if none was shown
+	Remote bool              // the other side has refused ours
+
+	noClient bool // ours was shown by a client and is not for clients
+}
+
+func (r *Refusal) Error() string {
+	switch {
+	case r.Remote && r.Cert == nil:
+		return r.Err.Error() + ": the other side requires a certificate, and none is configured"
+	case r.Remote && r.Err.Error() == badRecordMAC:
+		return r.Err.Error() + ": this is how curl and other OpenSSL clients usually refuse our certificate (" + Describe(r.Cert) + "); give them its CA"
+	case r.Remote && r.noClient:
+		return r.Err.Error() + ": the other side refuses our certificate (" + Describe(r.Cert) + "), whose extended key usage lacks clientAuth"
+	case r.Remote:
+		return r.Err.Error() + ": the other side refuses our certificate (" + Describe(r.Cert) + ")"
+	}
+	return r.Err.Error() + " (" + Describe(r.Cert) + ")"
+}
+
+func (r *Refusal) Unwrap() error { return r.Err }
+
+// Describe names a certificate in a message.
+func Describe(cert *x509.Certificate) string {
+	return fmt.Sprintf("subject %q, issuer %q", cert.Subject, cert.Issuer)
+}
+
+// badRecordMAC is what a server of TLS 1.3 makes of an alert that OpenSSL sends unencrypted.
+const badRecordMAC = "local error: tls: bad record MAC"
+
+// AtServer returns the error of a server's handshake as a *Refusal if it is one, and otherwise
+// unchanged. own is the server's certificate.
+func AtServer(err error, own *x509.Certificate) error {
+	if err.Error() == badRecordMAC && own != nil {
+		return &Refusal{Err: err, Cert: own, Remote: true}
+	}
+	return explain(err, own)
+}
+
+// AtClient is AtServer for a client, whose own certificate may be nil. In TLS 1.3 it learns of a
+// refusal only after its handshake, from the first read.
+func AtClient(err error, own *x509.Certificate) error {
+	err = explain(err, own)
+	if refusal, ok := errors.AsType[*Refusal](err); ok && own != nil {
+		refusal.noClient = !Permits(own, x509.ExtKeyUsageClientAuth)
+	}
+	return err
+}
+
+// Permits reports whether the extended key usage of a certificate allows a use.
+func Permits(cert *x509.Certificate, usage x509.ExtKeyUsage) bool {
+	return len(cert.ExtKeyUsage) == 0 || slices.Contains(cert.ExtKeyUsage, usage) || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
+}
+
+func explain(err error, own *x509.Certificate) error {
+	if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(failed.UnverifiedCertificates) > 0 {
+		return &Refusal{Err: err, Cert: failed.UnverifiedCertificates[0]}
+	}
+	// crypto/tls does not export the type of the alerts that it receives.
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate") {
+		return &Refusal{Err: err, Cert: own, Remote: true}
+	}
+	return err
+}
