@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"sync"
+
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
 // recordBytes is the most plaintext in one TLS record.
@@ -17,8 +19,27 @@ type Conn struct {
 	socket *socket
 	owner  *Credentials
 
+	// explain is set on an outgoing connection until its first read, which is where TLS 1.3
+	// reports that the server has refused the certificate. Owned by the reader.
+	explain func(error) error
+
 	mu   sync.Mutex // held while writing; taken before socket.mu
 	held int        // bytes that TryWrite has encrypted but reported as not written
+}
+
+// Read implements net.Conn.
+func (c *Conn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if c.explain == nil {
+		return n, err
+	}
+	if n > 0 {
+		c.explain = nil
+	} else if refusal, ok := errors.AsType[*tlserror.Refusal](c.explain(err)); ok {
+		c.owner.logFailure(refusal, c.RemoteAddr())
+		return 0, refusal
+	}
+	return n, err
 }
 
 // Write implements net.Conn.

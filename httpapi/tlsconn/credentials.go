@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,13 @@ type Config struct {
 	// Listens says that Listen will be called, so CertFile must be a server's.
 	Listens bool
 
+	// Hosts are the names and addresses by which others reach the listeners.
+	Hosts []string
+
+	// Dials says that the process needs Client to reach members, as it always does with Peers.
+	// Reload then refuses CAs and revocation lists that would end that.
+	Dials bool
+
 	MinVersion, MaxVersion uint16   // as in tls.Config, but never below TLS 1.2
 	CipherSuites           []uint16 // of TLS 1.2; nil means Go's defaults
 
@@ -53,87 +61,65 @@ type Config struct {
 // Credentials are the loaded certificates of a Config. All methods are safe for concurrent use, but
 // calls of Reload must not overlap.
 type Credentials struct {
-	config   Config
-	failures zerolog.Logger // for lines that every connection could cause
-	current  atomic.Pointer[material]
-	open     sync.Map // set of *Conn, if there is a CRL file
+	config     Config
+	current    atomic.Pointer[material]
+	refused    atomic.Bool
+	lastServer atomic.Pointer[[]*x509.Certificate] // the chain that a server has shown last
+	open       sync.Map                            // set of *Conn, if there is a CRL file
+	failures   failureFilter
+	closings   zerolog.Logger // sampled: one list can revoke many connections
 
 	// Owned by Reload.
-	sources  []*source
-	warnedAt time.Time // time of the last expiry warning
+	sources []*source
+	warned  map[Expiry]time.Time // time of the last warning
 }
 
 // material is a snapshot of the parsed files. It is immutable once in use.
 type material struct {
-	server, client *tls.Certificate // nil if not configured
+	server, client *keyPair // nil if not configured
 	authorities    []*x509.Certificate
 	pool           *x509.CertPool // of authorities; nil if there are none
+	skipped        []error        // entries of the CA file
 	revoked        revocations
-	serverConfig   *tls.Config
+	lists          []Expiry // of the revocation lists
+
+	// Derived by use.
+	serverConfig *tls.Config
+	expiries     []Expiry
 }
 
-// Load reads the files of config. Its error names the file that cannot be used.
+// outgoing returns the certificate for outgoing connections, or nil.
+func (m *material) outgoing() *keyPair { return cmp.Or(m.client, m.server) }
+
+// pairs returns the own certificates.
+func (m *material) pairs() []*keyPair {
+	return slices.DeleteFunc([]*keyPair{m.server, m.client}, func(p *keyPair) bool { return p == nil })
+}
+
+// Load reads the files of config. Its error names the file that cannot be used. A certificate that
+// the other side will probably refuse causes only a warning: a restart is the way to use files that
+// Reload does not take.
 func Load(config Config) (*Credentials, error) {
 	config.MaxHandshakes = cmp.Or(config.MaxHandshakes, 64)
 	config.HandshakeTimeout = cmp.Or(config.HandshakeTimeout, 10*time.Second)
-	c := &Credentials{config: config, failures: config.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: time.Minute})}
+	c := &Credentials{config: config, closings: config.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: time.Minute})}
 	c.sources = c.config.sources()
 	m, now := new(material), time.Now()
 	for _, s := range c.sources {
-		if err := s.read(m, now); err != nil {
-			return nil, err
+		apply, err := s.load(m, now)
+		if err != nil {
+			return nil, s.blame(err)
 		}
+		apply(m)
 	}
 	c.use(m)
+	c.warnOfFaults(nil, m, now)
 	c.warnOfExpiry(now)
 	return c, nil
 }
 
-// Reload reads the files that have changed, or all of them if force is set, and
-// renews a self-signed certificate that is due at now. A file that cannot be used is
-// logged once and tried again at each call; what it held before stays in use.
-func (c *Credentials) Reload(now time.Time, force bool) {
-	for _, s := range c.sources {
-		next := *c.current.Load()
-		if !force && !s.isStale(&next, now) {
-			continue
-		}
-		if err := s.read(&next, now); err != nil {
-			if force || s.failure != err.Error() {
-				c.config.Logger.Error().Err(err).Msg("a TLS file cannot be used; what it held before stays in use")
-			}
-			s.failure = err.Error()
-			continue
-		}
-		s.failure = ""
-		c.use(&next)
-		c.config.Logger.Info().Strs("files", s.paths).Msg("TLS files were reloaded")
-	}
-	c.warnOfExpiry(now)
-}
-
 func (c *Credentials) use(m *material) {
-	m.serverConfig = c.newServerConfig(m)
+	m.serverConfig, m.expiries = c.newServerConfig(m), m.listExpiries()
 	c.current.Store(m)
 	c.closeRevoked(m.revoked)
-}
-
-// warnOfExpiry warns once a day of own certificates in the last tenth of their life.
-func (c *Credentials) warnOfExpiry(now time.Time) {
-	if now.Sub(c.warnedAt) < 24*time.Hour {
-		return
-	}
-	m := c.current.Load()
-	for _, own := range []*tls.Certificate{m.server, m.client} {
-		if own != nil && lifeLeft(own.Leaf, now) < 0.1 {
-			c.warnedAt = now
-			c.config.Logger.Warn().Stringer("subject", own.Leaf.Subject).Time("expires", own.Leaf.NotAfter).
-				Msg("a certificate of this process expires soon or has expired")
-		}
-	}
-}
-
-// lifeLeft returns the fraction of a certificate's validity that lies after now.
-func lifeLeft(cert *x509.Certificate, now time.Time) float64 {
-	return cert.NotAfter.Sub(now).Seconds() / cert.NotAfter.Sub(cert.NotBefore).Seconds()
 }

@@ -1,47 +1,51 @@
 package tlsconn
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
-// source is a set of files that are read together. Sources are independent: a
-// broken certificate does not hold up a new revocation list.
+// source is a set of files that are read together.
 type source struct {
 	paths []string
-	load  func(*material, time.Time) error
+	read  func(current *material, now time.Time) (change, error)
 	due   func(*material, time.Time) bool // if set, decides in place of the files' times
 
 	seen    []os.FileInfo // of paths, before the last read
-	failure string        // of the last read, "" if it worked
+	failure string        // why the files are not in use, "" if they are
 }
+
+// change puts what a source has read into a material.
+type change func(*material)
 
 func (c *Config) sources() []*source {
 	all := []*source{
-		{paths: []string{c.CertFile, c.KeyFile}, load: c.loadServer},
-		{paths: []string{c.ClientCertFile, c.ClientKeyFile}, load: c.loadClient},
-		{paths: []string{c.AutoDir}, load: c.loadSelfSigned, due: c.needsRenewal},
-		{paths: []string{c.CAFile}, load: c.loadAuthorities},
-		{paths: []string{c.CRLFile}, load: c.loadRevocations},
+		{paths: []string{c.CertFile, c.KeyFile}, read: c.readServer},
+		{paths: []string{c.ClientCertFile, c.ClientKeyFile}, read: c.readClient},
+		{paths: []string{c.AutoDir}, read: c.readSelfSigned, due: c.needsRenewal},
+		{paths: []string{c.CAFile}, read: c.readAuthorities},
+		{paths: []string{c.CRLFile}, read: c.readRevocations},
 	}
 	return slices.DeleteFunc(all, func(s *source) bool { return s.paths[0] == "" })
 }
 
-func (s *source) read(m *material, now time.Time) error {
+func (s *source) load(current *material, now time.Time) (change, error) {
 	s.seen = s.stat()
-	if err := s.load(m, now); err != nil {
-		return fmt.Errorf("%s: %w", strings.Join(s.paths, ", "), err)
-	}
-	return nil
+	return s.read(current, now)
+}
+
+// blame adds the names of the files to err.
+func (s *source) blame(err error) error {
+	return fmt.Errorf("%s: %w", strings.Join(s.paths, ", "), err)
 }
 
 // stat follows symbolic links, which Kubernetes swaps to update a secret.
@@ -62,82 +66,79 @@ func (s *source) isStale(m *material, now time.Time) bool {
 	})
 }
 
-func (c *Config) loadServer(m *material, now time.Time) (err error) {
-	m.server, err = c.readPair(c.CertFile, c.KeyFile, m.server, now)
-	if err == nil && c.Listens && !canServe(m.server.Leaf) {
-		return errors.New("the certificate is not for servers; its extended key usage needs serverAuth")
-	}
-	return err
+// keyPair is an own certificate.
+type keyPair struct {
+	*tls.Certificate
+	chain    []*x509.Certificate // Leaf, then the intermediate CAs
+	unusable error               // why no handshake can use it; nil if one can
 }
 
-func (c *Config) loadClient(m *material, now time.Time) (err error) {
-	m.client, err = c.readPair(c.ClientCertFile, c.ClientKeyFile, m.client, now)
-	return err
+// leaf returns the certificate, or nil if p is nil.
+func (p *keyPair) leaf() *x509.Certificate {
+	if p == nil {
+		return nil
+	}
+	return p.Leaf
+}
+
+func (c *Config) readServer(current *material, now time.Time) (change, error) {
+	pair, err := c.readPair(c.CertFile, c.KeyFile, current.server, now)
+	if err != nil {
+		return nil, err
+	}
+	if c.Listens && !tlserror.Permits(pair.Leaf, x509.ExtKeyUsageServerAuth) {
+		return nil, errors.New("the certificate is not for servers; its extended key usage needs serverAuth")
+	}
+	if c.Listens && pair.unusable == nil {
+		pair.unusable = c.tryHandshake(pair.Certificate)
+	}
+	return func(m *material) { m.server = pair }, nil
+}
+
+func (c *Config) readClient(current *material, now time.Time) (change, error) {
+	pair, err := c.readPair(c.ClientCertFile, c.ClientKeyFile, current.client, now)
+	return func(m *material) { m.client = pair }, err
 }
 
 // readPair reads a certificate and its key to replace old. At startup old is nil, and an expired
 // certificate is accepted: the member can still vote, and loads a new file later.
-func (c *Config) readPair(certFile, keyFile string, old *tls.Certificate, now time.Time) (*tls.Certificate, error) {
-	if _, err := readBlocks(certFile, "CERTIFICATE"); err != nil {
-		return nil, err // crypto/tls would accept a truncated chain
-	}
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+func (c *Config) readPair(certFile, keyFile string, old *keyPair, now time.Time) (*keyPair, error) {
+	cert, err := pemfile.KeyPair(certFile, keyFile)
 	if err != nil {
 		return nil, err
 	}
-	if leaf := pair.Leaf; old != nil && (now.Before(leaf.NotBefore) || now.After(leaf.NotAfter)) {
-		return nil, fmt.Errorf("the certificate is valid from %s to %s only", leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+	if err := checkDates(cert.Leaf, now); err != nil && old != nil {
+		return nil, err
 	}
 	if info, err := os.Stat(keyFile); old == nil && err == nil && info.Mode().Perm()&0o004 != 0 {
 		c.Logger.Warn().Str("file", keyFile).Msg("all users of this machine may read a private key; chmod 0600 keeps them out")
 	}
-	return &pair, nil
+	pair := &keyPair{Certificate: cert}
+	for i, der := range cert.Certificate {
+		if parsed, err := x509.ParseCertificate(der); err != nil {
+			pair.unusable = fmt.Errorf("certificate %d of the chain: %w", i+1, err)
+		} else {
+			pair.chain = append(pair.chain, parsed)
+		}
+	}
+	return pair, nil
 }
 
-func (c *Config) loadAuthorities(m *material, _ time.Time) error {
-	blocks, err := readBlocks(c.CAFile, "CERTIFICATE")
-	if err != nil {
-		return err
-	}
-	m.authorities, m.pool = nil, x509.NewCertPool()
-	for _, der := range blocks {
-		ca, err := x509.ParseCertificate(der)
-		if err != nil {
-			return err
-		}
-		m.authorities = append(m.authorities, ca)
-		m.pool.AddCert(ca)
+func checkDates(cert *x509.Certificate, now time.Time) error {
+	if now.Before(cert.NotBefore) || now.After(cert.NotAfter) {
+		return fmt.Errorf("the certificate is valid from %s to %s only", cert.NotBefore.Format(time.RFC3339), cert.NotAfter.Format(time.RFC3339))
 	}
 	return nil
 }
 
-func (c *Config) loadRevocations(m *material, _ time.Time) (err error) {
-	m.revoked, err = readRevocations(c.CRLFile)
-	return err
-}
-
-// readBlocks returns the PEM blocks of one type, at least one. A file that is not
-// PEM is returned whole, as DER.
-func readBlocks(path, kind string) ([][]byte, error) {
-	text, err := os.ReadFile(filepath.Clean(path))
+func (c *Config) readAuthorities(*material, time.Time) (change, error) {
+	cas, skipped, err := pemfile.Authorities(c.CAFile)
 	if err != nil {
 		return nil, err
 	}
-	begun := bytes.Count(text, []byte("-----BEGIN"))
-	if begun == 0 {
-		return [][]byte{text}, nil
+	if slices.Contains(skipped, pemfile.ErrCutOff) {
+		return nil, pemfile.ErrCutOff // more CAs may follow
 	}
-	var blocks [][]byte
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if begun--; block.Type == kind {
-			blocks = append(blocks, block.Bytes)
-		}
-	}
-	switch {
-	case begun > 0:
-		return nil, errors.New("a PEM block is damaged or cut off")
-	case len(blocks) == 0:
-		return nil, fmt.Errorf("there is no PEM block of type %s", kind)
-	}
-	return blocks, nil
+	pool := pemfile.Pool(cas)
+	return func(m *material) { m.authorities, m.pool, m.skipped = cas, pool, skipped }, nil
 }

@@ -1,6 +1,7 @@
 package tlsconn
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,6 +9,8 @@ import (
 	"io"
 	"net"
 	"syscall"
+
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
 // Client runs the handshake on an outgoing TCP connection to host, a name or an
@@ -17,21 +20,37 @@ func (c *Credentials) Client(ctx context.Context, conn net.Conn, host string) (n
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	config := c.ClientConfig()
+	m := c.current.Load()
+	config := c.clientConfig(m)
 	config.ServerName = host
 	ctx, cancel := context.WithTimeout(ctx, c.config.HandshakeTimeout)
 	defer cancel()
-	secure, err := c.handshake(ctx, tls.Client(s, config), s)
+	explain := func(err error) error { return tlserror.AtClient(err, m.outgoing().leaf()) }
+	secure, err := c.handshake(ctx, tls.Client(s, config), s, explain)
 	if err != nil {
+		if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(failed.UnverifiedCertificates) > 0 {
+			c.lastServer.Store(&failed.UnverifiedCertificates)
+		}
 		_ = conn.Close()
+		return nil, err
 	}
-	return secure, err
+	c.lastServer.Store(new(secure.ConnectionState().PeerCertificates))
+	secure.explain = explain
+	return secure, nil
 }
 
-func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket) (net.Conn, error) {
+// server runs the handshake on an incoming connection. ctx limits only the lookup of names.
+func (c *Credentials) server(ctx context.Context, s *socket) (*Conn, error) {
+	m := c.current.Load()
+	// The handshake needs no context, which would cost a goroutine: the listener closes the connection.
+	return c.handshake(context.WithoutCancel(ctx), tls.Server(s, c.serverConfig(ctx, m, s.RemoteAddr())), s,
+		func(err error) error { return tlserror.AtServer(err, m.server.leaf()) })
+}
+
+func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket, explain func(error) error) (*Conn, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
-		if !isDisconnect(err) && ctx.Err() == nil {
-			c.failures.Warn().Err(err).Stringer("remote", s.RemoteAddr()).Msg("a TLS handshake failed")
+		if err = explain(err); !isDisconnect(err) && ctx.Err() == nil {
+			c.logFailure(err, s.RemoteAddr())
 		}
 		return nil, err
 	}
@@ -43,25 +62,30 @@ func (c *Credentials) handshake(ctx context.Context, conn *tls.Conn, s *socket) 
 	return secure, nil
 }
 
+// refusal adds the certificate of the other side to err, unless that is nil.
+func refusal(state tls.ConnectionState, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &tlserror.Refusal{Err: err, Cert: state.PeerCertificates[0]}
+}
+
 // isDisconnect reports whether a connection only ended, which says nothing about certificates.
 func isDisconnect(err error) bool {
 	return errors.Is(err, net.ErrClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(syscall.Errno))
 }
 
 // ClientConfig returns new settings for a connection to a member, from the files as they are now.
-func (c *Credentials) ClientConfig() *tls.Config {
-	m := c.current.Load()
-	config := c.baseConfig()
+func (c *Credentials) ClientConfig() *tls.Config { return c.clientConfig(c.current.Load()) }
+
+func (c *Credentials) clientConfig(m *material) *tls.Config {
+	config := c.config.baseConfig()
 	config.RootCAs = m.pool
 	config.InsecureSkipVerify = c.config.Peers && c.config.AutoDir != "" // self-signed peers cannot be verified
-	config.VerifyConnection = m.revoked.check
-	own := m.client
-	if own == nil {
-		own = m.server
-	}
-	if own != nil {
+	config.VerifyConnection = func(state tls.ConnectionState) error { return refusal(state, m.revoked.check(state)) }
+	if own := m.outgoing(); own != nil {
 		// Sent even if the server asks for another CA, so that its log names the real fault.
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own.Certificate, nil }
 	}
 	return config
 }
@@ -80,35 +104,35 @@ func (c *Credentials) ServiceConfig() *tls.Config {
 	return config
 }
 
-func (c *Credentials) baseConfig() *tls.Config {
+func (c *Config) baseConfig() *tls.Config {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	config.MinVersion = max(config.MinVersion, c.config.MinVersion)
-	config.MaxVersion, config.CipherSuites = c.config.MaxVersion, c.config.CipherSuites
+	config.MinVersion = max(config.MinVersion, c.MinVersion)
+	config.MaxVersion, config.CipherSuites = c.MaxVersion, c.CipherSuites
 	return config
 }
 
 // newServerConfig returns the settings that all incoming connections share. Each
 // has its own ticket keys, so no session is resumed across a change of the files.
 func (c *Credentials) newServerConfig(m *material) *tls.Config {
-	config := c.baseConfig()
+	config := c.config.baseConfig()
 	// The server's order decides: only clients that offer nothing else, as gRPC's, get h2.
 	config.NextProtos = []string{"http/1.1", "http/1.0", "h2"}
 	config.SessionTicketsDisabled = c.config.Peers
 	if m.server != nil {
-		config.Certificates = []tls.Certificate{*m.server}
+		config.Certificates = []tls.Certificate{*m.server.Certificate}
 	}
 	if m.pool != nil {
 		config.ClientCAs, config.ClientAuth = m.pool, tls.RequireAndVerifyClientCert
 		config.VerifyConnection = func(state tls.ConnectionState) error {
-			return errors.Join(m.revoked.check(state), c.config.checkName(state.PeerCertificates[0]))
+			return refusal(state, cmp.Or(m.revoked.check(state), c.config.checkName(state.PeerCertificates[0])))
 		}
 	}
 	return config
 }
 
 // serverConfig returns the settings for a connection from remote.
-func (c *Credentials) serverConfig(ctx context.Context, remote net.Addr) *tls.Config {
-	shared := c.current.Load().serverConfig
+func (c *Credentials) serverConfig(ctx context.Context, m *material, remote net.Addr) *tls.Config {
+	shared := m.serverConfig
 	if !c.config.Peers || shared.ClientCAs == nil || c.config.restrictsNames() {
 		return shared
 	}
@@ -117,7 +141,7 @@ func (c *Credentials) serverConfig(ctx context.Context, remote net.Addr) *tls.Co
 		if err := shared.VerifyConnection(state); err != nil {
 			return err
 		}
-		return c.config.checkPeer(ctx, state.PeerCertificates[0], remote)
+		return refusal(state, c.config.checkPeer(ctx, state.PeerCertificates[0], remote))
 	}
 	return config
 }

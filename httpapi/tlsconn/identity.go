@@ -3,10 +3,13 @@ package tlsconn
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
 func (c *Config) restrictsNames() bool { return len(c.AllowedCNs)+len(c.AllowedHosts) > 0 }
@@ -16,24 +19,40 @@ func (c *Config) checkName(cert *x509.Certificate) error {
 	if !c.restrictsNames() || slices.Contains(c.AllowedCNs, cert.Subject.CommonName) || coversAny(cert, c.AllowedHosts) {
 		return nil
 	}
-	return fmt.Errorf("the certificate of %q has none of the allowed names %q", cert.Subject.CommonName, slices.Concat(c.AllowedCNs, c.AllowedHosts))
+	return fmt.Errorf("the certificate has none of the allowed names %q", slices.Concat(c.AllowedCNs, c.AllowedHosts))
 }
 
 // checkPeer tells the certificate of a member from that of a client, for
 // clusters in which one CA signs both and no allowed names are set.
 func (c *Config) checkPeer(ctx context.Context, cert *x509.Certificate, remote net.Addr) error {
-	name := cert.Subject.CommonName
-	switch {
-	case c.ClientCertFile == "" && !canServe(cert):
-		return fmt.Errorf("the certificate of %q is for clients only; a peer needs serverAuth too, or a name in --peer-cert-allowed-cn", name)
-	case len(cert.IPAddresses)+len(cert.DNSNames) == 0:
-		return fmt.Errorf("the certificate of %q names no host; a peer needs a subject alternative name, or a name in --peer-cert-allowed-cn", name)
+	if err := c.checkPeerKind(cert); err != nil {
+		return err
 	}
 	if tcp, ok := remote.(*net.TCPAddr); c.SkipAddressCheck || ok && coversAddress(ctx, cert, tcp.IP) {
 		return nil
 	}
-	return fmt.Errorf("the certificate of %q is for %v %v, not for the address of the connection; "+
-		"add that address, or set --peer-cert-allowed-cn or --peer-skip-client-san-verification", name, cert.DNSNames, cert.IPAddresses)
+	return fmt.Errorf("the certificate is not for the address of the connection, but for %q; "+
+		"add that address, or set --peer-cert-allowed-cn or --peer-skip-client-san-verification", hostsOf(cert))
+}
+
+// checkPeerKind is the part of checkPeer that needs no connection.
+func (c *Config) checkPeerKind(cert *x509.Certificate) error {
+	switch {
+	case !c.Peers || c.restrictsNames():
+	case c.ClientCertFile == "" && !tlserror.Permits(cert, x509.ExtKeyUsageServerAuth):
+		return errors.New("the certificate is for clients only; a peer needs serverAuth too, or a name in --peer-cert-allowed-cn")
+	case len(hostsOf(cert)) == 0:
+		return errors.New("the certificate names no host; a peer needs a subject alternative name, or a name in --peer-cert-allowed-cn")
+	}
+	return nil
+}
+
+func hostsOf(cert *x509.Certificate) []string {
+	hosts := slices.Clone(cert.DNSNames)
+	for _, ip := range cert.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	return hosts
 }
 
 // coversAddress reports whether the certificate has ip, or a name that resolves to it.
@@ -54,10 +73,4 @@ func coversAddress(ctx context.Context, cert *x509.Certificate, ip net.IP) bool 
 
 func coversAny(cert *x509.Certificate, hosts []string) bool {
 	return slices.ContainsFunc(hosts, func(host string) bool { return cert.VerifyHostname(host) == nil })
-}
-
-// canServe reports whether a server may use the certificate.
-func canServe(cert *x509.Certificate) bool {
-	return len(cert.ExtKeyUsage) == 0 || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth) ||
-		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
 }

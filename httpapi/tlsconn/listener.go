@@ -141,12 +141,12 @@ func (l *listener) establish(ctx context.Context, conn net.Conn) (net.Conn, erro
 	case first != handshakeRecord && l.plain:
 		return conn, nil
 	}
-	// The handshake needs no context, which would cost a goroutine: serve closes the connection.
-	secure, err := l.credentials.handshake(context.WithoutCancel(ctx), tls.Server(s, l.credentials.serverConfig(ctx, conn.RemoteAddr())), s)
+	secure, err := l.credentials.server(ctx, s)
 	if err != nil {
 		refuse(conn, err)
+		return nil, err
 	}
-	return secure, err
+	return secure, nil
 }
 
 // refuse lets the other side read why the handshake failed. Closing a socket

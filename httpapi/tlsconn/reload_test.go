@@ -47,7 +47,7 @@ func TestReloadKeepsWhatWorks(t *testing.T) {
 	check(t, os.Truncate(ca.File, 100))
 	reload("second", "cut off")
 	check(t, os.Truncate(ca.File, 0))
-	reload("second", "malformed")
+	reload("second", "is empty")
 	check(t, os.Remove(ca.File))
 	reload("second", "no such file")
 
@@ -91,7 +91,6 @@ func TestReloadRevokes(t *testing.T) {
 }
 
 func TestSelfSigned(t *testing.T) {
-	const day = 24 * time.Hour
 	config := tlsconn.Config{AutoDir: t.TempDir() + "/new", AutoHosts: []string{"127.0.0.1"}, AutoValidity: 90 * day, HandshakeTimeout: patience}
 	shownAfter := func(running time.Duration) *x509.Certificate {
 		credentials, l := serveEcho(t, config, false)

@@ -4,6 +4,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/internal/pemfile"
 )
 
 // revocations is the set of revoked certificates.
@@ -12,40 +17,95 @@ type revocations map[serial]bool
 // serial identifies a certificate: numbers are unique for one issuer only.
 type serial struct{ issuer, number string }
 
+func serialOf(cert *x509.Certificate) serial {
+	return serial{cert.Issuer.String(), cert.SerialNumber.String()}
+}
+
 // readRevocations reads one list in DER, or any number in PEM. The file is
-// trusted like the CA file: its signature and its dates are not checked.
-func readRevocations(path string) (revocations, error) {
-	blocks, err := readBlocks(path, "X509 CRL")
+// trusted like the CA file: its signature is not checked, and an overdue list still counts.
+func (c *Config) readRevocations(*material, time.Time) (change, error) {
+	blocks, err := pemfile.Read(c.CRLFile, "X509 CRL")
 	if err != nil {
 		return nil, err
 	}
 	revoked := revocations{}
+	var lists []Expiry // the latest of each issuer
 	for _, der := range blocks {
-		list, err := x509.ParseRevocationList(der)
+		list, err := parseList(der)
 		if err != nil {
-			return nil, fmt.Errorf("not a revocation list of version 2: %w", err)
+			return nil, fmt.Errorf("not a revocation list: %w", err)
 		}
 		issuer := list.Issuer.String()
 		for _, entry := range list.RevokedCertificateEntries {
 			revoked[serial{issuer, entry.SerialNumber.String()}] = true
 		}
+		next := newExpiry(KindCRL, issuer, list.ThisUpdate, list.NextUpdate)
+		switch i := slices.IndexFunc(lists, func(e Expiry) bool { return e.Subject == issuer }); {
+		case list.NextUpdate.IsZero():
+		case i < 0:
+			lists = append(lists, next)
+		case next.At.After(lists[i].At):
+			lists[i] = next
+		}
 	}
-	return revoked, nil
+	return func(m *material) { m.revoked, m.lists = revoked, lists }, nil
+}
+
+// parseList also reads version 1, which openssl ca writes unless it is given a CRL number.
+func parseList(der []byte) (*x509.RevocationList, error) {
+	list, err := x509.ParseRevocationList(der)
+	if err == nil {
+		return list, nil
+	}
+	old, oldErr := x509.ParseDERCRL(der) //nolint:staticcheck // its successor refuses version 1
+	if oldErr != nil {
+		return nil, err
+	}
+	content := &old.TBSCertList
+	list = &x509.RevocationList{ThisUpdate: content.ThisUpdate, NextUpdate: content.NextUpdate}
+	list.Issuer.FillFromRDNSequence(&content.Issuer)
+	for _, entry := range content.RevokedCertificates {
+		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: entry.SerialNumber})
+	}
+	return list, nil
 }
 
 // check refuses a connection with a revoked certificate anywhere in its chains.
 func (r revocations) check(state tls.ConnectionState) error {
-	if len(r) == 0 {
-		return nil
-	}
 	for _, chain := range state.VerifiedChains {
-		for _, cert := range chain {
-			if r[serial{cert.Issuer.String(), cert.SerialNumber.String()}] {
-				return fmt.Errorf("the certificate of %q (serial %X) is revoked", cert.Subject.CommonName, cert.SerialNumber)
-			}
+		if err := r.checkChain(chain); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (r revocations) checkChain(chain []*x509.Certificate) error {
+	if len(r) == 0 {
+		return nil
+	}
+	for _, cert := range chain {
+		if r[serialOf(cert)] {
+			return fmt.Errorf("a certificate is revoked: %q, serial %X", cert.Subject.CommonName, cert.SerialNumber)
+		}
+	}
+	return nil
+}
+
+// revokeOthers takes from refused files the revocations that do not concern this process. A stolen
+// key must not stay valid because the same list has an entry too many.
+func (c *Credentials) revokeOthers(refused *material) {
+	current := c.current.Load()
+	next := *current
+	next.revoked = maps.Clone(refused.revoked)
+	for _, pair := range current.pairs() {
+		for _, cert := range current.path(pair) {
+			delete(next.revoked, serialOf(cert))
+		}
+	}
+	if maps.Copy(next.revoked, current.revoked); len(next.revoked) > len(current.revoked) {
+		c.use(&next)
+	}
 }
 
 // track remembers a connection for closeRevoked. It checks once more, because
@@ -70,7 +130,7 @@ func (c *Credentials) closeRevoked(revoked revocations) {
 	for key := range c.open.Range {
 		conn := key.(*Conn)
 		if err := revoked.check(conn.ConnectionState()); err != nil {
-			c.failures.Info().Err(err).Stringer("remote", conn.RemoteAddr()).Msg("a connection is closed")
+			c.closings.Info().Err(err).Stringer("remote", conn.RemoteAddr()).Msg("a connection is closed")
 			_ = conn.Close()
 		}
 	}

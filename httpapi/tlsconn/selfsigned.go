@@ -30,40 +30,50 @@ func (c *Config) needsRenewal(m *material, now time.Time) bool {
 	return m.server == nil || now.Before(m.server.Leaf.NotBefore) || lifeLeft(m.server.Leaf, now) < 1.0/3
 }
 
-// loadSelfSigned takes the certificate of an earlier start, or makes one. The
+// lifeLeft returns the fraction of a certificate's validity that lies after now.
+func lifeLeft(cert *x509.Certificate, now time.Time) float64 {
+	return cert.NotAfter.Sub(now).Seconds() / cert.NotAfter.Sub(cert.NotBefore).Seconds()
+}
+
+// readSelfSigned takes the certificate of an earlier start, or makes one. The
 // files are not synced: damaged ones are replaced at the next start.
-func (c *Config) loadSelfSigned(m *material, now time.Time) error {
+func (c *Config) readSelfSigned(current *material, now time.Time) (change, error) {
 	certFile, keyFile := filepath.Join(c.AutoDir, AutoCertFile), filepath.Join(c.AutoDir, AutoKeyFile)
-	if m.server == nil {
-		if err := os.MkdirAll(c.AutoDir, 0o700); err != nil {
-			return err
+	own := material{server: current.server}
+	apply := func(m *material) { m.server = own.server }
+	load := func() error {
+		cert, err := tls.LoadX509KeyPair(certFile, keyFile)
+		if err == nil {
+			own.server = &keyPair{Certificate: &cert, chain: []*x509.Certificate{cert.Leaf}}
 		}
-		if pair, err := tls.LoadX509KeyPair(certFile, keyFile); err == nil {
-			m.server = &pair
-		}
-	}
-	isMissing := func(host string) bool { return m.server.Leaf.VerifyHostname(host) != nil }
-	if !c.needsRenewal(m, now) && !slices.ContainsFunc(c.AutoHosts, isMissing) {
-		return nil
-	}
-	cert, key, err := c.selfSign(m.server, now)
-	if err != nil {
 		return err
+	}
+	if own.server == nil {
+		if err := os.MkdirAll(c.AutoDir, 0o700); err != nil {
+			return nil, err
+		}
+		_ = load() // without the files, a certificate is made
+	}
+	isMissing := func(host string) bool { return own.server.Leaf.VerifyHostname(host) != nil }
+	if !c.needsRenewal(&own, now) && !slices.ContainsFunc(c.AutoHosts, isMissing) {
+		return apply, nil
+	}
+	cert, key, err := c.selfSign(own.server, now)
+	if err != nil {
+		return nil, err
 	}
 	if err := writeBlock(keyFile, "PRIVATE KEY", key); err != nil {
-		return err
+		return nil, err
 	}
 	if err := writeBlock(certFile, "CERTIFICATE", cert); err != nil {
-		return err
+		return nil, err
 	}
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-	m.server = &pair
-	return err
+	return apply, load()
 }
 
 // selfSign returns a certificate and its key in DER. The key is that of old, if
 // there is one, so that clients can pin it.
-func (c *Config) selfSign(old *tls.Certificate, now time.Time) (cert, key []byte, err error) {
+func (c *Config) selfSign(old *keyPair, now time.Time) (cert, key []byte, err error) {
 	var signer crypto.Signer
 	if old != nil {
 		signer = old.PrivateKey.(crypto.Signer)
