@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
@@ -51,19 +51,17 @@ func Start(c Config) (tracer trace.Tracer, stop func(), err error) {
 	if endpoint.Path == "" || endpoint.Path == "/" {
 		endpoint.Path = "/v1/traces"
 	}
-	process, err := resource.New(context.Background(), resource.WithAttributes(
-		attribute.String("service.name", "witan"),
-		attribute.String("service.version", c.Version),
-		attribute.String("service.instance.id", c.Instance),
-	), resource.WithFromEnv())
-	if err != nil {
-		return nil, nil, fmt.Errorf("tracing: OTEL_RESOURCE_ATTRIBUTES: %w", err)
-	}
+	// The SDK's own handler writes plain text into the log.
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
+		if !errors.Is(err, resource.ErrPartialResource) { // newResource reports these
+			warnOfVariable(c.Logger, err)
+		}
+	}))
 	e := &exporter{endpoint: endpoint, log: c.Logger, client: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment}}}
 	provider := sdk.NewTracerProvider(
-		sdk.WithBatcher(e, sdk.WithExportTimeout(exportTimeout)),
+		sdk.WithBatcher(e, append(batchOptions(c.Logger), sdk.WithExportTimeout(exportTimeout))...),
 		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(c.SampleRatio))),
-		sdk.WithResource(process),
+		sdk.WithResource(newResource(c)),
 	)
 	return provider.Tracer(scopeName), func() {
 		ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
