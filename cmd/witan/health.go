@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -13,15 +11,12 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
-	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
 
 const healthHelp = `witan health asks members or gateways whether they are ready to serve.
@@ -53,7 +48,11 @@ type healthOptions struct {
 	live                      bool
 	timeout, wait             time.Duration
 	caFile, certFile, keyFile string
-	serverName                string // expected in the certificate; "" = the endpoint's host
+	own                       *x509.Certificate // of certFile; set by client
+
+	// Taken from the local member's settings.
+	roots      []*x509.Certificate
+	serverName string // expected in the certificate; "" = the endpoint's host
 }
 
 // runHealth is `witan health`.
@@ -79,7 +78,7 @@ func runHealth(ctx context.Context, args, env []string, stdout, stderr io.Writer
 	status := exitOK
 	for i, err := range results {
 		if err != nil {
-			fmt.Fprintf(stdout, "%s is unhealthy: %v\n", o.endpoints[i], err)
+			fmt.Fprintf(stdout, "%s is unhealthy: %v\n", o.endpoints[i], o.explain(err))
 			status = exitFailed
 		} else {
 			fmt.Fprintf(stdout, "%s is healthy\n", o.endpoints[i])
@@ -146,29 +145,6 @@ func localEndpoint(env []string) (string, error) {
 	return u.String(), nil
 }
 
-// client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
-func (o *healthOptions) client() (*http.Client, error) {
-	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
-	if o.caFile != "" {
-		pem, err := os.ReadFile(o.caFile)
-		if err != nil {
-			return nil, fmt.Errorf("--ca-file: %w", err)
-		}
-		tlsConfig.RootCAs = x509.NewCertPool()
-		if !tlsConfig.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("--ca-file: %s has no certificate in PEM form", o.caFile)
-		}
-	}
-	if o.certFile != "" || o.keyFile != "" {
-		cert, err := tls.LoadX509KeyPair(o.certFile, o.keyFile)
-		if err != nil {
-			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
-		}
-		tlsConfig.Certificates = []tls.Certificate{cert}
-	}
-	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, nil
-}
-
 // check asks an endpoint until it is healthy or --wait has passed, and returns the last result.
 func (o *healthOptions) check(ctx context.Context, client *http.Client, endpoint string) error {
 	path := "/readyz"
@@ -207,36 +183,4 @@ func askHealth(ctx context.Context, client *http.Client, target string) error {
 		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
 	}
 	return errors.New(strings.Join(answer.Reasons, "; "))
-}
-
-// useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
-// trusts only that member's certificate, and expects a name taken from it, because the certificate
-// is rarely valid for the loopback address.
-func (o *healthOptions) useLocalTLS(env []string) error {
-	c, _, err := config.Parse(nil, env)
-	if err != nil {
-		return err
-	}
-	side := c.TLS.Client
-	if side.SelfSigned() {
-		dir := c.SelfSignedDir("client")
-		side.CertFile, side.KeyFile = filepath.Join(dir, tlsconn.AutoCertFile), filepath.Join(dir, tlsconn.AutoKeyFile)
-	}
-	if o.certFile == "" && side.CAFile != "" {
-		o.certFile, o.keyFile = cmp.Or(side.ClientCertFile, side.CertFile), cmp.Or(side.ClientKeyFile, side.KeyFile)
-	}
-	if o.caFile != "" || side.CertFile == "" {
-		return nil
-	}
-	own, err := tls.LoadX509KeyPair(side.CertFile, side.KeyFile)
-	if err != nil {
-		return fmt.Errorf("the certificate of the local member: %w", err)
-	}
-	o.caFile = side.CertFile
-	if names := own.Leaf.DNSNames; len(names) > 0 {
-		o.serverName = strings.Replace(names[0], "*", "any", 1)
-	} else if ips := own.Leaf.IPAddresses; len(ips) > 0 {
-		o.serverName = ips[0].String()
-	}
-	return nil
 }

@@ -26,7 +26,7 @@ func TestHealthCommand(t *testing.T) {
 		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, "… is unhealthy: /x/readyz answers 404 Not Found"},
 		{"--endpoints localhost:2379", "", exitUsage, "witan: --endpoints: … is not a URL; …\n…"},
 		{ready, "", exitUsage, "witan: … is not a flag; …\n…"},
-		{"--ca-file health.go", "", exitFailed, "witan: --ca-file: health.go has no certificate in PEM form"},
+		{"--ca-file health.go", "", exitFailed, "witan: --ca-file: health.go has no certificate: the file is neither PEM nor DER"},
 	} {
 		var out strings.Builder
 		status := run(t.Context(), strings.Fields("health "+tt.args), strings.Fields(tt.env), &out, &out)

@@ -72,3 +72,36 @@ func TestGracefulShutdown(t *testing.T) {
 		}
 	}
 }
+
+// TestHangupEndsNoServer signals a member and a gateway without TLS, and a member that is starting.
+func TestHangupEndsNoServer(t *testing.T) {
+	t.Parallel()
+	for started, flags := range map[string][]string{
+		"ready to serve": nil,
+		"proxy: ":        {"--proxy=on", "--initial-cluster", "a=" + freeURL(t)},
+		"witan starts":   membersNamed(t, "a", "absent")[0],
+	} {
+		p := launch(t, t.TempDir(), flags...)
+		p.awaitLog(t, started)
+		eventually(t, "SIGHUP is logged", func() bool {
+			if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+				t.Fatalf("%q: %v", flags, err)
+			}
+			return strings.Contains(p.logged(), "received SIGHUP")
+		})
+		if status := p.stop(t, syscall.SIGTERM); status.Signal() != syscall.SIGTERM {
+			t.Errorf("%q: it ended with %v", flags, p.cmd.ProcessState)
+		}
+	}
+}
+
+func TestLibraryVariablesSavedOnWindows(t *testing.T) {
+	t.Parallel()
+	cmd := exec.Command("witan", "--proxy=on", "--data-dir", t.TempDir(), "--listen-client-urls=http://127.0.0.1:0",
+		"--initial-cluster", "a="+freeURL(t), "--trace-endpoint", freeURL(t))
+	cmd.Env = append(cmd.Environ(), "OTEL_BSP_MAX_QUEUE_SIZE=600\r", "\ufeffOTEL_BSP_SCHEDULE_DELAY=soon\r")
+	p := launchCommand(t, cmd)
+	if p.await(t); strings.Contains(p.logged(), "QUEUE_SIZE") || !strings.Contains(p.logged(), `DELAY: \"soon\"`) {
+		t.Error("want a warning of the delay only")
+	}
+}

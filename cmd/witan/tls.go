@@ -1,3 +1,6 @@
+// RFC 5280 asks for tolerance of negative serial numbers, and older CAs have them.
+//go:debug x509negativeserial=1
+
 package main
 
 import (
@@ -8,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
@@ -30,6 +35,7 @@ type credentials struct {
 	// gateway, to the client ports of members.
 	outgoing *tlsconn.Credentials
 
+	metrics   *tlsMetrics
 	stop      context.CancelFunc
 	reloading sync.WaitGroup
 }
@@ -48,19 +54,24 @@ func (s *service) openTLS(memory memlimit.Limit) (err error) {
 	if cr.peers, err = tlsconn.Load(s.cfg.PeerTLS(s.log)); err != nil {
 		return fmt.Errorf("TLS for peers: %w", err)
 	}
-	cr.outgoing = cr.peers // as in etcd
-	if f.Client.ClientCertFile != "" || f.Client.CAFile != "" && f.Peer().CAFile == "" {
+	cr.outgoing = cr.peers
+	if f.DialsAsClient() {
 		cr.outgoing = cr.clients
 	}
-	if f.Client.IsSet() || f.Peer().IsSet() {
-		cr.startReloading()
+	if s.credentials == nil {
+		cr.metrics = new(tlsMetrics)
+		s.observer.Register(cr.metrics)
+	} else { // the member has fallen back to being a gateway
+		cr.metrics = s.credentials.metrics
 	}
+	cr.metrics.current.Store(cr)
+	cr.startReloading(s.log)
 	s.credentials = cr
 	return nil
 }
 
 // startReloading reads the files again when they change, and on SIGHUP.
-func (cr *credentials) startReloading() {
+func (cr *credentials) startReloading(log zerolog.Logger) {
 	ctx, stop := context.WithCancel(context.Background())
 	cr.stop = stop
 	hangup := make(chan os.Signal, 1)
@@ -74,6 +85,7 @@ func (cr *credentials) startReloading() {
 				return
 			case <-time.After(reloadEvery):
 			case <-hangup:
+				log.Info().Msg("received SIGHUP: reloading TLS files and reopening the audit log, if any; other settings need a restart")
 				force = true
 			}
 			cr.clients.Reload(time.Now(), force)
@@ -84,7 +96,7 @@ func (cr *credentials) startReloading() {
 
 // close stops the reloading. cr may be nil.
 func (cr *credentials) close() {
-	if cr != nil && cr.stop != nil {
+	if cr != nil {
 		cr.stop()
 		cr.reloading.Wait()
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -111,6 +112,12 @@ func TestTLSEverywhere(t *testing.T) {
 	c.await("GET", peerA+"/members", "unknown authority")
 	newCertClient(t, peerCA, alice).await("GET", peerA+"/members", "remote error: tls")
 
+	for _, u := range []string{metrics, g.url} {
+		c.await("GET", u+"/metrics", `witan_tls_expires_soon{kind="ca",side="peer",subject="`+peerCA.Leaf.Subject.String()+`"}`)
+	}
+	lacking := start("lacking", freeHTTPS(t), "--proxy=on", "--initial-cluster", "a="+peerA)
+	c.await("PUT", lacking.url+"/v2/keys/k?value=v", "--client-cert-file")
+
 	if err := os.Rename(clientCA.Revoke(alice), crl); err != nil {
 		t.Fatal(err)
 	}
@@ -151,17 +158,22 @@ func TestHealthOfLocalMemberWithTLS(t *testing.T) {
 	t.Parallel()
 	ca := tlstest.NewCA(t)
 	cert := ca.Issue("a", tlstest.WrongHost)
-	for _, env := range [][]string{
-		{"ETCD_AUTO_TLS=true"},
-		{"ETCD_CERT_FILE=" + cert.File, "ETCD_KEY_FILE=" + cert.KeyFile, "ETCD_TRUSTED_CA_FILE=" + ca.File},
+	web := ca.Issue("web", func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })
+	for _, tt := range []struct {
+		env        []string
+		wait, want string
+	}{
+		{[]string{"ETCD_AUTO_TLS=true"}, "1m", "is healthy"},
+		{[]string{"ETCD_CERT_FILE=" + cert.File, "ETCD_KEY_FILE=" + cert.KeyFile, "ETCD_TRUSTED_CA_FILE=" + ca.File}, "1m", "is healthy"},
+		{[]string{"ETCD_CERT_FILE=" + web.File, "ETCD_KEY_FILE=" + web.KeyFile, "ETCD_TRUSTED_CA_FILE=" + ca.File}, "0", "lacks clientAuth"},
 	} {
 		u := freeHTTPS(t)
 		cmd := exec.Command("witan", "--listen-peer-urls=http://127.0.0.1:0", "--advertise-client-urls", u)
-		cmd.Env = append(append(os.Environ(), env...), "ETCD_DATA_DIR="+t.TempDir(), "ETCD_LISTEN_CLIENT_URLS="+u)
+		cmd.Env = append(append(os.Environ(), tt.env...), "ETCD_DATA_DIR="+t.TempDir(), "ETCD_LISTEN_CLIENT_URLS="+u)
 		launchCommand(t, cmd).await(t)
 		var out strings.Builder
-		if run(t.Context(), []string{"health", "--wait=1m"}, cmd.Env, &out, &out) != exitOK {
-			t.Errorf("%v: %s", env, &out)
+		if run(t.Context(), []string{"health", "--timeout=1m", "--wait", tt.wait}, cmd.Env, &out, &out); !strings.Contains(out.String(), tt.want) {
+			t.Errorf("%v: %s", tt.env, &out)
 		}
 	}
 }

@@ -106,6 +106,22 @@ groups:
           summary: '{{ $labels.instance }} uses more than 80 % of its file descriptors.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanfiledescriptorslow
 
+      - alert: WitanCertificateExpiresSoon
+        expr: witan_tls_expires_soon == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'On {{ $labels.instance }}, the {{ $labels.side }} {{ $labels.kind }} {{ $labels.subject }} expires soon or has expired.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witancertificateexpiressoon
+
+      - alert: WitanTLSReloadFailed
+        expr: witan_tls_reload_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use a changed {{ $labels.side }} TLS file.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witantlsreloadfailed
+
       - alert: WitanGatewayWithoutMembers
         expr: witan_gateway_members <= witan_gateway_members_unhealthy
         for: 1m

@@ -185,6 +185,30 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="WitanFileDescriptorsLow", instance="bad"}', value: 1 }]
 
+  - name: WitanCertificateExpiresSoon
+    interval: 1m
+    input_series:
+      - { series: 'witan_tls_expires_soon{job="witan", instance="bad", side="peer", kind="ca", subject="CN=ca"}', values: 1x30 }
+      - { series: 'witan_tls_expires_soon{job="witan", instance="good", side="peer", kind="ca", subject="CN=ca"}', values: 1 0x29 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanCertificateExpiresSoon", instance="bad"}', value: 1 }]
+
+  - name: WitanTLSReloadFailed
+    interval: 1m
+    input_series:
+      - { series: 'witan_tls_reload_failed{job="witan", instance="bad", side="peer"}', values: 1x30 }
+      - { series: 'witan_tls_reload_failed{job="witan", instance="good", side="peer"}', values: 1x4 0x25 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+      - expr: *fired
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="WitanTLSReloadFailed", instance="bad"}', value: 1 }]
+
   - name: WitanGatewayWithoutMembers
     interval: 1m
     input_series:

@@ -16,10 +16,17 @@ import (
 var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 
 // unreachableError means that every member was tried and none responded.
-type unreachableError struct{ tried int }
+type unreachableError struct {
+	tried   int
+	refusal error // the last one over a certificate, or nil
+}
 
 func (e *unreachableError) Error() string {
-	return fmt.Sprintf("proxy: unable to get response from %d endpoint(s)", e.tried)
+	text := fmt.Sprintf("proxy: unable to get response from %d endpoint(s)", e.tried)
+	if e.refusal != nil {
+		text += ": " + e.refusal.Error()
+	}
+	return text
 }
 
 // unknownOutcomeError means that a write was sent and no response came. It may have been applied.
@@ -65,6 +72,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 	}
 	var refusal *http.Response // the last one
 	var from url.URL
+	unreachable := &unreachableError{tried: len(candidates)}
 	for _, member := range candidates {
 		resp, sent, err := f.attempt(req, member)
 		if err == nil && declined(resp) {
@@ -75,6 +83,9 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 		}
 		if err != nil && req.Context().Err() == nil { // a canceled request is not the member's failure
 			f.markFailed(member, err)
+			if advised := certificateError(err); advised != nil {
+				unreachable.refusal, sent = advised, false
+			}
 			if !sent || isSafeMethod(req.Method) {
 				continue
 			}
@@ -86,7 +97,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 	if refusal != nil {
 		return refusal, from, nil
 	}
-	return nil, url.URL{}, &unreachableError{tried: len(candidates)}
+	return nil, url.URL{}, unreachable
 }
 
 // closeResponse closes a response that is not passed on. resp may be nil.

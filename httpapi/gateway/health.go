@@ -123,6 +123,9 @@ func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 		return err
 	}
 	resp, err := g.client.Do(req)
+	if advised := certificateError(err); advised != nil {
+		return advised
+	}
 	if err != nil {
 		return err
 	}

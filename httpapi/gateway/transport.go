@@ -2,11 +2,14 @@ package gateway
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/tlserror"
 )
 
 const (
@@ -47,6 +50,17 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 		}
 	}
 	return t
+}
+
+// certificateError returns err with advice if a certificate was refused on the way to a client
+// port, and otherwise nil.
+func certificateError(err error) error {
+	refusal, ok := errors.AsType[*tlserror.Refusal](err)
+	if !ok {
+		return nil
+	}
+	return fmt.Errorf("%w; a gateway needs --trusted-ca-file with the CA of the members' client ports, "+
+		"and --client-cert-file and --client-key-file with a certificate that they accept there", refusal)
 }
 
 // timedConn limits the time of every single read and write.

@@ -38,7 +38,7 @@ func TestE2EPrometheus(t *testing.T) {
 	backups := filepath.Join(t.TempDir(), "backups")
 	must(t, os.Symlink(t.TempDir(), backups))
 	members := witantest.StartCluster(t, 3, "--groups", "3", "--backup-dir", backups, "--backup-interval", "3s")
-	gateway := witantest.StartGateway(t, members[0], "--proxy-failure-wait", "500")
+	gateway := witantest.StartGateway(t, members[0], "--proxy-failure-wait", "500", "--auto-tls") // for the metrics of TLS
 	load := startCounter(t, "/load", gateway.URL)
 	p := startPrometheus(t, append(members.URLs(), gateway.URL)...)
 	p.await(t, `count(rate(witan_build_info[1m])) == 4`)

@@ -20,10 +20,19 @@ import (
 // Peer returns the TLS settings for peers.
 func (f *TLS) Peer() *TLSSide { return (*TLSSide)(&f.PeerFlags) }
 
+// DialsAsClient reports whether a discovery service, and for a gateway the client ports of members,
+// are reached with the settings for clients. Otherwise those for peers are used, as in etcd.
+func (f *TLS) DialsAsClient() bool {
+	return f.Client.ClientCertFile != "" || f.Client.CAFile != "" && f.Peer().CAFile == ""
+}
+
 // ClientTLS returns the TLS configuration of the client and metrics ports. c must be valid.
 func (c *Config) ClientTLS(log zerolog.Logger) tlsconn.Config {
 	cfg := c.tlsConfig(&c.TLS.Client, "client", slices.Concat(c.ListenClient, c.ListenMetrics), c.AdvertiseClient, log)
 	cfg.HandshakeTimeout = c.Limits.HandshakeTimeout
+	if c.IsGateway() { // it advertises nothing
+		cfg.Hosts, cfg.Dials = nil, c.TLS.DialsAsClient()
+	}
 	return cfg
 }
 
@@ -31,6 +40,9 @@ func (c *Config) ClientTLS(log zerolog.Logger) tlsconn.Config {
 func (c *Config) PeerTLS(log zerolog.Logger) tlsconn.Config {
 	cfg := c.tlsConfig(c.TLS.Peer(), "peer", c.ListenPeer, c.AdvertisePeer, log)
 	cfg.Peers = true
+	if c.IsGateway() {
+		cfg.Listens = false
+	}
 	return cfg
 }
 
@@ -43,8 +55,8 @@ func (c *Config) tlsConfig(d *TLSSide, side string, listen, advertise []string, 
 		CAFile: d.CAFile, CRLFile: d.CRLFile,
 		AllowedCNs: d.AllowedCNs, AllowedHosts: d.AllowedHosts, SkipAddressCheck: d.SkipAddressCheck,
 		MinVersion: versions[c.TLS.MinVersion], MaxVersion: versions[c.TLS.MaxVersion], CipherSuites: suites,
-		Listens: hasHTTPS(listen),
-		Logger:  log.With().Str("component", "tls").Str("side", side).Logger(),
+		Listens: hasHTTPS(listen), Hosts: hostsOf(slices.DeleteFunc(slices.Clone(advertise), func(u string) bool { return !IsHTTPS(u) })),
+		Logger: log.With().Str("component", "tls").Str("side", side).Logger(),
 	}
 	if d.SelfSigned() {
 		cfg.AutoDir = c.SelfSignedDir(side)
@@ -61,7 +73,11 @@ func (c *Config) SelfSignedDir(side string) string {
 
 // ownHosts returns the names and addresses by which a process with these URLs is reached.
 func ownHosts(urls []string) []string {
-	hosts := []string{"localhost", "127.0.0.1", "::1"}
+	return unique(append([]string{"localhost", "127.0.0.1", "::1"}, hostsOf(urls)...))
+}
+
+// hostsOf returns the hosts of urls as a certificate has them.
+func hostsOf(urls []string) (hosts []string) {
 	for _, raw := range urls {
 		if u, err := url.Parse(raw); err == nil && u.Hostname() != "" && !isUnspecified(u.Hostname()) {
 			host, _, _ := strings.Cut(u.Hostname(), "%") // certificates have no zones

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+
+	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/tlserror"
+)
+
+// client returns an HTTP client. It ignores HTTP_PROXY, so that a proxy cannot affect the result.
+func (o *healthOptions) client() (_ *http.Client, err error) {
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.serverName}
+	if o.caFile != "" {
+		if o.roots, _, err = pemfile.Authorities(o.caFile); err != nil {
+			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", o.caFile, err)
+		}
+	}
+	if o.roots != nil {
+		tlsConfig.RootCAs = pemfile.Pool(o.roots)
+	}
+	if o.certFile != "" || o.keyFile != "" {
+		cert, err := pemfile.KeyPair(o.certFile, o.keyFile)
+		if err != nil {
+			return nil, fmt.Errorf("--cert-file and --key-file: %w", err)
+		}
+		// Sent even if the server asks for another CA, so that the error names the real fault.
+		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil }
+		o.own = cert.Leaf
+	}
+	return &http.Client{Timeout: o.timeout, Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, nil
+}
+
+// explain adds the certificate to an error of TLS, and what to do if ours was refused.
+func (o *healthOptions) explain(err error) error {
+	err = tlserror.AtClient(err, o.own)
+	if refusal, ok := errors.AsType[*tlserror.Refusal](err); ok && refusal.Remote {
+		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", refusal)
+	}
+	return err
+}
+
+// useLocalTLS takes the TLS options that no flag has set from the local member's settings. It
+// expects a name taken from that member's certificate, which is rarely valid for the loopback
+// address.
+func (o *healthOptions) useLocalTLS(env []string) error {
+	c, _, err := config.Parse(nil, env)
+	if err != nil {
+		return err
+	}
+	side := c.TLS.Client
+	if side.SelfSigned() {
+		side.CertFile = filepath.Join(c.SelfSignedDir("client"), tlsconn.AutoCertFile)
+		side.KeyFile = filepath.Join(c.SelfSignedDir("client"), tlsconn.AutoKeyFile)
+	}
+	if o.certFile == "" && side.CAFile != "" {
+		o.certFile, o.keyFile = cmp.Or(side.ClientCertFile, side.CertFile), cmp.Or(side.ClientKeyFile, side.KeyFile)
+	}
+	if o.caFile != "" || side.CertFile == "" {
+		return nil
+	}
+	if o.roots, _, err = pemfile.Authorities(side.CertFile); err != nil {
+		return fmt.Errorf("the certificate of the local member: %s: %w", side.CertFile, err)
+	}
+	if own := o.roots[0]; len(own.DNSNames) > 0 {
+		o.serverName = strings.Replace(own.DNSNames[0], "*", "any", 1)
+	} else if len(own.IPAddresses) > 0 {
+		o.serverName = own.IPAddresses[0].String()
+	}
+	// The member shows its former certificate while it has not taken the one in the file.
+	if cas, _, err := pemfile.Authorities(side.CAFile); err == nil {
+		o.roots = append(o.roots, cas...)
+	}
+	return nil
+}
