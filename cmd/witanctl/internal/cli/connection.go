@@ -96,7 +96,7 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 	if c.Timeout < 0 {
 		return config, Usagef("--timeout must not be negative")
 	}
-	if config.TLS, err = c.tlsConfig(); err != nil {
+	if config.TLS, err = c.loadTLS(app); err != nil {
 		return config, Plain(err)
 	}
 	if config.Username, config.Password, err = c.credentials(ctx, app); err != nil {
@@ -108,10 +108,11 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 		return config, err
 	}
 	config.Timeout = c.Timeout
-	config.Transport = &http.Transport{
+	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: c.Timeout}).DialContext,
 		TLSClientConfig: config.TLS, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: maxIdleConns,
 	}
+	config.Transport = explainingTransport{transport}
 	if c.Debug {
 		config.Transport = curlTransport{next: config.Transport, out: app.Stderr}
 	}

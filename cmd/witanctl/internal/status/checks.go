@@ -11,6 +11,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -40,14 +41,19 @@ type findings []finding
 
 func (f *findings) add(s severity, what, advice string) { *f = append(*f, finding{s, what, advice}) }
 
-// diagnose returns the findings, the most severe first. guest may be nil.
-func diagnose(members []*member, guest *client.Identity) findings {
+// diagnose returns the findings, the most severe first. guest may be nil. gateways has the metrics
+// of gateways by their URLs.
+func diagnose(members []*member, guest *client.Identity, gateways map[string]string) findings {
 	f := findings{}
 	f.checkQuorum(members)
 	f.checkReplicas(members)
 	for _, m := range members {
-		f.checkState(m)
+		f.checkState(m, members)
 		f.checkResources(m)
+		f.checkCertificates(m.label(), m.metricsText, time.Now())
+	}
+	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
+		f.checkCertificates("the gateway "+endpoint, gateways[endpoint], time.Now())
 	}
 	f.checkSetup(members)
 	f.checkAccess(members, guest)
@@ -61,8 +67,9 @@ func (f *findings) checkQuorum(members []*member) {
 	for _, m := range members {
 		count[m.State]++
 	}
+	leaderless := slices.ContainsFunc(members, func(m *member) bool { return m.leaderless })
 	switch started := len(members) - count[stateUnstarted]; {
-	case count[stateReady] == 0 && count[stateUnready] > 0 && count[stateUnready] <= started/2:
+	case count[stateReady] == 0 && leaderless && count[stateUnready] <= started/2:
 		f.add(problem, fmt.Sprintf("there is no quorum: %d of %d members can be reached", count[stateUnready], started),
 			"Start the others. If they are lost for good, see docs/backup.md.")
 	case started == 1:
@@ -90,12 +97,12 @@ func (f *findings) checkReplicas(members []*member) {
 	}
 }
 
-func (f *findings) checkState(m *member) {
+func (f *findings) checkState(m *member, members []*member) {
 	switch m.State {
 	case stateUnstarted:
-		f.add(warning, m.label()+" was added but has never started", "Start it, or: witanctl member remove "+m.ID)
+		f.add(warning, m.label()+" was added but has never started", "Start it, or: witanctl member remove "+cli.ShellQuote(m.ID))
 	case stateUnreachable:
-		f.add(problem, m.label()+" cannot be reached: "+m.Reason, "Start it, or check its --advertise-client-urls. If it is lost: witanctl member remove "+m.ID)
+		f.add(problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
 	case stateUnready:
 		f.add(problem, m.label()+" is not ready: "+m.Reason, "Read its log, and check that it reaches the peer URLs of the others.")
 	}
@@ -132,7 +139,7 @@ func (f *findings) checkSetup(members []*member) {
 		if m.Version != "" {
 			versions[m.Version] = true
 		}
-		mayBackUp = mayBackUp || m.State == stateUnreachable || m.metrics["witan_backup_interval_seconds"] > 0
+		mayBackUp = mayBackUp || m.State != stateUnstarted && m.metrics == nil || m.metrics["witan_backup_interval_seconds"] > 0
 	}
 	if len(versions) > 1 {
 		f.add(warning, "the members run different versions: "+strings.Join(slices.Sorted(maps.Keys(versions)), ", "), "Finish the upgrade.")
@@ -154,8 +161,21 @@ func (f *findings) checkAccess(members []*member, guest *client.Identity) {
 	case guest == nil || guest.User != "":
 	case !guest.Enabled:
 		f.add(note, "authentication is off", "Every client may change everything. See witanctl help auth enable.")
-	case slices.Contains(guest.Permissions.KV.Write, "/*"):
-		f.add(warning, "authentication is on, but guests may write every key", "witanctl -u root role revoke guest --path '/*' --readwrite")
+	default:
+		f.checkGuest(guest.Permissions.KV.Read, guest.Permissions.KV.Write)
+	}
+}
+
+// checkGuest warns of the patterns that give guests every key.
+func (f *findings) checkGuest(read, write []string) {
+	for _, all := range []string{"/*", "*"} {
+		revoke := "witanctl -u root role revoke guest --path " + cli.ShellQuote(all)
+		switch reads := slices.Contains(read, all); {
+		case slices.Contains(write, all):
+			f.add(warning, "authentication is on, but guests may write every key", revoke+map[bool]string{false: " --write", true: " --readwrite"}[reads])
+		case reads:
+			f.add(warning, "authentication is on, but guests may read every key", revoke+" --read")
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,8 +19,9 @@ func doctorCommand(app *cli.App) *cobra.Command {
 		Use:   "doctor",
 		Short: "Say what looks wrong with the cluster, and what to do",
 		Long: `Check quorum, members, versions, clocks, lag, agreement of the replicas, disk
-space and speed, file descriptors, backups, TLS and access without a user. Nothing
-is written. The exit code is 5 if there is a problem; warnings and notes give 0.`,
+space and speed, file descriptors, backups, TLS, the expiry of certificates, CAs
+and revocation lists, and access without a user. Nothing is written. The exit code
+is 5 if there is a problem; warnings and notes give 0.`,
 		Example: "  witanctl doctor\n  witanctl doctor -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -31,7 +33,7 @@ is written. The exit code is 5 if there is a problem; warnings and notes give 0.
 			if err != nil {
 				return err
 			}
-			found := diagnose(members, guestIdentity(cmd.Context(), c))
+			found := diagnose(members, guestIdentity(cmd.Context(), c, members), gatewayMetrics(cmd.Context(), c, members))
 			if err := printFindings(app, found); err != nil {
 				return err
 			}
@@ -45,12 +47,31 @@ is written. The exit code is 5 if there is a problem; warnings and notes give 0.
 }
 
 // guestIdentity returns the permissions of a client without a password, or nil if they are unknown.
-func guestIdentity(ctx context.Context, c *cli.Cluster) (guest *client.Identity) {
-	answer, err := c.Probe(ctx, c.Endpoints()[0], "/v2/auth/whoami")
-	if err != nil || answer.Status != http.StatusOK || json.Unmarshal(answer.Body, &guest) != nil {
-		return nil
+func guestIdentity(ctx context.Context, c *cli.Cluster, members []*member) (guest *client.Identity) {
+	for _, m := range members {
+		if m.metrics == nil {
+			continue
+		}
+		answer, err := c.AsGuest().Probe(ctx, m.Endpoint, "/v2/auth/whoami")
+		if err == nil && answer.Status == http.StatusOK && json.Unmarshal(answer.Body, &guest) == nil {
+			return guest
+		}
 	}
-	return guest
+	return nil
+}
+
+// gatewayMetrics returns the metrics of those given endpoints that are gateways.
+func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*member) map[string]string {
+	gateways := map[string]string{}
+	for _, endpoint := range c.Endpoints() {
+		if slices.ContainsFunc(members, func(m *member) bool { return slices.Contains(m.ClientURLs, endpoint) }) {
+			continue
+		}
+		if answer, err := c.Probe(ctx, endpoint, "/metrics"); err == nil && bytes.Contains(answer.Body, []byte("\nwitan_gateway_members ")) {
+			gateways[endpoint] = string(answer.Body)
+		}
+	}
+	return gateways
 }
 
 func printFindings(app *cli.App, found findings) error {
@@ -60,9 +81,9 @@ func printFindings(app *cli.App, found findings) error {
 	colors := map[severity]cli.Color{problem: cli.Red, warning: cli.Yellow, note: cli.Blue}
 	for _, f := range found {
 		if app.Pretty() {
-			fmt.Fprintf(app.Stdout, "%s %s\n%8s %s\n", app.Paint(colors[f.Severity], fmt.Sprintf("%-8s", f.Severity)), f.What, "", f.Advice)
+			fmt.Fprintf(app.Stdout, "%s %s\n%8s %s\n", app.Paint(colors[f.Severity], fmt.Sprintf("%-8s", f.Severity)), cli.Printable(f.What), "", cli.Printable(f.Advice))
 		} else {
-			fmt.Fprintf(app.Stdout, "%s\t%s\t%s\n", f.Severity, f.What, f.Advice)
+			fmt.Fprintf(app.Stdout, "%s\t%s\t%s\n", f.Severity, cli.Printable(f.What), cli.Printable(f.Advice))
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -40,8 +41,11 @@ type member struct {
 	MemoryBytes uint64    `json:"memoryBytes"`
 	Groups      []replica `json:"groups,omitempty"`
 
-	metrics map[string]float64 // summed over their labels
-	skew    time.Duration      // the least by which its clock differs from ours
+	err         error // why it is unreachable
+	leaderless  bool  // it is not ready for lack of a quorum
+	metricsText string
+	metrics     map[string]float64 // summed over their labels
+	skew        time.Duration      // the least by which its clock differs from ours
 }
 
 // replica is one entry of /v2/stats/groups.
@@ -88,14 +92,55 @@ func (m *member) ask(ctx context.Context, c *cli.Cluster) {
 	for _, endpoint := range slices.Concat(m.ClientURLs, c.Endpoints()) {
 		err := m.identify(ctx, c, endpoint)
 		if err == nil {
-			m.Endpoint, m.Reason = endpoint, ""
-			if err := m.read(ctx, c); err != nil {
-				m.Reason = err.Error()
+			m.Endpoint, m.Reason, m.err = endpoint, "", nil
+			if m.err = m.read(ctx, c); m.err != nil {
+				m.Reason = m.err.Error()
 			}
 			return
 		}
-		m.Endpoint, m.Reason = cmp.Or(m.Endpoint, endpoint), cmp.Or(m.Reason, err.Error())
+		if m.err == nil {
+			m.Endpoint, m.Reason, m.err = endpoint, err.Error(), err
+		}
 	}
+	if errors.As(m.err, new(answerError)) && slices.Contains(m.ClientURLs, m.Endpoint) {
+		m.askStarting(ctx, c)
+	}
+}
+
+// askStarting finds out whether the member answers only its probes, as it does until it has started.
+func (m *member) askStarting(ctx context.Context, c *cli.Cluster) {
+	ready, err := m.readiness(ctx, c)
+	if err != nil || !ready.fails("started") {
+		return
+	}
+	m.State, m.Reason, m.leaderless = stateUnready, strings.Join(ready.Reasons, "; "), true
+	if answer, err := c.Probe(ctx, m.Endpoint, "/metrics"); err == nil {
+		m.metricsText = string(answer.Body)
+	}
+}
+
+// readiness is the answer of /readyz.
+type readiness struct {
+	ok      bool
+	Reasons []string
+	Checks  []struct{ Name, Status string }
+}
+
+// fails reports whether one of the named checks has failed.
+func (r readiness) fails(names ...string) bool {
+	for _, check := range r.Checks {
+		if check.Status != "ok" && slices.Contains(names, check.Name) {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *member) readiness(ctx context.Context, c *cli.Cluster) (r readiness, err error) {
+	answer, err := c.Probe(ctx, m.Endpoint, "/readyz?verbose")
+	_ = json.Unmarshal(answer.Body, &r) // the status is enough
+	r.ok = answer.Status == http.StatusOK
+	return r, err
 }
 
 // identify checks that it is this member that answers at endpoint.
@@ -107,9 +152,9 @@ func (m *member) identify(ctx context.Context, c *cli.Cluster, endpoint string) 
 	}
 	var self struct{ ID string }
 	if answer.Status != http.StatusOK {
-		return fmt.Errorf("%s answers with status %d: %.200q", endpoint, answer.Status, answer.Body)
+		return answerError{fmt.Errorf("%s answers with status %d: %.200q", endpoint, answer.Status, answer.Body)}
 	} else if json.Unmarshal(answer.Body, &self) != nil || self.ID != m.ID {
-		return fmt.Errorf("another server answers at %s", endpoint)
+		return answerError{fmt.Errorf("another server answers at %s", endpoint)}
 	}
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
 		m.skew = max(time.Until(date), sent.Sub(date)-time.Second, 0) // Date is cut to seconds
@@ -124,26 +169,26 @@ func (m *member) read(ctx context.Context, c *cli.Cluster) error {
 	}
 	var stats struct{ Groups []replica }
 	if json.Unmarshal(answer.Body, &stats) != nil {
-		return fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)
+		return answerError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
 	}
 	m.Groups = stats.Groups
 	if answer, err = c.Probe(ctx, m.Endpoint, "/metrics"); err != nil {
 		return err
 	}
 	m.readMetrics(string(answer.Body))
-	if answer, err = c.Probe(ctx, m.Endpoint, "/readyz"); err != nil {
+	ready, err := m.readiness(ctx, c)
+	if err != nil {
 		return err
 	}
-	if m.State = stateReady; answer.Status != http.StatusOK {
-		var ready struct{ Reasons []string }
-		_ = json.Unmarshal(answer.Body, &ready) // the status is enough
+	if m.State = stateReady; !ready.ok {
 		m.State, m.Reason = stateUnready, strings.Join(ready.Reasons, "; ")
+		m.leaderless = len(ready.Checks) == 0 || ready.fails("leader", "quorum")
 	}
 	return nil
 }
 
 func (m *member) readMetrics(text string) {
-	m.metrics = map[string]float64{}
+	m.metricsText, m.metrics = text, map[string]float64{}
 	for line := range strings.SplitSeq(text, "\n") {
 		value, err := strconv.ParseFloat(line[strings.LastIndex(line, " ")+1:], 64)
 		if end := strings.IndexAny(line, "{ "); err == nil && end > 0 {

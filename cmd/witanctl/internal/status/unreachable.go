@@ -1,0 +1,53 @@
+package status
+
+import (
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/tlserror"
+)
+
+// answerError is an answer that was not the expected one. It shows that some server runs.
+type answerError struct{ error }
+
+// adviceFor says what to do about a member that cannot be asked. Removing it is suggested only if
+// the other members miss it too: most errors are between this machine and its client port.
+func adviceFor(m *member, members []*member) string {
+	refusal, refused := errors.AsType[*tlserror.Refusal](m.err)
+	heard, missed := peersOn(m, members)
+	switch {
+	case refused && refusal.Remote:
+		return "It runs. Check --cert-file and --key-file here, and its --trusted-ca-file."
+	case refused:
+		return "It runs. Check --ca-file here, and the hosts and dates of its --cert-file."
+	case errors.As(m.err, new(tls.RecordHeaderError)) || errors.Is(m.err, http.ErrSchemeMismatch):
+		return "The server there does not speak TLS. Check its --advertise-client-urls and --listen-client-urls."
+	case errors.As(m.err, new(answerError)):
+		return "A server answers there. Check the member's --advertise-client-urls, --host-whitelist and log, and any proxy in between."
+	case heard != nil:
+		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
+			"Otherwise check its --advertise-client-urls, and the network and proxy of this machine."
+	case missed && slices.ContainsFunc(members, func(o *member) bool { return o.State == stateReady }):
+		return "The other members do not hear from it either. Start it. If it is lost: witanctl member remove " + cli.ShellQuote(m.ID)
+	}
+	return "Start it if it does not run. Otherwise check its --advertise-client-urls and the network."
+}
+
+// peersOn returns a member that hears from m, if any, and whether one reports that it does not.
+func peersOn(m *member, members []*member) (heard *member, missed bool) {
+	for _, other := range members {
+		for _, s := range seriesOf(other.metricsText, "witan_peer_up") {
+			if s.labels["peer_id"] != m.ID {
+				continue
+			}
+			if s.value > 0 {
+				return other, false
+			}
+			missed = true
+		}
+	}
+	return nil, missed
+}
