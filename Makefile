@@ -12,7 +12,7 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PROFILE := cmd/witan/load.pgo
 
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
-GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md
+GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md docs/configuration.md
 
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
@@ -107,7 +107,7 @@ spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI document, and 
 	scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
-generated: ## regenerate the Go client, docs/api.md and docs/cli.md, and fail if that changes them
+generated: ## regenerate the Go client, docs/api.md, docs/cli.md and the table of flags, and fail if that changes them
 	@before=$$(cksum $(GENERATED)); go generate ./...; \
 	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 

@@ -19,21 +19,21 @@ const module = "github.com/witan-kv/witan/"
 // An import is named by the end of its path. "x/..." is x and all below it. The
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
-	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable", "it opens and closes the parts, and handles no request"},
+	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
 	{"cmd/witan/internal/config", "cluster s3 tlsconn", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell buildinfo", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "admission apidocs audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store store/backup watch openapi loglimit", "it knows a member through Backend and the types in it"},
-	{"httpapi/gateway", "admission httpserver observe tlsconn store durable", "it sees members from outside; of store it uses Error"},
+	{"httpapi/gateway", "admission httpserver observe tlsconn store durable tlserror", "it sees members from outside; of store it uses Error"},
 	{"httpapi/longpoll", "httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver store", "members and gateways share it"},
 	{"httpapi/observe", "httpserver", "members and gateways share it"},
 	{"httpapi/httpserver", "budget v3compat store", "members and gateways share it"},
-	{"httpapi/tlsconn", "durable", "it does not know what connections carry"},
+	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
 	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
@@ -76,6 +76,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/loglimit", "", "it only counts"},
 	{"internal/writable", "shell", "it knows only permissions"},
 	{"internal/dirglob", "", "it knows only file names"},
+	{"internal/pemfile", "", "it knows only the formats"},
+	{"internal/tlserror", "", "it only explains"},
 	{"internal/freeport", "", "it knows only sockets"},
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},
