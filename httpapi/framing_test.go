@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -19,13 +20,18 @@ func TestChunkedRequests(t *testing.T) {
 	counted := form("content-LENGTH: 7", "value=1")
 	chunked := form("Transfer-Encoding: chunked", chunks)
 	both := form("CONTENT-length:7\r\nTransfer-Encoding: chunked", chunks)
+	const transcript = "value=x\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n"
+	quoted := form(fmt.Sprint("Content-Length: ", len(transcript)), transcript)
+	quotedInChunks := form("Transfer-Encoding: chunked", fmt.Sprintf("%x;a=b\r\n%s\r\n0\r\nA: b\r\n\r\n", len(transcript), transcript))
 	for _, d := range memberAndGateway(t, 0) {
 		for _, c := range []struct {
 			requests []string // each sent when the one before is answered
 			refused  bool     // whether the last request is refused
 		}{
 			{[]string{chunked, counted, chunked, get, chunked, counted}, false},
+			{[]string{quoted, chunked, quotedInChunks, chunked + counted}, false},
 			{[]string{both}, true},
+			{[]string{quotedInChunks, quoted, both}, true},
 			{[]string{counted, chunked, both}, true},
 			{[]string{counted, get + both}, true}, // the last two at once
 		} {
@@ -53,6 +59,17 @@ func sendInTurn(t *testing.T, address string, requests []string, refused bool) {
 			if no := resp.StatusCode == http.StatusBadRequest; err != nil || no != (last && refused) || no != resp.Close {
 				t.Errorf("%q, request %d: %s %s, %v", requests, i, resp.Status, body, err)
 			}
+		}
+	}
+}
+
+// net/http ignores a Transfer-Encoding in HTTP/1.0, and with it the body that holds the value.
+func TestChunkedInHTTP10(t *testing.T) {
+	t.Parallel()
+	for _, d := range memberAndGateway(t, 0) {
+		answer := sendRaw(t, d.address, "PUT /v2/keys/a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n7\r\nvalue=1\r\n0\r\n\r\n")
+		if !strings.HasPrefix(answer, "HTTP/1.0 400 ") || !strings.Contains(answer, "use HTTP/1.1") {
+			t.Errorf("%s: %s", d.name, answer)
 		}
 	}
 }

@@ -1,72 +1,24 @@
 package httpserver
 
 import (
-	"bytes"
 	"errors"
 	"net"
 	"net/http"
-	"sync/atomic"
 
 	"github.com/witan-kv/witan/store"
 )
 
-// LengthCounter detects requests that have both Content-Length and Transfer-Encoding. They allow
-// request smuggling: a proxy in front of the server may use the other header to find the end of the
-// body. net/http silently drops Content-Length from such a request, so the counter looks for that
-// header in the raw bytes of the connection.
-type LengthCounter struct {
-	read    atomic.Int64 // Content-Length lines read, including those of pipelined requests
-	served  int64        // requests served that had a Content-Length
-	matched int          // bytes of lengthName that the current line matches, or -1
-}
-
-const lengthName = "content-length:"
-
-// Scan must be called with all bytes that are read from the connection, in order.
-func (l *LengthCounter) Scan(p []byte) {
-	for len(p) > 0 {
-		if l.matched < 0 {
-			i := bytes.IndexByte(p, '\n')
-			if i < 0 {
-				return
-			}
-			p, l.matched = p[i+1:], 0
-			continue
-		}
-		if p[0]|0x20 != lengthName[l.matched] {
-			l.matched = -1 // p[0] may be the line's end
-			continue
-		}
-		if l.matched++; l.matched == len(lengthName) {
-			l.read.Add(1)
-			l.matched = -1
-		}
-		p = p[1:]
-	}
-}
-
-// isAmbiguous reports whether r has both headers. It must be called once for each request that has
-// either. A false positive is possible if a chunked request is pipelined with one that has a
-// Content-Length, or if a body contains such a line.
-func (l *LengthCounter) isAmbiguous(r *http.Request) bool {
-	if len(r.TransferEncoding) == 0 {
-		l.served++
-		return false
-	}
-	return l.read.Load() > l.served
-}
-
-// refuseAmbiguousLength is middleware that refuses a request with both Content-Length and
-// Transfer-Encoding, and closes its connection.
+// refuseAmbiguousLength is middleware that refuses a request whose body has no clear end, and closes
+// its connection.
 func refuseAmbiguousLength(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if len(r.TransferEncoding) > 0 || r.Header["Content-Length"] != nil {
-			if c, ok := ConnOf(r).(Conn); ok && c.Lengths().isAmbiguous(r) {
-				w.Header().Set("Connection", "close")
-				WriteError(w, http.StatusBadRequest, &store.Error{
-					Code: store.CodeInvalidForm, Cause: "the request has both Content-Length and Transfer-Encoding; send one of them",
-				})
-				return
+		if len(r.TransferEncoding) > 0 || !r.ProtoAtLeast(1, 1) {
+			if c, ok := ConnOf(r).(Conn); ok {
+				if cause := c.Lengths().fault(r); cause != "" {
+					w.Header().Set("Connection", "close")
+					WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidForm, Cause: cause})
+					return
+				}
 			}
 		}
 		next.ServeHTTP(w, r)
