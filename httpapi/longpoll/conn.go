@@ -32,7 +32,7 @@ type conn struct {
 	// mu guards the fields below. It is held during non-blocking writes, but not during
 	// those of writeBlocking.
 	//
-	// Lock order: conn.mu, then the locks of package watch, then sendQueue.mu. Pool.mu is also
+	// Lock order: conn.mu, then the locks of package watch, then sendQueue.mu or backlog.mu. Pool.mu is also
 	// taken after conn.mu.
 	mu           sync.Mutex
 	watcher      *watch.Watcher // nil while the connection is idle

@@ -26,17 +26,6 @@
 // A publisher only puts the connection into a queue, through [watch.Waker]. A few sender goroutines
 // drain the queue with non-blocking writes. A connection whose socket is full gets a goroutine of
 // its own, so a slow client delays no other.
-//
-// # Measurements
-//
-// On two cores (2026-11-24):
-//
-//	                                                 net/http  longpoll  etcd 3.4
-//	memory of a waiting long poll                      25 KiB   5.8 KiB    28 KiB
-//	2,000 long polls: CPU per event and next request    75 µs     46 µs     96 µs
-//	2,000 streams: CPU per event                        18 µs     10 µs     20 µs
-//	CPU for a watch and a GET on one connection        106 µs    113 µs    134 µs
-//
-// CPU times are medians and vary by a third. Two fifths of the remaining time is spent in the
-// kernel, on three system calls.
+// Watchers that lag behind the history take turns in a second queue, the backlog, so they delay no
+// live event.
 package longpoll
