@@ -23,6 +23,11 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	var f form
 	f.scan(r.URL.RawQuery)
 	base64, seen := f.base64(), f.seen(r.Header)
+	for _, p := range []param{paramValue, paramTTL, paramDir, paramRecursive, paramRefresh, paramPrevValue, paramPrevIndex, paramPrevExist} {
+		if f.given[p] {
+			f.fail(store.CodeInvalidField, p.quoted()+" is not read from the query of a batch: put it into the operations")
+		}
+	}
 	if f.err != nil {
 		return f.err
 	}

@@ -53,6 +53,7 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *store.
 	if !utf8.Valid(body) { // the decoder would replace such bytes
 		return c, refusal(store.CodeInvalidField, `the body is not UTF-8; send binary values with "encoding":"base64"`)
 	}
+	body = bytes.TrimPrefix(body, []byte("\ufeff")) // editors on Windows save JSON with a byte order mark
 	in := json.NewDecoder(bytes.NewReader(body))
 	in.DisallowUnknownFields()
 	if !readTokens(in, json.Delim('{'), "ops", json.Delim('[')) || !in.More() {
@@ -63,8 +64,12 @@ func parseBatch(body []byte, base64 bool, now time.Time) (store.Command, *store.
 			return c, refusal(store.CodeInvalidField, "a batch has at most %d operations; split it", store.MaxBatchOps)
 		}
 		var op batchOp
+		start := in.InputOffset()
 		if err := in.Decode(&op); err != nil {
 			return c, explainBatchJSON(err).AtOp(i)
+		}
+		if refused := checkLossless(body[start:in.InputOffset()]); refused != nil {
+			return c, refused.AtOp(i)
 		}
 		cmd, refused := op.command(base64, now)
 		if refused != nil {

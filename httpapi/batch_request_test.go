@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -32,7 +33,7 @@ func FuzzParseBatch(f *testing.F) {
 			return
 		}
 		logged, err := store.Decode(c.Encode())
-		if err != nil || !json.Valid(body) {
+		if err != nil || !json.Valid(bytes.TrimPrefix(body, []byte("\ufeff"))) {
 			t.Fatalf("accepted %q; decoding its command: %v", body, err)
 		}
 		if diff := cmp.Diff(c, logged, cmp.AllowUnexported(store.Key{})); diff != "" {

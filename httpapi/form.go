@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"mime"
@@ -15,7 +14,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// A param is a known query or form parameter. Unknown parameters are ignored.
+// A param is a known query or form parameter. Those up to paramValue are etcd's.
 type param uint8
 
 const (
@@ -119,26 +118,37 @@ type form struct {
 const formType = "application/x-www-form-urlencoded"
 
 // parseForm reads the parameters of r like http.Request.ParseForm, but allocates no
-// maps and treats semicolons as ordinary characters. It also refuses a body that is
-// unsafe to ignore; see checkUnread.
+// maps and treats semicolons as ordinary characters. It also refuses a write with input
+// that is unsafe to ignore; see form_unread.go.
 func parseForm(r *http.Request) form {
 	var f form
-	body := httpserver.ReceivedBody(r)
-	isForm, err := isFormType(r.Header)
-	switch {
-	case r.Method != http.MethodPut && r.Method != http.MethodPost:
-	case hasRawBody(r):
-		f.takeRawBody(r.URL.RawQuery, body)
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		f.scan(r.URL.RawQuery)
 		return f
-	case err != nil:
-		f.fail(store.CodeInvalidForm, err.Error())
-	case isForm:
-		f.scan(string(body))
 	}
-	unread := len(body) > 0 && f.given == [numParams]bool{}
-	f.scan(r.URL.RawQuery)
-	if unread {
-		f.checkUnread(r, body, isForm)
+	body, raw := string(httpserver.ReceivedBody(r)), hasRawBody(r)
+	var isForm, strayInBody bool
+	if r.Method != http.MethodDelete && !raw {
+		var err error
+		if isForm, err = isFormType(r.Header); err != nil {
+			f.fail(store.CodeInvalidForm, err.Error())
+		} else if isForm {
+			strayInBody = f.scan(body)
+		}
+	}
+	strayInQuery := f.scan(r.URL.RawQuery)
+	switch {
+	case f.err != nil:
+		return f
+	case raw:
+		f.takeRawBody(body)
+	case strayInBody:
+		f.checkStrayFields(r, body)
+	case !isForm && body != "":
+		f.checkUnreadBody(r, body)
+	}
+	if strayInQuery {
+		f.checkSpelling(r.Method, r.URL.RawQuery)
 	}
 	return f
 }
@@ -155,54 +165,21 @@ func isFormType(h http.Header) (bool, error) {
 }
 
 // scan adds the parameters of a query or form body. Parameters that are already set
-// keep their values.
-func (f *form) scan(text string) {
+// keep their values. stray reports a field that clients do not send with a write.
+func (f *form) scan(text string) (stray bool) {
 	for text != "" && f.err == nil {
 		name, value, rest, err := httpserver.NextParameter(text)
+		p, known := paramNamed(name)
 		if err != nil {
 			f.fail(store.CodeInvalidForm, err.Error())
-		} else if p, ok := paramNamed(name); ok && !f.given[p] {
+		} else if known && !f.given[p] {
 			f.given[p], f.values[p] = true, value
 		}
+		usual := known && (p <= paramValue || p == paramEncoding) || name == "consistent" // quorum, before etcd 2.0
+		stray = stray || !usual && (value != "" || strings.TrimSpace(name) != "")
 		text = rest
 	}
-}
-
-// looksLikeForm reports whether a body begins with NAME=, or is blank. curl -d gives the media type
-// of a form to any body, such as JSON or plain text.
-func looksLikeForm(body []byte) bool {
-	const inNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-%+&"
-	return bytes.HasPrefix(bytes.TrimLeft(body, inNames), []byte("=")) || len(bytes.TrimSpace(body)) == 0
-}
-
-// checkUnread is for a body that gave no parameter. It refuses the request if the body may contain
-// a value or a condition. etcd ignores such a body: a PUT then writes an empty value, and a PUT or
-// DELETE becomes unconditional.
-func (f *form) checkUnread(r *http.Request, body []byte, isForm bool) {
-	switch {
-	case r.Method == http.MethodDelete:
-		f.checkUnreadConditions(body, "the body of a DELETE", paramPrevValue, paramPrevIndex)
-	case r.Method != http.MethodPut && r.Method != http.MethodPost:
-	case isForm && looksLikeForm(body): // unknown parameters are ignored
-	case !isForm && !f.given[paramValue]:
-		f.fail(store.CodeInvalidField, fmt.Sprintf("the body would not be read, because its Content-Type is %q: "+
-			"send value=... with Content-Type: %s, or in the query", r.Header.Get(headerContentType), formType))
-	case !f.given[paramValue] && !f.given[paramDir] && !f.given[paramRefresh]:
-		f.fail(store.CodeInvalidField, "the body would not be read, because it is not a form: "+
-			"send value=..., or put raw=true in the query to store the body as it is")
-	case r.Method == http.MethodPut:
-		f.checkUnreadConditions(body, "a body that is not a form", paramPrevValue, paramPrevIndex, paramPrevExist)
-	}
-}
-
-// checkUnreadConditions fails if an unread body, in any format, names a condition that the query
-// lacks. what describes the body.
-func (f *form) checkUnreadConditions(body []byte, what string, conditions ...param) {
-	for _, p := range conditions {
-		if !f.given[p] && bytes.Contains(body, []byte(paramNames[p])) {
-			f.fail(store.CodeInvalidField, what+" is not read: send "+p.quoted()+" in the query")
-		}
-	}
+	return stray
 }
 
 func (f *form) fail(code store.Code, cause string) {

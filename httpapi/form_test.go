@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -37,14 +36,15 @@ func readForm(r *http.Request) (f form) {
 func escapeSemicolons(text string) string { return strings.ReplaceAll(text, ";", "%3B") }
 
 // checkForm compares parseForm with net/http, except for semicolons and for bodies that
-// checkUnread refuses.
+// are unsafe to ignore.
 func checkForm(t interface{ Fatalf(string, ...any) }, method, query, contentType, body string) {
 	want := formRequest(method, escapeSemicolons(query), contentType, escapeSemicolons(body))
 	wantErr := want.ParseForm()
 	got := readForm(formRequest(method, query, contentType, body))
 	if got.err != nil && got.err.Code == store.CodeInvalidField && wantErr == nil {
-		if body == "" || slices.ContainsFunc(paramNames[:], want.PostForm.Has) ||
-			want.Form.Has("value") && !strings.Contains(body, "prev") {
+		delete(want.PostForm, "value")
+		delete(want.PostForm, "ttl")
+		if body == "" || contentType == formType && method != http.MethodDelete && len(want.PostForm) == 0 {
 			t.Fatalf("%s ?%s %q: error %v", method, query, body, got.err)
 		}
 		return
@@ -77,8 +77,8 @@ func TestQueryMeansWhatBodyMeans(t *testing.T) {
 
 func checkSameMeaning(t interface{ Fatalf(string, ...any) }, text string) {
 	query, body := readForm(formRequest(http.MethodPut, text, "", "")), readForm(formRequest(http.MethodPut, "", formType, text))
-	if body.given == [numParams]bool{} && body.err != nil && body.err.Code == store.CodeInvalidField {
-		body.err = nil // the text is not a form; see TestUnreadBody
+	if body.err != nil && body.err.Code == store.CodeInvalidField {
+		body.err = query.err // the text is not a form; see TestUnreadBody
 	}
 	if query.given != body.given || query.values != body.values || (query.err == nil) != (body.err == nil) ||
 		query.err != nil && *query.err != *body.err {

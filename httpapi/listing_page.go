@@ -3,7 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"fmt"
-	"net/url"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -65,14 +65,14 @@ func (l *listing) page() error {
 		return true, l.add(e)
 	})
 	if !after.IsRoot() {
-		l.linkNext(keysPrefix+l.answer.Event.Node.Key.String(), after)
+		l.linkNext(after)
 	}
 	return err
 }
 
 // linkNext sets the headers that lead to the next page. The link has minIndex
 // beside atIndex, so that it works at a member that is a little behind.
-func (l *listing) linkNext(path string, after store.Key) {
+func (l *listing) linkNext(after store.Key) {
 	var query strings.Builder
 	for rest := l.r.URL.RawQuery; rest != ""; {
 		var name, value string
@@ -82,9 +82,14 @@ func (l *listing) linkNext(path string, after store.Key) {
 		}
 	}
 	cursor, index := escapeParameter(after.String()), strconv.FormatUint(l.answer.Index, 10)
-	next := url.URL{Path: path, RawQuery: query.String() + "after=" + cursor + "&atIndex=" + index + "&minIndex=" + index}
-	l.w.Header().Set("Link", "<"+next.String()+`>; rel="next"`)
-	l.w.Header().Set(headerAfter, cursor)
+	setNextPage(l.w.Header(), query.String()+"after="+cursor+"&atIndex="+index+"&minIndex="+index, cursor)
+}
+
+// setNextPage sets the headers of a page that is not the last. The link is only a query, so it keeps
+// the path that the client has used, with the prefix of any reverse proxy (RFC 3986 §5.2.2).
+func setNextPage(h http.Header, query, after string) {
+	h.Set("Link", "<?"+query+`>; rel="next"`)
+	h.Set(headerAfter, after)
 }
 
 // escapeParameter percent-encodes the bytes that are unsafe in a query or in a header. Unlike

@@ -3,9 +3,11 @@ package httpapi_test
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"runtime"
 	"slices"
 	"strings"
@@ -46,8 +48,16 @@ func getPage(t *testing.T, address, target string) (body pageBody, next string) 
 	if err := json.Unmarshal([]byte(text), &body); err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("%s: %s %.200s (%v)", target, resp.Status, text, err)
 	}
-	next, _, _ = strings.Cut(strings.TrimPrefix(resp.Header.Get("Link"), "<"), ">")
-	return body, next
+	link, _, found := strings.Cut(strings.TrimPrefix(resp.Header.Get("Link"), "<"), ">")
+	if !found {
+		return body, ""
+	}
+	base, errBase := url.Parse(target)
+	ref, errRef := url.Parse(link)
+	if err := errors.Join(errBase, errRef); err != nil {
+		t.Fatal(err)
+	}
+	return body, base.ResolveReference(ref).String()
 }
 
 // setKey writes through the backend and returns the index of the change.
@@ -169,10 +179,12 @@ func TestRawRead(t *testing.T) {
 	for _, tc := range []struct{ value, accept, want string }{
 		{`{"a":1}`, "text/html, Application/JSON;q=0.5", "application/json"},
 		{`{"a":1}`, "*/*, application/json;q=0", "text/plain; charset=utf-8"},
+		{"5432", "*/*", "text/plain; charset=utf-8"},
+		{"[1]", "application/json, text/plain", "text/plain; charset=utf-8"},
 		{"<script>", "text/html", "text/plain; charset=utf-8"},
 		{"", "*/*", "text/plain; charset=utf-8"},
 		{"\"\xff\"", "*/*", "application/octet-stream"},
-		{`"` + strings.Repeat("v", 1<<20-2) + `"`, "*/*", "application/json"},
+		{`"` + strings.Repeat("v", 1<<20-2) + `"`, "application/json", "application/json"},
 	} {
 		set(m, "/a", tc.value)
 		req.Header.Set("Accept", tc.accept)

@@ -13,23 +13,30 @@ import (
 // This file parses the write options that etcd does not have: a raw body, base64, and HTTP's
 // conditional headers (docs/beyond-v2.md).
 
-// hasRawBody reports whether the body of a PUT or POST is the value and not a form.
+// hasRawBody reports whether r is a PUT or POST whose body is the value and not a form.
 func hasRawBody(r *http.Request) bool {
-	return strings.Contains(r.URL.RawQuery, paramNames[paramRaw]) && httpserver.BoolParameter(r, paramNames[paramRaw])
+	value, given := httpserver.Parameter(r.URL.RawQuery, paramNames[paramRaw])
+	if !given || r.Method == http.MethodDelete {
+		return false
+	}
+	on, err := strconv.ParseBool(value)
+	return err == nil && on
 }
 
-// takeRawBody reads the parameters of a request whose body is the value.
-func (f *form) takeRawBody(query string, body []byte) {
-	f.scan(query)
+// takeRawBody makes the body the value.
+func (f *form) takeRawBody(body string) {
 	if f.given[paramValue] || f.bool(paramDir) {
 		f.fail(store.CodeInvalidField, `"raw" cannot be used with "value" or "dir": the body is the value`)
 	}
-	f.given[paramValue], f.values[paramValue] = true, string(body)
+	f.given[paramValue], f.values[paramValue] = true, body
 }
 
 // parseKeyWrite completes p for a PUT, POST or DELETE of a key.
 func (f *form) parseKeyWrite(r *http.Request, p *params) {
 	f.bool(paramRaw)
+	if r.Method == http.MethodDelete && p.recursive {
+		f.checkWholeRemoval()
+	}
 	if p.base64 = f.base64(); p.base64 {
 		if e := decodeValues(&p.value, &p.prevValue); e != nil {
 			f.fail(e.Code, e.Cause)
@@ -62,7 +69,7 @@ func decodeValues(value, prevValue *string) *store.Error {
 
 // ifMatch turns the header into prevIndex, or for "*" into prevExist=true.
 func (f *form) ifMatch(method, tag string, p *params) {
-	index, err := strconv.ParseUint(strings.Trim(tag, `"`), 10, 64)
+	index := parseETag(tag)
 	switch {
 	case method == http.MethodPost:
 		f.fail(store.CodeInvalidField, `"If-Match" can only be used with PUT and DELETE`)
@@ -70,8 +77,8 @@ func (f *form) ifMatch(method, tag string, p *params) {
 		f.fail(store.CodeInvalidField, `"If-Match" contradicts prevExist=false; send one of them`)
 	case tag == "*":
 		p.hasPrevExist, p.prevExist = true, true
-	case err != nil || index == 0: // as prevIndex, 0 would be no condition
-		f.fail(store.CodeIndexNaN, `invalid value for "If-Match": send one strong ETag of the key, or *`)
+	case index == 0: // as prevIndex, 0 would be no condition
+		f.fail(store.CodeIndexNaN, `invalid value for "If-Match": send one ETag of the key, or *`)
 	case p.prevIndex != 0 && p.prevIndex != index:
 		f.fail(store.CodeInvalidField, `"If-Match" and "prevIndex" differ; send one of them`)
 	default:

@@ -16,14 +16,21 @@ const maxIndexWait = time.Minute
 // read serves a GET or HEAD of a key, in the form that its options and its size call for.
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
 	answer, err := s.get(r, key, p)
-	switch {
-	case err != nil:
+	if err != nil {
 		s.writeError(w, r, err)
+		return
+	}
+	node := answer.Event.Node
+	countsDown := node.HasTTL && !node.Dir && !p.read.raw
+	if countsDown {
+		w.Header()["Cache-Control"] = noStore
+	}
+	switch {
 	case p.read.raw:
 		s.readRaw(w, r, answer)
-	case !p.read.count && isNotModified(r, answer.Event.Node):
+	case !p.read.count && !countsDown && isNotModified(r, node):
 		writeEmpty(w, http.StatusNotModified, answer)
-	case answer.Tree != nil || len(answer.Event.Node.Value) > longValue || p.read != readOptions{}:
+	case answer.Tree != nil || len(node.Value) > longValue || p.read != readOptions{}:
 		s.list(w, r, answer, &p.read)
 	default:
 		writeNode(w, answer)

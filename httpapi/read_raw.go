@@ -3,8 +3,6 @@ package httpapi
 import (
 	"encoding/json"
 	"net/http"
-	"strconv"
-	"strings"
 	"unicode/utf8"
 	"unsafe"
 
@@ -44,31 +42,15 @@ func (s *Server) readRaw(w http.ResponseWriter, r *http.Request, a cluster.Answe
 	writeBody(w, value)
 }
 
+// rawContentType returns the media type of a value. To a client that is generated from the OpenAPI
+// document, application/json means an event. So a value has that type only for a request that takes
+// nothing else.
 func rawContentType(r *http.Request, value []byte) string {
-	acceptsJSON := r.Header["Accept"] == nil || httpserver.Accepts(r, "application/json", "application/*", "*/*")
 	switch {
 	case !utf8.Valid(value):
 		return "application/octet-stream"
-	case acceptsJSON && json.Valid(value):
+	case httpserver.Accepts(r, "application/json") && !httpserver.Accepts(r, "text/plain", "text/*", "*/*") && json.Valid(value):
 		return "application/json"
 	}
 	return "text/plain; charset=utf-8"
-}
-
-// isNotModified reports whether If-None-Match names the node's ETag. The
-// comparison is the weak one (RFC 9110 §13.1.2): proxies that compress add "W/".
-func isNotModified(r *http.Request, n *store.Node) bool {
-	for _, list := range r.Header["If-None-Match"] {
-		etag := string(appendETag(nil, n))
-		for tag := range strings.SplitSeq(list, ",") {
-			if tag = strings.TrimSpace(tag); tag == "*" || strings.TrimPrefix(tag, "W/") == etag {
-				return !n.Dir
-			}
-		}
-	}
-	return false
-}
-
-func appendETag(b []byte, n *store.Node) []byte {
-	return append(strconv.AppendUint(append(b, '"'), n.ModifiedIndex, 10), '"')
 }

@@ -18,6 +18,7 @@ func (s *Server) routes() http.Handler {
 	r.Use(httpserver.Hosts(s.config.Hosts).Allow, s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
 	r.Use(s.limiter.Concurrency)
 	r.Use(s.auditRequests, s.authorize, s.limitRate) // a route is for root only unless access.go has a rule for it
+	r.Use(httpserver.RefuseUnsupported)
 	r.NotFound(http.NotFound)
 
 	get := r.With(httpserver.Allow("GET"))

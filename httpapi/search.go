@@ -152,7 +152,7 @@ func (l *listing) writeMatches(q *searchQuery) error {
 	l.buf.b = append(l.buf.b, ']')
 	if !after.IsRoot() {
 		l.buf.b = appendString(append(l.buf.b, `,"after":`...), after.String())
-		l.linkNext(searchPath, after)
+		l.linkNext(after)
 	}
 	return l.finish()
 }

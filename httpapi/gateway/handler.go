@@ -23,7 +23,7 @@ func (g *Gateway) handler() http.Handler {
 		"/livez":                 onlyGet(http.HandlerFunc(httpserver.Live)),
 		"/readyz":                onlyGet(http.HandlerFunc(g.showReady)),
 		"/metrics":               onlyGet(http.HandlerFunc(g.config.Observer.ServeMetrics)),
-		"/config/local/log":      httpserver.Allow(http.MethodPut)(http.HandlerFunc(g.setLogLevel)),
+		"/config/local/log":      httpserver.Allow(http.MethodPut)(httpserver.RefuseUnsupported(http.HandlerFunc(g.setLogLevel))),
 	}
 	limiter := admission.New(g.config.Admission, func() int { return 0 }) // a gateway parks no watches
 	forward := limiter.Concurrency(http.HandlerFunc(g.forward))

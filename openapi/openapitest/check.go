@@ -69,7 +69,7 @@ func check(req Request, resp Response) error {
 		AuthenticationFunc:  openapi3filter.NoopAuthenticationFunc,
 		SkipSettingDefaults: true,
 		ExcludeRequestBody:  !bodyIsParsed(r, route.Operation),
-		ExcludeResponseBody: len(resp.Body) == 0 || isRaw(r) && resp.Status == http.StatusOK,
+		ExcludeResponseBody: len(resp.Body) == 0 || isRaw(r) && r.Header.Get("Accept") == "application/json",
 	}
 	options.WithCustomSchemaErrorFunc(func(e *openapi3.SchemaError) string { // by default with the whole schema
 		return "/" + strings.Join(e.JSONPointer(), "/") + ": " + e.Reason
@@ -104,7 +104,7 @@ func checkHead(method string, op *openapi3.Operation, resp Response) error {
 	}
 	described := op.Responses.Status(resp.Status)
 	if described == nil {
-		anyRoute := []int{400, 401, 403, 408, 413, 421, 429, 500, 503}
+		anyRoute := []int{400, 401, 403, 408, 413, 415, 421, 429, 500, 503}
 		if op.Responses.Default() != nil && slices.Contains(anyRoute, resp.Status) {
 			return nil
 		}
@@ -128,7 +128,8 @@ func isAPIHeader(name string) bool {
 		func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// isRaw reports whether the body is a value, which may be anything.
+// isRaw reports whether a body is a value, which may be anything. As a response it is
+// application/json, and yet no event, only for a request that accepts nothing else.
 func isRaw(r *http.Request) bool { return r.URL.Query().Get("raw") == "true" }
 
 // bodyIsParsed reports whether the server reads fields from the body of r.
@@ -148,7 +149,7 @@ func (req Request) normalized() (r *http.Request, ok bool) {
 		name, value, _ := strings.Cut(line, ":")
 		header.Set(name, strings.TrimSpace(value))
 	}
-	body, query := req.Body, parseForm(u.RawQuery)
+	body, query := strings.TrimPrefix(req.Body, "\ufeff"), parseForm(u.RawQuery)
 	if header.Get("Content-Type") == formType {
 		form := parseForm(body)
 		for name := range form {

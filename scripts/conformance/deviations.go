@@ -82,7 +82,7 @@ func requestDeviations() []deviation {
 		},
 	}, {
 		name: "unread-body", where: "docs/internals/v2-contract.md §1.3",
-		why:   "a body that would not be read is refused if the value or a condition may be in it; etcd writes an empty value, or ignores the condition",
+		why:   "a body or a misspelled parameter that would not be read is refused if the value, a ttl or a condition may be in it; etcd ignores it",
 		amend: amendUnread,
 	}, {
 		name: "two-lengths", where: "docs/differences.md",
@@ -102,7 +102,7 @@ func requestDeviations() []deviation {
 		amend: amendKey,
 	}, {
 		name: "key-depth", where: "docs/differences.md",
-		why:   "a key of more than 128 parts is refused with 209; etcd has no limit, and work that grows with the square of the depth",
+		why:   "a key of more than 128 parts is refused with 209 unless it or its directory exists; etcd has no limit, and work that grows with the square of the depth",
 		amend: amendDepth,
 	}}
 }
@@ -280,9 +280,11 @@ func answerDeviations() []deviation {
 		},
 	}, {
 		name: "etag", where: "docs/differences.md",
-		why: "a read of a key has its modifiedIndex as ETag, for conditional requests",
+		why: "a read of a key has its modifiedIndex as ETag, for conditional requests, and is not to be cached while its ttl counts down",
 		explains: func(x *exchange, d difference) bool {
-			return d.class == "header:Etag" && x.answers[left].header.Get("Etag") == "" && x.answers[right].status == 200
+			l, r := x.answers[left], x.answers[right]
+			ours := d.class == "header:Etag" || d.class == "header:Cache-Control" && r.header.Get("Cache-Control") == "no-store"
+			return ours && l.header.Get("Etag") == "" && r.header.Get("Etag") != "" && r.status == 200
 		},
 	}, {
 		name: "unbuffered", where: "docs/differences.md",

@@ -1,0 +1,132 @@
+package httpapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+const (
+	asJSON = "Content-Type: application/json"
+	asText = "Content-Type: text/plain"
+)
+
+// TestUnreadInputChangesNothing sends writes of which a part would be ignored.
+func TestUnreadInputChangesNothing(t *testing.T) {
+	t.Parallel()
+	const (
+		key, batch = "/v2/keys/a", "/v2/batch"
+		ops        = `{"ops":[{"op":"set","key":"/a","value":"new"}]}`
+		since      = "If-Unmodified-Since: Sat, 01 Jan 2000 00:00:00 GMT"
+	)
+	tests := []struct{ method, target, body, header, cause string }{
+		// The value would be lost.
+		{"PUT", key + "?dir=false", "hello", "", "not a form"},
+		{"PUT", key + "?refresh=false&ttl=9", "hello", "", "not a form"},
+		{"PUT", key + "?dir=true&prevExist=true", "hello", "", "not a form"},
+		{"PUT", key + "?dir=true&prevValue=kept", "hello", asText, "Content-Type"},
+		{"PUT", key + "2?refresh=true&ttl=9&prevExist=false", "hello", "", "not a form"},
+		{"POST", "/v2/keys/q?refresh=true&ttl=9", "hello", "", "not a form"},
+		{"PUT", key, "aGVsbG8=", "", `no "value"`},
+		{"PUT", key, "aGk/+w==", "", "not a form"},
+		{"PUT", key, "host=db1\nport=5432", "", `no "value"`},
+		{"PUT", key, "host=db1&ttl=5", "", `no "value"`},
+		{"PUT", key, "timeout=30", "", `no "value"`},
+		{"PUT", key, "ttl=5&hello", "", `no "value"`},
+		{"PUT", key, "value%3Dhello", "", "not a form"},
+		{"PUT", key, "https://example.com/?a=1&value=2", "", "not a form"},
+		{"PUT", key + "?Value=hello", "", "", `send "value"`},
+		{"PUT", key + "?dir=true", `{"value":"x"}`, asJSON, `send "value"`},
+		{"PUT", key + "?ttl=9", "{}", asJSON, "Content-Type"},
+
+		// A condition or a TTL would be lost.
+		{"DELETE", key, "prev%56alue=other", "", `send "prevValue"`},
+		{"DELETE", key, `{"PrevIndex":1}`, asJSON, `send "prevIndex"`},
+		{"DELETE", key, "p\x00r\x00e\x00v\x00I\x00n\x00d\x00e\x00x\x00=\x001\x00", asText, `send "prevIndex"`},
+		{"DELETE", key + "?prevIndex=0", "prevIndex=1", "", `send "prevIndex"`},
+		{"DELETE", key + "?prev_value=other", "", "", `send "prevValue"`},
+		{"DELETE", key + "?recursive=true&depth=1", "", "", "only for reads"},
+		{"PUT", key, "value=new&prevvalue=other", "", `send "prevValue"`},
+		{"PUT", key, `value=new&{"prevExist":false}`, "", `send "prevExist"`},
+		{"PUT", key + "?value=new", `{"ttl": 5}`, asJSON, `send "ttl"`},
+		{"PUT", key + "?value=new", "--b\r\nContent-Disposition: form-data; name=\"ttl\"\r\n\r\n5\r\n--b--", "Content-Type: multipart/form-data; boundary=b", `send "ttl"`},
+
+		// Headers that change what a request means.
+		{"PUT", key + "?raw=true", "world", "Content-Range: bytes 6-10/11", "Content-Range"},
+		{"PUT", key + "?raw=true", "hello", "Content-Range: bytes 0-4/11", "Content-Range"},
+		{"POST", "/v2/keys/q", "value=new", "Content-Range: bytes 2-10/11", "Content-Range"},
+		{"PUT", key + "?raw=true", "\x1f\x8b", "Content-Encoding: gzip", "Content-Encoding"},
+		{"DELETE", key, "\x1f\x8b", "Content-Encoding: identity, BR", "Content-Encoding"},
+		{"PUT", key, "value=new", since, "If-Unmodified-Since"},
+		{"DELETE", key, "", since, "If-Unmodified-Since"},
+		{"POST", batch, ops, since, "If-Unmodified-Since"},
+		{"POST", batch, ops, `If-Match: "1"`, "If-Match"},
+		{"POST", batch, ops, "If-None-Match: *", "If-None-Match"},
+		{"PUT", "/v2/auth/roles/app", `{"role":"app"}`, "If-None-Match: *", "If-None-Match"},
+		{"DELETE", "/v2/members/1", "", `If-Match: "1"`, "If-Match"},
+		{"PUT", "/config/local/log", `{"Level":"DEBUG"}`, `If-Match: "1"`, "If-Match"},
+
+		// Parts of a batch.
+		{"POST", batch + "?prevIndex=1", ops, asJSON, "query of a batch"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","prevalue":"x"}]}`, asJSON, "unknown field"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a"}],"if":1}`, asJSON, "must be JSON of the form"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/b","value":"1","K\u0065y" : "/a"}]}`, asJSON, "given twice"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ud83d"}]}`, asJSON, "surrogate"},
+		{"POST", batch, `{"ops":[{"op":"set","key":"/a","value":"\ude00\ud83d"}]}`, asJSON, "surrogate"},
+	}
+	for _, d := range memberAndGateway(t, 0) {
+		set(d.member, "/a", "kept")
+		_, before, _ := d.member.st.Digest()
+		for _, tt := range tests {
+			want := http.StatusBadRequest
+			if strings.HasPrefix(tt.header, "Content-Encoding") {
+				want = http.StatusUnsupportedMediaType
+			}
+			resp, body := request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
+			if resp.StatusCode != want || !strings.Contains(strings.ReplaceAll(body, `\"`, `"`), tt.cause) {
+				t.Errorf("%s: %q: %s %s", d.name, tt, resp.Status, body)
+			}
+		}
+		if _, after, _ := d.member.st.Digest(); after != before {
+			t.Errorf("%s: the index went from %d to %d", d.name, before, after)
+		}
+	}
+}
+
+// TestHarmlessInputIsIgnored sends writes that lose nothing although a part is not read.
+func TestHarmlessInputIsIgnored(t *testing.T) {
+	t.Parallel()
+	const key = "/v2/keys/a"
+	tests := []struct{ method, target, body, header, want string }{
+		{"PUT", key + "?refresh=true&ttl=9", "{}", asJSON, `"node":{"key":"/a","value":"kept","expiration"`},
+		{"PUT", key + "?refresh=true&ttl=9&prevExist=true", `{"value":null,"ttl":9,"client":"shuttle:1"}`, asJSON, `"node":{"key":"/a","value":"kept"`},
+		{"PUT", "/v2/keys/d?dir=true", "{}", asJSON, `"dir":true`},
+		{"PUT", "/v2/keys/d?dir=true&prevExist=true&ttl=99", "{ }\n", asJSON, `"ttl":99`},
+		{"POST", "/v2/keys/d?dir=true", "null", "Content-Type: -", `"dir":true`},
+		{"PUT", key + "?value=new&_=1", "{}", asJSON, `"value":"new"`},
+		{"PUT", key, "client[id]=7&value=new&note=prevValue", "", `"value":"new"`},
+		{"PUT", key, "ttl=9&consistent=true", "", `"value":""`},
+		{"PUT", key, "value=new", "Content-Encoding: UTF-8", `"value":"new"`},
+		{"PUT", key + "?raw=true", "whole", "Content-Range: bytes 0-4/5", `"value":"whole"`},
+		{"PUT", key + "?r%61w=true", "value=1", "", `"value":"value=1"`},
+		{"DELETE", key, "{}", asJSON, `"delete"`},
+		{"DELETE", key, "", "Content-Encoding: gzip", `"delete"`},
+		{"POST", "/v2/batch", "\ufeff" + `{"ops":[{"op":"set","key":"/a","value":"\ud83d\ude00 \\ud83d \"key\":"}]}`, asJSON, `"value":"😀 \\ud83d \"key\":"`},
+	}
+	for _, d := range memberAndGateway(t, 0) {
+		for _, tt := range tests {
+			set(d.member, "/a", "kept")
+			resp, body := request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
+			if resp.StatusCode >= http.StatusBadRequest || !strings.Contains(body, tt.want) {
+				t.Errorf("%s: %q: %s %s", d.name, tt, resp.Status, body)
+			}
+		}
+	}
+}
+
+func headerLines(header string) []string {
+	if header == "" {
+		return nil
+	}
+	return []string{header}
+}

@@ -1,0 +1,77 @@
+package httpserver
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// RefuseUnsupported is middleware that refuses a change with a header that alters its meaning and
+// that no handler implements. It must run after a Receiver.
+func RefuseUnsupported(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut || r.Method == http.MethodPost || r.Method == http.MethodDelete {
+			if status, cause := unsupported(r); status != 0 {
+				if status == http.StatusUnsupportedMediaType {
+					w.Header().Set("Accept-Encoding", "identity") // RFC 9110 §12.5.3
+				}
+				WriteError(w, status, &store.Error{Code: store.CodeInvalidField, Cause: cause})
+				return
+			}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// unsupported returns the status and the cause with which r is refused, or 0.
+func unsupported(r *http.Request) (status int, cause string) {
+	h, size := r.Header, len(ReceivedBody(r))
+	if coding := contentCoding(h); coding != "" && size > 0 {
+		return http.StatusUnsupportedMediaType, fmt.Sprintf("a body with Content-Encoding %.40q cannot be read: send it uncompressed, "+
+			"or without that header to store its bytes with raw=true", coding)
+	}
+	for _, part := range h["Content-Range"] { // RFC 9110 §14.5
+		if part != fmt.Sprintf("bytes 0-%d/%d", size-1, size) {
+			return http.StatusBadRequest, `a write cannot be resumed or sent in parts: send the whole body, without "Content-Range"`
+		}
+	}
+	if name := ignoredCondition(r); name != "" {
+		return http.StatusBadRequest, fmt.Sprintf("%q cannot be checked here, so nothing was done: a PUT or DELETE of a key "+
+			"takes If-Match, and an operation of a batch takes prevIndex, prevValue or prevExist", name)
+	}
+	return 0, ""
+}
+
+// plainCodings leave the bytes of a body as they are. Only the first is a content coding, but
+// clients also send a charset or a transfer encoding of mail in its place.
+var plainCodings = []string{"identity", "", "none", "utf-8", "utf8", "us-ascii", "iso-8859-1", "7bit", "8bit", "binary"}
+
+// contentCoding returns a content coding that has changed the body, or "".
+func contentCoding(h http.Header) string {
+	for _, list := range h["Content-Encoding"] {
+		for coding := range strings.SplitSeq(list, ",") {
+			if coding = strings.ToLower(strings.TrimSpace(coding)); !slices.Contains(plainCodings, coding) {
+				return coding
+			}
+		}
+	}
+	return ""
+}
+
+// ignoredCondition returns the name of a conditional header that r's handler does not evaluate, or
+// "". Only keys have entity tags, and nothing has a modification date.
+func ignoredCondition(r *http.Request) string {
+	hasMatch := r.Header["If-Match"] != nil
+	switch _, isKey := KeyPath(r.URL.Path); {
+	case hasMatch && !isKey:
+		return "If-Match"
+	case !isKey && r.Header["If-None-Match"] != nil:
+		return "If-None-Match"
+	case !hasMatch && r.Header["If-Unmodified-Since"] != nil: // If-Match replaces it (RFC 9110 §13.1.4)
+		return "If-Unmodified-Since"
+	}
+	return ""
+}
