@@ -3,34 +3,37 @@ info:
   title: witan
   version: 2.3.8
   description: |
-    A replicated key-value store for configuration, service discovery, locks and leader election. This is etcd's v2 API,
-    and what witan adds to it.
+    A replicated key-value store for configuration, service discovery, locks and leader election. This is etcd's v2 API
+    with witan's additions.
 
-    **Keys** form a tree. A key is written as the rest of the path after `/v2/keys`; `%2F` in it means `/`. Directories
-    come into being with what is in them.
+    **Keys** form a tree. A key is the rest of the path after `/v2/keys`, in which `%2F` means `/`. A write creates the
+    directories above its key.
 
-    **Indexes.** Every change has a number, higher than that of every change before it. `modifiedIndex` and `createdIndex` of a
-    node, `X-Etcd-Index` of an answer and `waitIndex` of a watch are all such numbers.
+    **Indexes.** Every change has an index, higher than that of every earlier change. `modifiedIndex` and `createdIndex` of a
+    node, `X-Etcd-Index` of a response and `waitIndex` of a watch are such indexes.
 
-    **Parameters** of a change may stand in the query or in a form body; the body's win. An empty `ttl` means none.
+    **Parameters** of a PUT or POST go into the query or into a form body, which takes precedence. An empty `ttl` means none.
+    A write is refused if a value, a TTL or a condition in it would be ignored.
 
-    **Request ids.** Any request may have an `X-Request-Id` header. The answer repeats it, and the access log, the audit log and traces
-    show it. The server makes one for a request that it logs or traces and that has none.
+    **Request ids.** Any request may have an `X-Request-Id` header. The response repeats it, and the access log, the audit log and traces
+    show it. The server generates one for a request that it logs or traces and that has none.
 
-    **Errors** have a code that tells more than the status:
+    **Errors** have a code that is more specific than the status:
 
     | code | status | meaning |
     |---|---|---|
-    | 100 | 404 | the key is not there |
+    | 100 | 404 | the key does not exist |
     | 101 | 412 | a condition is not met; `cause` says which |
-    | 102 | 403 | there is a directory where a value should be |
-    | 104 | 400 | there is a value where a directory should be |
-    | 105 | 412 | the key is there already |
+    | 102 | 403 | the key is a directory, and a value is needed |
+    | 104 | 400 | the key or an ancestor is a value, and a directory is needed |
+    | 105 | 412 | the key exists |
     | 107 | 400 | the root cannot be changed |
     | 108 | 403 | the directory is not empty |
     | 110 | 401, 403, 429 | wrong credentials or no permission; a change from a foreign origin; too many wrong passwords |
-    | 201, 202, 203, 209, 210, 211, 212, 213 | 400 | a parameter, a form or a key cannot be used; `cause` says which |
-    | 300 | 500, 503, 504 | no quorum, a member that starts or is short of something; try again or another member |
+    | 201, 202, 203, 209, 210, 211, 212 | 400 | a parameter, a header, a form or a key is invalid; `cause` says which |
+    | 209 | 408, 415, 421, 501 | the body took too long; it is compressed; the `Host` is not allowed; the gateway is read-only |
+    | 210 | 413 | a value or a batch is too large |
+    | 300 | 500, 502, 503, 504, 508 | no quorum, or a member or gateway that cannot serve the request now; retry, or try another member |
     | 300 | 429 | too many requests per second; nothing was done, wait for `Retry-After` |
     | 400, 401 | 400 | a watch was ended, or asks for changes that are no longer kept |
   license:
@@ -45,31 +48,59 @@ tags:
   - name: keys
     description: Read, write and watch the tree.
   - name: members
-    description: Who makes the cluster. Changes are carried out while it runs.
+    description: The members of the cluster. They can be changed while it runs.
   - name: auth
     description: Users, roles and their permissions on keys. While auth is enabled, only the role root may see or change them.
   - name: health
-    description: For load balancers, supervisors and people on call.
+    description: For load balancers, supervisors and monitoring.
   - name: operations
     description: Statistics and backups.
   - name: documentation
     description: This document, and pages to read and try it.
   - name: v3
     description: |
-      etcd's v3 API is not served. Its clients are told so at once, over JSON and over gRPC. Only `etcdctl member list`,
+      etcd's v3 API is not served. Its clients get an error that says so, over JSON and over gRPC. Only `etcdctl member list`,
       `endpoint status` and `endpoint health` also work with `ETCDCTL_API=3`.
 
 paths:
-  /v2/keys:
-    summary: The root of the tree
+  /v2/keys/{key}:
+    summary: A key
+    parameters:
+      - $ref: '#/components/parameters/key'
     get:
       tags: [keys]
-      operationId: getRoot
-      summary: List or watch the whole tree
+      operationId: getKey
+      summary: Read a key, list a directory, or watch either
       x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys
-        {"action":"get","node":{"dir":true}}
-      description: What `GET /v2/keys/{key}` does, for the root.
+        $ curl http://127.0.0.1:2379/v2/keys/app/color
+        {"action":"get","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true'
+        {"max":3}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app/color?atIndex=4'
+        {"action":"get","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?keysOnly=true&limit=1&after=/app/color'
+        {"action":"get","node":{"key":"/app","dir":true,"nodes":[{"key":"/app/limits","modifiedIndex":6,"createdIndex":6}],"modifiedIndex":4,"createdIndex":4}}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?count=true'
+        {"action":"count","node":{"key":"/app","dir":true,"modifiedIndex":4,"createdIndex":4},"count":2}
+        $ curl 'http://127.0.0.1:2379/v2/keys/app?wait=true&recursive=true&waitIndex=5'
+        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
+      description: |
+        For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
+        from listings.
+
+        With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
+        be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
+        the response continues, with one JSON document for each change.
+
+        To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
+        means that the history does not go back that far: read again.
+
+        With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
+        page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
+
+        With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
+        action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
+        stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
       parameters: &readParameters
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/sorted'
@@ -107,8 +138,9 @@ paths:
         default: { $ref: '#/components/responses/Error' }
     head:
       tags: [keys]
-      operationId: headRoot
-      summary: The headers of a listing of the root
+      operationId: headKey
+      summary: The headers that a GET would have
+      description: It cannot `wait`, and always reads this member's replica.
       parameters: &headParameters
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/sorted'
@@ -137,99 +169,10 @@ paths:
         '503': { $ref: '#/components/responses/Headers' }
         '504': { $ref: '#/components/responses/Headers' }
         default: { $ref: '#/components/responses/Headers' }
-    post:
-      tags: [keys]
-      operationId: createInOrderInRoot
-      summary: Make a key in the root whose name the server chooses
-      parameters: &createParameters
-        - $ref: '#/components/parameters/value'
-        - $ref: '#/components/parameters/ttl'
-        - $ref: '#/components/parameters/dir'
-        - $ref: '#/components/parameters/noValueOnSuccess'
-        - $ref: '#/components/parameters/seen'
-        - $ref: '#/components/parameters/rawBody'
-        - $ref: '#/components/parameters/writeEncoding'
-      requestBody: { $ref: '#/components/requestBodies/Creation' }
-      responses: &writeResponses
-        '200': { $ref: '#/components/responses/Event' }
-        '201': { $ref: '#/components/responses/Event' }
-        '400': { $ref: '#/components/responses/Error' }
-        '401': { $ref: '#/components/responses/Error' }
-        '403': { $ref: '#/components/responses/Error' }
-        '404': { $ref: '#/components/responses/Error' }
-        '408': { $ref: '#/components/responses/Error' }
-        '412': { $ref: '#/components/responses/Error' }
-        '413': { $ref: '#/components/responses/Error' }
-        '500': { $ref: '#/components/responses/Error' }
-        '503': { $ref: '#/components/responses/Unavailable' }
-        default: { $ref: '#/components/responses/Error' }
-    put:
-      tags: [keys]
-      operationId: putRoot
-      summary: Refused, since the root cannot be changed
-      requestBody: { $ref: '#/components/requestBodies/Change' }
-      responses: &rootResponses
-        '400': { $ref: '#/components/responses/Error' }
-        '401': { $ref: '#/components/responses/Error' }
-        '403': { $ref: '#/components/responses/Error' }
-        default: { $ref: '#/components/responses/Error' }
-    delete:
-      tags: [keys]
-      operationId: deleteRoot
-      summary: Refused, since the root cannot be removed
-      responses: *rootResponses
-
-  /v2/keys/{key}:
-    summary: A key
-    parameters:
-      - $ref: '#/components/parameters/key'
-    get:
-      tags: [keys]
-      operationId: getKey
-      summary: Read a key, list a directory, or watch either
-      x-curl: |
-        $ curl http://127.0.0.1:2379/v2/keys/app/color
-        {"action":"get","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app/limits?raw=true'
-        {"max":3}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app/color?atIndex=4'
-        {"action":"get","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?keysOnly=true&limit=1&after=/app/color'
-        {"action":"get","node":{"key":"/app","dir":true,"nodes":[{"key":"/app/limits","modifiedIndex":6,"createdIndex":6}],"modifiedIndex":4,"createdIndex":4}}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?count=true'
-        {"action":"count","node":{"key":"/app","dir":true,"modifiedIndex":4,"createdIndex":4},"count":2}
-        $ curl 'http://127.0.0.1:2379/v2/keys/app?wait=true&recursive=true&waitIndex=5'
-        {"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
-      description: |
-        Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
-        from listings.
-
-        With `wait` the answer comes when the key changes next, or with `waitIndex` with the first change from that
-        index on, which may have happened already. Set no time limit in the client. An empty answer with status 200 means: ask
-        again. With `stream` too, answers go on coming, each a JSON document.
-
-        To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-        says that the history does not go back that far: read again.
-
-        With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
-        page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
-
-        With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
-        action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-        stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
-      parameters: *readParameters
-      responses: *readResponses
-    head:
-      tags: [keys]
-      operationId: headKey
-      summary: The headers that a GET would have
-      description: It cannot `wait`, and is always answered from this member's copy.
-      parameters: *headParameters
-      responses: *headResponses
     put:
       tags: [keys]
       operationId: setKey
-      summary: Write a key, on conditions if you like
+      summary: Write a key, optionally on a condition
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/keys/app/color -XPUT -d value=blue
         {"action":"set","node":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4}}
@@ -242,9 +185,9 @@ paths:
         $ curl http://127.0.0.1:2379/v2/keys/session -XPUT -d value=me -d ttl=3600
         {"action":"set","node":{"key":"/session","value":"me","expiration":"…","ttl":3600,"modifiedIndex":7,"createdIndex":7}}
       description: |
-        With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-        is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-        elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+        By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+        it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+        `ttl` sets a new TTL, keeps the value and notifies no watcher.
       parameters: &changeParameters
         - $ref: '#/components/parameters/value'
         - $ref: '#/components/parameters/ttl'
@@ -260,28 +203,47 @@ paths:
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/ifAbsent'
       requestBody: { $ref: '#/components/requestBodies/Change' }
-      responses: *writeResponses
+      responses: &writeResponses
+        '200': { $ref: '#/components/responses/Event' }
+        '201': { $ref: '#/components/responses/Event' }
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '403': { $ref: '#/components/responses/Error' }
+        '404': { $ref: '#/components/responses/Error' }
+        '408': { $ref: '#/components/responses/Error' }
+        '412': { $ref: '#/components/responses/Error' }
+        '413': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
     post:
       tags: [keys]
       operationId: createInOrder
-      summary: Make a key in a directory, whose name the server chooses
+      summary: Create an in-order key in a directory
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/keys/jobs -d value=first
         {"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}}
-      description: Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
-      parameters: *createParameters
+      description: The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
+      parameters: &createParameters
+        - $ref: '#/components/parameters/value'
+        - $ref: '#/components/parameters/ttl'
+        - $ref: '#/components/parameters/dir'
+        - $ref: '#/components/parameters/noValueOnSuccess'
+        - $ref: '#/components/parameters/seen'
+        - $ref: '#/components/parameters/rawBody'
+        - $ref: '#/components/parameters/writeEncoding'
       requestBody: { $ref: '#/components/requestBodies/Creation' }
       responses: *writeResponses
     delete:
       tags: [keys]
       operationId: deleteKey
-      summary: Remove a key, or a directory
+      summary: Delete a key or a directory
       x-curl: |
         $ curl 'http://127.0.0.1:2379/v2/keys/jobs?dir=true' -XDELETE
         {"errorCode":108,"message":"Directory not empty","cause":"/jobs","index":8}
         $ curl 'http://127.0.0.1:2379/v2/keys/jobs?recursive=true' -XDELETE
         {"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}
-      description: An empty directory needs `dir=true`, one with something in it `recursive=true`.
+      description: An empty directory needs `dir=true`, any other `recursive=true`.
       parameters:
         - $ref: '#/components/parameters/recursive'
         - $ref: '#/components/parameters/dir'
@@ -292,6 +254,47 @@ paths:
         - $ref: '#/components/parameters/ifMatch'
       responses: *writeResponses
 
+  /v2/keys:
+    summary: The root of the tree
+    get:
+      tags: [keys]
+      operationId: getRoot
+      summary: List or watch the whole tree
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/keys?count=true'
+        {"action":"count","node":{"dir":true},"count":2}
+      description: The same as `GET /v2/keys/{key}`, for the root.
+      parameters: *readParameters
+      responses: *readResponses
+    head:
+      tags: [keys]
+      operationId: headRoot
+      summary: The headers of a listing of the root
+      parameters: *headParameters
+      responses: *headResponses
+    post:
+      tags: [keys]
+      operationId: createInOrderInRoot
+      summary: Create an in-order key in the root
+      parameters: *createParameters
+      requestBody: { $ref: '#/components/requestBodies/Creation' }
+      responses: *writeResponses
+    put:
+      tags: [keys]
+      operationId: putRoot
+      summary: Refused, because the root cannot be changed
+      requestBody: { $ref: '#/components/requestBodies/Change' }
+      responses: &rootResponses
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '403': { $ref: '#/components/responses/Error' }
+        default: { $ref: '#/components/responses/Error' }
+    delete:
+      tags: [keys]
+      operationId: deleteRoot
+      summary: Refused, because the root cannot be deleted
+      responses: *rootResponses
+
   /v2/events:
     get:
       tags: [keys]
@@ -301,9 +304,9 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/events?prefix=/jobs&since=4'
         {"index":9,"events":[{"action":"create","node":{"key":"/jobs/00000000000000000008","value":"first","modifiedIndex":8,"createdIndex":8}},{"action":"delete","node":{"key":"/jobs","dir":true,"modifiedIndex":9,"createdIndex":8},"prevNode":{"key":"/jobs","dir":true,"modifiedIndex":8,"createdIndex":8}}]}
       description: |
-        The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
-        With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
-        below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+        The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
+        With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
+        below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
       parameters: &eventsParameters
         - name: since
           in: query
@@ -352,8 +355,8 @@ paths:
         $ curl 'http://127.0.0.1:2379/v2/search?q=green&in=value'
         {"action":"search","index":9,"nodes":[{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4}]}
       description: |
-        Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
-        with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+        Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
+        what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
       parameters: &searchParameters
         - name: q
           in: query
@@ -363,7 +366,7 @@ paths:
           example: world
         - name: in
           in: query
-          description: Where to look.
+          description: Where to search.
           schema: { type: string, enum: [key, value, both], default: both }
         - name: match
           in: query
@@ -371,7 +374,7 @@ paths:
           schema: { type: string, enum: [substring, glob], default: substring }
         - name: case
           in: query
-          description: Whether upper and lower case differ.
+          description: Whether the search is case-sensitive.
           schema: { type: string, enum: [exact, ignore], default: exact }
         - $ref: '#/components/parameters/prefix'
         - $ref: '#/components/parameters/limit'
@@ -418,16 +421,16 @@ paths:
     post:
       tags: [keys]
       operationId: batch
-      summary: Do several operations at once, all or none
+      summary: Apply several operations atomically
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"check","key":"/app/color","prevValue":"green"},{"op":"set","key":"/app/size","value":"2"}]}'
         {"action":"batch","index":10,"events":[{"action":"set","node":{"key":"/app/size","value":"2","modifiedIndex":10,"createdIndex":10}}]}
         $ curl http://127.0.0.1:2379/v2/batch -H 'Content-Type: application/json' -d '{"ops":[{"op":"set","key":"/app/size","value":"3"},{"op":"delete","key":"/app/nope"}]}'
         {"errorCode":100,"message":"Key not found","cause":"/app/nope","index":10,"op":1}
       description: |
-        The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-        decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-        With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+        The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+        nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+        With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
       parameters:
         - $ref: '#/components/parameters/writeEncoding'
         - $ref: '#/components/parameters/seen'
@@ -439,7 +442,7 @@ paths:
             example: { ops: [{ op: check, key: /cfg/owner, prevExist: false }, { op: set, key: /cfg/owner, value: me }, { op: set, key: /cfg/a, value: '1' }] }
       responses:
         '200':
-          description: All operations were done.
+          description: All operations were applied.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -477,11 +480,11 @@ paths:
         {"index":10,"events":[{"action":"compareAndSwap","node":{"key":"/app/color","value":"green","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/app/color","value":"blue","modifiedIndex":4,"createdIndex":4},"time":"…"}]}
       description: |
         The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
-        refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+        refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
       parameters: &historyParameters
         - name: after
           in: query
-          description: Go on after the event with this index, that is, with older ones.
+          description: In the history, continue with the events that are older than this index.
           schema: { type: integer, format: int64, minimum: 0 }
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/valueEncoding'
@@ -491,7 +494,7 @@ paths:
         - $ref: '#/components/parameters/seen'
       responses:
         '200':
-          description: The changes; none for a key that the history does not know.
+          description: The changes; none for a key that is not in the history.
           headers:
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
             X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -526,7 +529,7 @@ paths:
         {"members":[{"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}]}
       responses:
         '200':
-          description: All members in the order of their ids. One that has not started yet has no name.
+          description: All members, sorted by id. One that has not started yet has no name.
           headers: &clusterHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
           content:
@@ -549,7 +552,7 @@ paths:
     post:
       tags: [members]
       operationId: addMember
-      summary: Add a member, which is started afterwards
+      summary: Add a member, before it is started
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/members -H 'Content-Type: application/json' -d '{"peerURLs":["http://127.0.0.1:2380"]}'
         {"message":"membership: peerURL exists"}
@@ -580,11 +583,11 @@ paths:
     put:
       tags: [members]
       operationId: updateMember
-      summary: Say where a member serves its peers from now on
+      summary: Change the peer URLs of a member
       requestBody: { $ref: '#/components/requestBodies/PeerURLs' }
       responses: &memberResponses
         '204':
-          description: It is done in all groups.
+          description: The change is applied in all groups.
           headers: *clusterHeaders
         '400': *message
         '401': { $ref: '#/components/responses/NotRoot' }
@@ -598,11 +601,11 @@ paths:
     delete:
       tags: [members]
       operationId: removeMember
-      summary: Remove a member for good
+      summary: Remove a member
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/members/5282b16e923af92f -XDELETE
         {"message":"No such member: 5282b16e923af92f"}
-      description: It stops by itself. Its id never comes back.
+      description: The member shuts down. Its id is never used again.
       responses: *memberResponses
   /v2/members/leader:
     get:
@@ -614,7 +617,7 @@ paths:
         {"id":"…","name":"default","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}
       responses:
         '200':
-          description: The member that leads, with several groups the one that leads the members' own.
+          description: The leader; with several key groups, that of the meta group.
           headers: *clusterHeaders
           content:
             application/json:
@@ -631,13 +634,13 @@ paths:
     get:
       tags: [members]
       operationId: listMachines
-      summary: List where clients are served
+      summary: List the client URLs
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/machines
         http://127.0.0.1:2379
       responses:
         '200':
-          description: The client URLs of all members, with commas between them.
+          description: The client URLs of all members, separated by commas.
           content:
             text/plain:
               schema: { type: string }
@@ -645,14 +648,14 @@ paths:
     head:
       tags: [members]
       operationId: headMachines
-      summary: The headers of that list
+      summary: The headers that a GET would have
       responses: *plainHead
 
   /v2/stats/store:
     get:
       tags: [operations]
       operationId: getStoreStats
-      summary: How often each operation went well and how often not, on this member since it started
+      summary: Successes and failures of each operation on this member since it started
       responses:
         '200':
           description: The counts.
@@ -662,29 +665,29 @@ paths:
     head:
       tags: [operations]
       operationId: headStoreStats
-      summary: The headers of these counts
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/stats/self:
     get:
       tags: [operations]
       operationId: getSelfStats
-      summary: Who this member is and whom it follows
+      summary: This member's identity, state and leader
       responses:
         '200':
-          description: The member. The counters are of messages that bring entries of any group.
+          description: The member. The counters cover the append messages of all groups.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/SelfStats' }
     head:
       tags: [operations]
       operationId: headSelfStats
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/stats/leader:
     get:
       tags: [operations]
       operationId: getLeaderStats
-      summary: How the followers keep up, from the leader
+      summary: The leader's statistics of its followers
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/stats/leader
         {"leader":"…","followers":{}}
@@ -699,7 +702,7 @@ paths:
     head:
       tags: [operations]
       operationId: headLeaderStats
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/stats/groups:
     get:
@@ -716,7 +719,7 @@ paths:
     head:
       tags: [operations]
       operationId: headGroupStats
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/auth/enable:
     get:
@@ -728,7 +731,7 @@ paths:
         {"enabled":false}
       responses:
         '200':
-          description: Everybody may ask.
+          description: The state. It needs no credentials.
           headers: &authHeaders
             X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
           content:
@@ -743,7 +746,7 @@ paths:
     head:
       tags: [auth]
       operationId: headAuthEnabled
-      summary: The headers of that answer
+      summary: The headers that a GET would have
       responses: *plainHead
     put:
       tags: [auth]
@@ -751,7 +754,7 @@ paths:
       summary: Enable auth
       description: >-
         The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything.
-        409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+        409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
       responses: &authSwitched
         '200': &authDone
           description: Done, on every member.
@@ -769,7 +772,7 @@ paths:
     get:
       tags: [auth]
       operationId: whoami
-      summary: Who the caller is and what it may do
+      summary: Show the caller and its permissions
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/whoami
         {"enabled":false,"user":"","method":"none","roles":[],"permissions":{"kv":{"read":["/*"],"write":["/*"]}}}
@@ -787,7 +790,7 @@ paths:
     head:
       tags: [auth]
       operationId: headWhoami
-      summary: The headers of that answer
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/auth/users:
     get:
@@ -810,11 +813,11 @@ paths:
     head:
       tags: [auth]
       operationId: headUsers
-      summary: The headers of that list
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/auth/users/{name}:
     parameters:
-      - { name: name, in: path, required: true, description: The name of the user., schema: { type: string }, example: alice }
+      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: alice }
     get:
       tags: [auth]
       operationId: getUser
@@ -822,7 +825,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/auth/users/ada
         {"user":"ada"}
-      description: As in etcd, the answer is also 404 if one of the user's roles does not exist.
+      description: As in etcd, the status is also 404 if one of the user's roles does not exist.
       responses:
         '200':
           description: The user.
@@ -909,11 +912,11 @@ paths:
     head:
       tags: [auth]
       operationId: headRoles
-      summary: The headers of that list
+      summary: The headers that a GET would have
       responses: *plainHead
   /v2/auth/roles/{name}:
     parameters:
-      - { name: name, in: path, required: true, description: The name of the role., schema: { type: string }, example: app }
+      - { name: name, in: path, required: true, description: The name of the user or role., schema: { type: string }, example: app }
     get:
       tags: [auth]
       operationId: getRole
@@ -978,7 +981,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/backup -o /dev/null -w '%{http_code} %{content_type}'
         200 application/zstd
-      description: Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
+      description: Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
       responses:
         '200':
           description: The backup, compressed with zstd.
@@ -1009,21 +1012,21 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/
         {"name":"witan","api":"etcd v2","docs":"/docs/","openapi":"/openapi.yaml","keys":"/v2/keys","members":"/v2/members","health":"/health","version":"/version"}
-      description: A browser (a client that accepts `text/html`) is sent to `/docs/`.
+      description: A browser (a client that accepts `text/html`) is redirected to `/docs/`.
       responses:
         '200':
-          description: What this server is, and where to go from here.
+          description: The name of the server and its main paths.
           content:
             application/json:
               schema: { type: object, additionalProperties: { type: string } }
         '302': &toDocs
-          description: Go to the API pages.
+          description: A redirect to the API pages.
           headers:
             Location: { description: '`docs/`', schema: { type: string } }
     head:
       tags: [documentation]
       operationId: headIndex
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /docs:
     get:
@@ -1035,7 +1038,7 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocsRedirect
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /docs/:
     get:
@@ -1051,7 +1054,7 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocs
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /docs/{file}:
     parameters:
@@ -1071,7 +1074,7 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocsFile
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /openapi.yaml:
     get:
@@ -1080,14 +1083,14 @@ paths:
       summary: This document
       responses:
         '200':
-          description: The document as it was written.
+          description: The document in YAML.
           content:
             application/yaml:
               schema: { type: object }
     head:
       tags: [documentation]
       operationId: headDocument
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /openapi.json:
     get:
@@ -1103,7 +1106,7 @@ paths:
     head:
       tags: [documentation]
       operationId: headDocumentJSON
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
 
   /v3/{call}:
@@ -1152,13 +1155,13 @@ paths:
     get:
       tags: [health]
       operationId: getVersion
-      summary: The etcd whose v2 API is served
+      summary: The version of etcd whose API is served
       x-curl: |
         $ curl http://127.0.0.1:2379/version
         {"etcdserver":"2.3.8","etcdcluster":"2.3.0"}
       responses:
         '200':
-          description: The versions that clients and tools look for.
+          description: The versions that clients and tools check.
           content:
             application/json:
               schema:
@@ -1171,13 +1174,13 @@ paths:
     head:
       tags: [health]
       operationId: headVersion
-      summary: The headers of that
+      summary: The headers that a GET would have
       responses: *plainHead
   /health:
     get:
       tags: [health]
       operationId: getHealth
-      summary: Whether a quorum answers
+      summary: Whether a quorum responds
       x-curl: |
         $ curl http://127.0.0.1:2379/health
         {"health":"true"}
@@ -1205,7 +1208,7 @@ paths:
       tags: [health]
       operationId: getMetrics
       summary: Metrics for Prometheus
-      description: Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+      description: The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
       responses:
         '200':
           description: The Prometheus text format.
@@ -1229,7 +1232,7 @@ paths:
       tags: [health]
       operationId: setLogLevel
       summary: Change the log level
-      description: Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+      description: It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
       requestBody:
         required: true
         content:
@@ -1302,7 +1305,7 @@ paths:
       x-curl: |
         $ curl http://127.0.0.1:2379/livez
         {"status":"ok"}
-      description: Who gets no answer may restart it. It answers while the member still starts, too.
+      description: A supervisor may restart a process that does not respond. It responds while the member is starting, too.
       parameters:
         - &verbose
           name: verbose
@@ -1326,7 +1329,7 @@ paths:
     get:
       tags: [health]
       operationId: getReady
-      summary: Whether clients should be sent here
+      summary: Whether the server is ready for clients
       x-curl: |
         $ curl http://127.0.0.1:2379/readyz
         {"status":"ok"}
@@ -1359,56 +1362,56 @@ components:
       required: true
       description: The key without its first slash. Clients may write `/` as `%2F`.
       schema: { type: string, maxLength: 32768 }
-      example: services/web
+      example: message
     recursive:
       name: recursive
       in: query
-      description: Also all below the directory.
+      description: Include everything below the directory.
       schema: { type: boolean }
     sorted:
       name: sorted
       in: query
-      description: Accepted as in etcd; listings are always in order.
+      description: Accepted as in etcd; listings are always sorted.
       schema: { type: boolean }
     quorum:
       name: quorum
       in: query
-      description: Ask the cluster and not only this member, whose copy may be a moment old.
+      description: Make the read linearizable. Without it this member's replica is read, which may be stale.
       schema: { type: boolean }
     wait:
       name: wait
       in: query
-      description: Answer when something changes.
+      description: Watch, that is, respond at the next change.
       schema: { type: boolean }
     waitIndex:
       name: waitIndex
       in: query
-      description: With `wait`, from which index on.
+      description: With `wait`, the first index to watch.
       schema: { type: integer, format: int64, minimum: 0 }
     stream:
       name: stream
       in: query
-      description: With `wait`, go on answering.
+      description: With `wait`, keep the response open and send every change.
       schema: { type: boolean }
     rawValue:
       name: raw
       in: query
-      description: Answer with the value and nothing else. A directory is error 102. Not in etcd.
+      description: In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
       schema: { type: boolean }
     valueEncoding:
       name: encoding
       in: query
-      description: Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+      description: In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
       schema: { type: string, enum: [base64] }
     limit:
       name: limit
       in: query
-      description: The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+      description: The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
       schema: { type: integer, minimum: 1, maximum: 10000 }
     after:
       name: after
       in: query
-      description: Start the page after this key, which is below the directory and need not exist. Not in etcd.
+      description: In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
       schema: { type: string }
     maxBytes:
       name: maxBytes
@@ -1423,12 +1426,12 @@ components:
     keysOnly:
       name: keysOnly
       in: query
-      description: Leave the values out. Not in etcd.
+      description: Omit the values. Not in etcd.
       schema: { type: boolean }
     count:
       name: count
       in: query
-      description: Answer with the number of nodes that the listing would have. Not in etcd.
+      description: Return only the number of nodes that the listing would have. Not in etcd.
       schema: { type: boolean }
     hidden:
       name: hidden
@@ -1453,22 +1456,22 @@ components:
     heartbeat:
       name: heartbeat
       in: query
-      description: With `stream`, send a newline whenever nothing has happened for this long (100ms at least); with server-sent events, a comment. Not in etcd.
+      description: With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
       schema: { type: string }
     prefix:
       name: prefix
       in: query
-      description: The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+      description: The directory to read. It is a whole key, so `/a` does not include `/ab`.
       schema: { type: string, default: / }
     knownETags:
       name: If-None-Match
       in: header
-      description: Answer with 304 if the key has one of these ETags. Not in etcd.
+      description: In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
       schema: { type: string }
     lastEventID:
       name: Last-Event-ID
       in: header
-      description: With server-sent events, resume after this index. It wins over `waitIndex`. Not in etcd.
+      description: With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
     value:
       name: value
@@ -1478,22 +1481,22 @@ components:
     ttl:
       name: ttl
       in: query
-      description: After how many seconds the key goes by itself. Without one it stays, also if it had one.
+      description: The seconds until the key expires. A write without it makes the key permanent.
       schema: { type: integer, format: int64, minimum: 0, maximum: 7000000000 }
     dir:
       name: dir
       in: query
-      description: A directory and not a value.
+      description: The key is a directory.
       schema: { type: boolean }
     refresh:
       name: refresh
       in: query
-      description: Set the TTL, leave the value, and wake no watcher.
+      description: Set the TTL, keep the value, and notify no watcher.
       schema: { type: boolean }
     prevExist:
       name: prevExist
       in: query
-      description: Whether the key must be there already, or must not.
+      description: The key must exist (`true`) or must not (`false`).
       schema: { type: boolean }
     prevIndex:
       name: prevIndex
@@ -1508,53 +1511,53 @@ components:
     noValueOnSuccess:
       name: noValueOnSuccess
       in: query
-      description: Answer with the action alone if it went well.
+      description: On success, return only the action.
       schema: { type: boolean }
     rawBody:
       name: raw
       in: query
-      description: The body, of any type, is the value. All other parameters are in the query. Not in etcd.
+      description: In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
       schema: { type: boolean }
     writeEncoding:
       name: encoding
       in: query
-      description: '`value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.'
+      description: In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
       schema: { type: string, enum: [base64] }
     ifMatch:
       name: If-Match
       in: header
-      description: The key's `ETag`, which means the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+      description: The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
       schema: { type: string }
     ifAbsent:
       name: If-None-Match
       in: header
-      description: Only `*`, which means the same as `prevExist=false`. Not in etcd.
+      description: In a write only `*`, which is the same as `prevExist=false`. Not in etcd.
       schema: { type: string }
     seen:
       name: X-Etcd-Index
       in: header
       description: |
-        The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+        The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
 
   headers:
     X-Etcd-Cluster-Id:
-      description: The cluster that answers, in hexadecimal.
+      description: The id of the cluster, in hexadecimal.
       schema: { type: string }
     X-Etcd-Index:
-      description: The index up to which this member knows the part of the tree that was asked for.
+      description: The index up to which this member has the changes of the requested part of the tree.
       schema: { type: integer, format: int64 }
     X-Raft-Index:
-      description: Where the log stands; of use to people only.
+      description: The position in the raft log, for diagnosis only.
       schema: { type: integer, format: int64 }
     X-Raft-Term:
-      description: Which leadership it is; of use to people only.
+      description: The raft term, for diagnosis only.
       schema: { type: integer, format: int64 }
     ETag:
       description: The `modifiedIndex` of the key, in quotes. Directories have none.
       schema: { type: string }
     Link:
-      description: If there is a next page, its relative URL, with `rel="next"`.
+      description: The next page, if there is one, with `rel="next"`. It is only a query, so resolve it against the URL of the request.
       schema: { type: string }
     X-Witan-After:
       description: If there is a next page, its `after`, percent-encoded where a query needs that.
@@ -1562,7 +1565,7 @@ components:
 
   requestBodies:
     Change:
-      description: The parameters of the query, in a form. Those here win.
+      description: The parameters as a form, which takes precedence over the query; or with `raw=true` the value.
       content:
         application/x-www-form-urlencoded:
           schema:
@@ -1578,10 +1581,11 @@ components:
               noValueOnSuccess: { type: boolean }
               encoding: { type: string, enum: [base64] }
           example: { value: Hello world }
-        '*/*':
-          schema: { type: string, format: binary, description: 'With `raw=true`, the value.' }
+        '*/*': &rawValue
+          # No type: Perl's OpenAPI::Client checks every body, also a form, against the media type that sorts first.
+          schema: { description: 'With `raw=true`, the value.' }
     Creation:
-      description: The parameters of the query, in a form. Those here win.
+      description: The parameters as a form, which takes precedence over the query; or with `raw=true` the value.
       content:
         application/x-www-form-urlencoded:
           schema:
@@ -1593,11 +1597,10 @@ components:
               noValueOnSuccess: { type: boolean }
               encoding: { type: string, enum: [base64] }
           example: { value: job1 }
-        '*/*':
-          schema: { type: string, format: binary, description: 'With `raw=true`, the value.' }
+        '*/*': *rawValue
     PeerURLs:
       required: true
-      description: Where the member serves the others, `http://HOST:PORT`, at most 16 of them.
+      description: The member's peer URLs, `http://HOST:PORT`, at most 16.
       content:
         application/json:
           schema:
@@ -1613,7 +1616,7 @@ components:
 
   responses:
     Event:
-      description: What was read, or what has happened.
+      description: The change.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1630,7 +1633,7 @@ components:
             compareAndSwap:
               value: { action: compareAndSwap, node: { key: /message, value: Good evening, modifiedIndex: 7, createdIndex: 4 }, prevNode: { key: /message, value: Hello world, modifiedIndex: 4, createdIndex: 4 } }
     Read:
-      description: What was read, or what has happened. With `raw` the body is the value, which may be any JSON and is then no `Event`.
+      description: The node that was read, or the change that was watched. With `raw` the body is the value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1646,7 +1649,7 @@ components:
           description: With `raw`, `nosniff`.
           schema: { type: string }
         Retry-After:
-          description: On a stream of server-sent events that cannot be served now, in seconds.
+          description: The seconds to wait if a stream of server-sent events cannot be served now.
           schema: { type: integer }
       content:
         application/json:
@@ -1674,7 +1677,7 @@ components:
             data: {"action":"set","node":{"key":"/message","value":"Hello world","modifiedIndex":4,"createdIndex":4}}
 
     NoEvent:
-      description: Nothing happened within `timeout`. Watch again from `X-Etcd-Index` + 1.
+      description: Nothing changed within `timeout`. Watch again from `X-Etcd-Index` + 1.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1689,7 +1692,7 @@ components:
         X-Raft-Term: { $ref: '#/components/headers/X-Raft-Term' }
         ETag: { $ref: '#/components/headers/ETag' }
     Error:
-      description: Why not. `errorCode` tells more than the status.
+      description: An error with a code.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
@@ -1698,12 +1701,12 @@ components:
           schema: { $ref: '#/components/schemas/Error' }
           example: { errorCode: 100, message: Key not found, cause: /message, index: 12 }
     Unavailable:
-      description: The member starts, or is short of memory for large answers. Try again, or another member.
+      description: The member is starting, overloaded or short of disk space. Nothing was done; retry, or try another member.
       headers:
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
         Retry-After:
-          description: After how many seconds.
+          description: The seconds to wait before a retry.
           schema: { type: integer }
       content:
         application/json:
@@ -1719,12 +1722,12 @@ components:
               message: { type: string }
           example: { message: Insufficient credentials }
     Headers:
-      description: The headers of the answer to a GET.
+      description: The headers of the response to a GET.
     Message:
-      description: Why not.
+      description: An error with a message.
       headers:
         X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
-        Retry-After: { description: 'With 429 and 503: after how many seconds to try again.', schema: { type: integer } }
+        Retry-After: { description: 'With 429 and 503, the seconds to wait before a retry.', schema: { type: integer } }
         X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
       content:
         application/json:
@@ -1761,11 +1764,11 @@ components:
       type: object
       description: A key with a value, or a directory.
       properties:
-        key: { type: string, description: Not there for the root. }
+        key: { type: string, description: Absent for the root. }
         value: { type: string }
-        encoding: { type: string, description: '`base64` if the value is shown so.' }
+        encoding: { type: string, description: '`base64` if the value is in base64.' }
         dir: { type: boolean }
-        expiration: { type: string, format: date-time, description: 'When it goes, by the clock of the member that set the TTL.' }
+        expiration: { type: string, format: date-time, description: 'When it expires, by the clock of the member that set the TTL.' }
         ttl: { type: integer, format: int64, description: The seconds left. }
         nodes:
           type: array
@@ -1781,7 +1784,7 @@ components:
           enum: [get, set, create, update, delete, compareAndSwap, compareAndDelete, expire, count]
         node: { $ref: '#/components/schemas/Node' }
         prevNode: { $ref: '#/components/schemas/Node' }
-        count: { type: integer, format: int64, description: The answer to `count`. }
+        count: { type: integer, format: int64, description: The result of `count=true`. }
     EventPage:
       type: object
       required: [index, events]
@@ -1799,7 +1802,7 @@ components:
         nodes:
           type: array
           items: { $ref: '#/components/schemas/Node' }
-        after: { type: string, description: 'If the search is not complete, where it goes on.' }
+        after: { type: string, description: 'If the search is not complete, where it continues.' }
     Error:
       type: object
       required: [errorCode, message, index]
@@ -1807,7 +1810,7 @@ components:
         errorCode: { type: integer }
         message: { type: string }
         cause: { type: string }
-        index: { type: integer, format: int64, description: What the member had seen. }
+        index: { type: integer, format: int64, description: The index that the member had reached. }
         op: { type: integer, description: 'Which operation of a batch was refused, counted from 0.' }
     BatchRequest:
       type: object
@@ -1817,7 +1820,7 @@ components:
         ops: { type: array, minItems: 1, maxItems: 1000, items: { $ref: '#/components/schemas/BatchOp' } }
     BatchOp:
       type: object
-      description: The fields mean what the parameters of a single write do. One that the operation does not take is refused.
+      description: The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
       required: [op, key]
       additionalProperties: false
       properties:
@@ -1838,12 +1841,12 @@ components:
       properties:
         action: { type: string, enum: [batch] }
         index: { type: integer, format: int64, description: The index after the batch. }
-        events: { type: array, description: One for each operation that is no `check`., items: { $ref: '#/components/schemas/Event' } }
+        events: { type: array, description: One for each operation that is not a `check`., items: { $ref: '#/components/schemas/Event' } }
     HistoryPage:
       type: object
       required: [index, events]
       properties:
-        index: { type: integer, format: int64, description: What the member had seen. }
+        index: { type: integer, format: int64, description: The index that the member had reached. }
         events: { type: array, items: { $ref: '#/components/schemas/Revision' } }
     Revision:
       type: object
@@ -1853,8 +1856,8 @@ components:
         action: { type: string, enum: [set, create, update, delete, compareAndSwap, compareAndDelete, expire] }
         node: { $ref: '#/components/schemas/Node' }
         prevNode: { $ref: '#/components/schemas/Node' }
-        time: { type: string, format: date-time, description: By the clock of the member that took the request. An expiry has none. }
-        user: { type: string, description: 'Who sent the request, if a user had logged in.' }
+        time: { type: string, format: date-time, description: By the clock of the member that accepted the request. An expiry has none. }
+        user: { type: string, description: 'The authenticated user, if there was one.' }
     Member:
       type: object
       required: [id, name, peerURLs, clientURLs]
@@ -1938,10 +1941,10 @@ components:
             startTime: { type: string, format: date-time }
         recvAppendRequestCnt: { type: integer, format: int64 }
         sendAppendRequestCnt: { type: integer, format: int64 }
-        recvPkgRate: { type: number, description: Messages a second. }
-        recvBandwidthRate: { type: number, description: Bytes a second. }
-        sendPkgRate: { type: number, description: Messages a second. }
-        sendBandwidthRate: { type: number, description: Bytes a second. }
+        recvPkgRate: { type: number, description: Messages per second. }
+        recvBandwidthRate: { type: number, description: Bytes per second. }
+        sendPkgRate: { type: number, description: Messages per second. }
+        sendBandwidthRate: { type: number, description: Bytes per second. }
     LeaderStats:
       type: object
       required: [leader, followers]
@@ -1970,7 +1973,7 @@ components:
       type: object
       required: [closedIndex, groups, meta]
       properties:
-        closedIndex: { type: integer, format: int64, description: Up to here this member knows every change of every group. }
+        closedIndex: { type: integer, format: int64, description: This member has every change of every group up to this index. }
         groups:
           type: array
           items:
@@ -1988,7 +1991,7 @@ components:
               skippedEntries: { type: integer, format: int64 }
         meta:
           type: object
-          description: The group that knows the members.
+          description: 'The meta group, which holds the members, users and roles.'
           properties:
             leader: { type: string }
             term: { type: integer, format: int64 }

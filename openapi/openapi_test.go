@@ -13,7 +13,7 @@ import (
 
 func TestJSONIsTheSameDocument(t *testing.T) {
 	text := openapi.JSON()
-	if !json.Valid([]byte(text)) || !strings.Contains(text, `"paths":{"/v2/keys":`) {
+	if !json.Valid([]byte(text)) || !strings.Contains(text, `"paths":{"/v2/keys/{key}":`) {
 		t.Fatalf("not JSON, or not in the order of the source: %.200s", text)
 	}
 	var want, got any

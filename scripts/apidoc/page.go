@@ -15,7 +15,9 @@ const preface = `<!-- Generated from openapi/openapi.yaml by "go generate ./open
 # API reference
 
 A running member shows this reference at <http://127.0.0.1:2379/docs/>, where requests can be tried. Every GET also has a HEAD.
-A test runs the examples on this page in order against a new member; "…" stands for what differs from run to run.`
+[Conventions](#conventions) has the error codes, and [Parameters](#parameters), [Responses](#responses) and [Schemas](#schemas) have
+what requests share. Bodies are JSON unless another type is named.
+A test runs the examples in order against a new member; "…" stands for what differs from run to run.`
 
 // page is Markdown being written.
 type page struct{ strings.Builder }
@@ -24,6 +26,7 @@ type operation struct {
 	*openapi3.Operation
 	title          string // method and path
 	pathParameters openapi3.Parameters
+	aliases        []string // the titles of operations that are the same
 }
 
 // render returns the page for an OpenAPI document.
@@ -35,31 +38,29 @@ func render(source string) (string, error) {
 	byTag := operationsByTag(doc, source)
 	var p page
 	p.paragraph(preface)
-	p.paragraph(doc.Info.Description)
-	var contents [][]string
-	for _, tag := range doc.Tags {
-		for _, op := range byTag[tag.Name] {
-			contents = append(contents, []string{link(op.title), op.Summary})
-		}
-	}
-	p.table([]string{"request", "what it does"}, contents)
+	var all []operation
 	for _, tag := range doc.Tags {
 		p.paragraph("## " + strings.ToUpper(tag.Name[:1]) + tag.Name[1:])
 		p.paragraph(tag.Description)
-		for _, op := range byTag[tag.Name] {
+		for _, op := range foldAliases(byTag[tag.Name]) {
 			p.operation(op)
 		}
+		all = append(all, byTag[tag.Name]...)
 		delete(byTag, tag.Name)
 	}
 	if len(byTag) > 0 {
 		return "", fmt.Errorf("each operation needs exactly one of the document's tags, not %q", sortedKeys(byTag))
 	}
+	p.paragraph("## Conventions")
+	p.paragraph(doc.Info.Description)
+	p.parameters(all)
+	p.responses(doc.Components)
 	p.paragraph("## Schemas")
 	for _, name := range sortedKeys(doc.Components.Schemas) {
 		schema := doc.Components.Schemas[name].Value
 		p.paragraph("### " + name)
 		p.paragraph(schema.Description)
-		p.table([]string{"field", "type", "meaning"}, fields("", schema))
+		p.list(fieldItems(fields("", schema)))
 	}
 	return strings.TrimSpace(p.String()) + "\n", nil
 }
@@ -75,51 +76,107 @@ func operationsByTag(doc *openapi3.T, source string) map[string][]operation {
 		for _, method := range []string{"PUT", "POST", "GET", "DELETE"} {
 			if op := item.GetOperation(method); op != nil {
 				tag := strings.Join(op.Tags, ",")
-				byTag[tag] = append(byTag[tag], operation{op, method + " " + path, item.Parameters})
+				byTag[tag] = append(byTag[tag], operation{Operation: op, title: method + " " + path, pathParameters: item.Parameters})
 			}
 		}
 	}
 	return byTag
 }
 
+// foldAliases makes one operation of neighbours with the same summary.
+func foldAliases(operations []operation) (folded []operation) {
+	for _, op := range operations {
+		if last := len(folded) - 1; last >= 0 && folded[last].Summary == op.Summary {
+			folded[last].aliases = append(folded[last].aliases, code(op.title))
+		} else {
+			folded = append(folded, op)
+		}
+	}
+	return folded
+}
+
+// operation writes the section of one request. It only names the parameters and the shared responses.
 func (p *page) operation(op operation) {
 	p.paragraph("### " + op.title)
-	p.paragraph(op.Summary + ".")
-	p.paragraph(op.Description)
+	p.paragraph(op.Summary + ". " + op.Description)
+	if len(op.aliases) > 0 {
+		p.paragraph("The same holds for " + strings.Join(op.aliases, ", ") + ".")
+	}
 	if session, ok := op.Extensions["x-curl"].(string); ok {
 		p.paragraph("```console\n" + session + "```")
 	}
-	var parameters [][]string
-	for _, ref := range slices.Concat(op.pathParameters, op.Parameters) {
-		v := ref.Value
-		parameters = append(parameters, []string{code(v.Name), v.In, typeOf(v.Schema), v.Description})
+	var names, items []string
+	for _, v := range op.parameters() {
+		names = append(names, code(v.Name))
 	}
-	p.table([]string{"parameter", "in", "type", "meaning"}, parameters)
+	if len(names) > 0 {
+		items = append(items, "Parameters: "+strings.Join(names, ", ")+".")
+	}
 	if body := op.RequestBody; body != nil {
-		p.paragraph("Body: " + contentOf(body.Value.Content) + ". " + body.Value.Description)
+		items = append(items, "Body: "+contentOf(body.Value.Content)+". "+body.Value.Description)
 	}
-	p.table([]string{"status", "body", "headers", "meaning"}, responseRows(op.Responses))
+	p.list(append(items, responseItems(op.Responses)...))
 }
 
-// responseRows has one row for all statuses that share a response.
-func responseRows(responses *openapi3.Responses) [][]string {
-	var rows [][]string
+func (op operation) parameters() (all []*openapi3.Parameter) {
+	for _, ref := range slices.Concat(op.pathParameters, op.Parameters) {
+		all = append(all, ref.Value)
+	}
+	return all
+}
+
+// responseItems has a list item for each response of the operation's own, and one for all that are
+// shared.
+func responseItems(responses *openapi3.Responses) (items []string) {
+	var order, shared []string
+	statuses := make(map[string][]string) // by the reference or the text of their response
 	for _, status := range sortedKeys(responses.Map()) {
-		r := responses.Value(status).Value
-		row := []string{status, contentOf(r.Content), strings.Join(sortedKeys(r.Headers), ", "), *r.Description}
-		if i := slices.IndexFunc(rows, func(other []string) bool { return slices.Equal(other[1:], row[1:]) }); i >= 0 {
-			rows[i][0] += ", " + status
+		text := responses.Value(status).Ref
+		if text == "" {
+			text = describe(responses.Value(status).Value)
+		}
+		if statuses[text] == nil {
+			order = append(order, text)
+		}
+		statuses[text] = append(statuses[text], strings.Replace(status, "default", "other errors", 1))
+	}
+	for _, text := range order {
+		list := strings.Join(statuses[text], ", ")
+		if name, ok := strings.CutPrefix(text, "#/components/responses/"); ok {
+			shared = append(shared, list+" ["+name+"](#responses)")
 		} else {
-			rows = append(rows, row)
+			items = append(items, list+": "+text)
 		}
 	}
-	return rows
+	if len(shared) > 0 {
+		items = append(items, strings.Join(shared, "; ")+".")
+	}
+	return items
+}
+
+// describe returns the meaning, the body and the headers of a response as one line.
+func describe(r *openapi3.Response) string {
+	text := *r.Description
+	if len(r.Content) > 0 {
+		text += " Body: " + contentOf(r.Content) + "."
+	}
+	if len(r.Headers) > 0 {
+		text += " Headers: " + strings.Join(sortedKeys(r.Headers), ", ") + "."
+	}
+	return text
 }
 
 func (p *page) paragraph(text string) {
 	if text = strings.TrimSpace(text); text != "" {
 		p.WriteString(text + "\n\n")
 	}
+}
+
+func (p *page) list(items []string) {
+	for _, item := range items {
+		p.WriteString("- " + strings.TrimSpace(item) + "\n")
+	}
+	p.WriteString("\n")
 }
 
 func (p *page) table(head []string, rows [][]string) {

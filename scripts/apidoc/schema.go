@@ -33,41 +33,65 @@ func typeOf(ref *openapi3.SchemaRef) string {
 		return "array of " + typeOf(s.Items)
 	case len(s.Properties) > 0:
 		return code("{" + strings.Join(sortedKeys(s.Properties), ", ") + "}")
+	case len(s.Type.Slice()) == 0:
+		return "anything"
 	}
 	return strings.Join(s.Type.Slice(), " or ")
 }
 
-// contentOf names the media types of a body, each with its schema.
+// contentOf names the media types of a body, each with its schema. JSON goes without saying.
 func contentOf(content openapi3.Content) string {
 	var all []string
 	for _, media := range sortedKeys(content) {
-		all = append(all, typeOf(content[media].Schema)+" as "+code(media))
+		text := typeOf(content[media].Schema)
+		if media != "application/json" {
+			text += " as " + code(media)
+		}
+		all = append(all, text)
 	}
 	return strings.Join(all, ", or ")
 }
 
-// fields has a table row for each field of an object, and for the fields of
+// field is a field of an object, with its type and its description.
+type field struct{ name, kind, meaning string }
+
+// fieldItems has one list item for all fields without a description, and one for each other field.
+func fieldItems(all []field) (items []string) {
+	var plain []string
+	for _, f := range all {
+		if text := code(f.name) + " (" + f.kind + ")"; f.meaning == "" {
+			plain = append(plain, text)
+		} else {
+			items = append(items, text+": "+f.meaning)
+		}
+	}
+	if len(plain) > 0 {
+		items = slices.Insert(items, 0, strings.Join(plain, "; ")+".")
+	}
+	return items
+}
+
+// fields returns the fields of an object, and those of
 // nested objects that have no name of their own. "*" stands for any name.
-func fields(prefix string, s *openapi3.Schema) [][]string {
+func fields(prefix string, s *openapi3.Schema) (all []field) {
 	properties := openapi3.Schemas{}
 	maps.Copy(properties, s.Properties)
 	if other := s.AdditionalProperties.Schema; other != nil {
 		properties["*"] = other
 	}
-	var rows [][]string
 	for _, name := range sortedKeys(properties) {
-		field := properties[name]
-		kind := typeOf(field)
+		property := properties[name]
+		kind := typeOf(property)
 		if slices.Contains(s.Required, name) {
 			kind += ", required"
 		}
-		rows = append(rows, []string{code(prefix + name), kind, field.Value.Description})
-		if field.Value.Items != nil {
-			field, name = field.Value.Items, name+"[]"
+		all = append(all, field{prefix + name, kind, property.Value.Description})
+		if property.Value.Items != nil {
+			property, name = property.Value.Items, name+"[]"
 		}
-		if field.Ref == "" {
-			rows = append(rows, fields(prefix+name+".", field.Value)...)
+		if property.Ref == "" {
+			all = append(all, fields(prefix+name+".", property.Value)...)
 		}
 	}
-	return rows
+	return all
 }

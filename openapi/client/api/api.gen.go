@@ -638,7 +638,7 @@ func (e HeadSearchParamsEncoding) Valid() bool {
 	}
 }
 
-// BatchOp The fields mean what the parameters of a single write do. One that the operation does not take is refused.
+// BatchOp The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
 type BatchOp struct {
 	Dir *bool `json:"dir,omitempty"`
 
@@ -680,7 +680,7 @@ type BatchRequest struct {
 type BatchResult struct {
 	Action BatchResultAction `json:"action"`
 
-	// Events One for each operation that is no `check`.
+	// Events One for each operation that is not a `check`.
 	Events []Event `json:"events"`
 
 	// Index The index after the batch.
@@ -711,7 +711,7 @@ type Error struct {
 	Cause     *string `json:"cause,omitempty"`
 	ErrorCode int     `json:"errorCode"`
 
-	// Index What the member had seen.
+	// Index The index that the member had reached.
 	Index   int64  `json:"index"`
 	Message string `json:"message"`
 
@@ -723,7 +723,7 @@ type Error struct {
 type Event struct {
 	Action EventAction `json:"action"`
 
-	// Count The answer to `count`.
+	// Count The result of `count=true`.
 	Count *int64 `json:"count,omitempty"`
 
 	// Node A key with a value, or a directory.
@@ -746,7 +746,7 @@ type EventPage struct {
 
 // GroupStats defines model for GroupStats.
 type GroupStats struct {
-	// ClosedIndex Up to here this member knows every change of every group.
+	// ClosedIndex This member has every change of every group up to this index.
 	ClosedIndex int64 `json:"closedIndex"`
 	Groups      []struct {
 		Group          int    `json:"group"`
@@ -762,7 +762,7 @@ type GroupStats struct {
 		Voters     []string `json:"voters"`
 	} `json:"groups"`
 
-	// Meta The group that knows the members.
+	// Meta The meta group, which holds the members, users and roles.
 	Meta struct {
 		Leader *string   `json:"leader,omitempty"`
 		Term   *int64    `json:"term,omitempty"`
@@ -774,7 +774,7 @@ type GroupStats struct {
 type HistoryPage struct {
 	Events []Revision `json:"events"`
 
-	// Index What the member had seen.
+	// Index The index that the member had reached.
 	Index int64 `json:"index"`
 }
 
@@ -809,13 +809,13 @@ type Node struct {
 	CreatedIndex *int64 `json:"createdIndex,omitempty"`
 	Dir          *bool  `json:"dir,omitempty"`
 
-	// Encoding `base64` if the value is shown so.
+	// Encoding `base64` if the value is in base64.
 	Encoding *string `json:"encoding,omitempty"`
 
-	// Expiration When it goes, by the clock of the member that set the TTL.
+	// Expiration When it expires, by the clock of the member that set the TTL.
 	Expiration *time.Time `json:"expiration,omitempty"`
 
-	// Key Not there for the root.
+	// Key Absent for the root.
 	Key           *string `json:"key,omitempty"`
 	ModifiedIndex *int64  `json:"modifiedIndex,omitempty"`
 	Nodes         *[]Node `json:"nodes,omitempty"`
@@ -861,10 +861,10 @@ type Revision struct {
 	// PrevNode A key with a value, or a directory.
 	PrevNode *Node `json:"prevNode,omitempty"`
 
-	// Time By the clock of the member that took the request. An expiry has none.
+	// Time By the clock of the member that accepted the request. An expiry has none.
 	Time *time.Time `json:"time,omitempty"`
 
-	// User Who sent the request, if a user had logged in.
+	// User The authenticated user, if there was one.
 	User *string `json:"user,omitempty"`
 }
 
@@ -898,7 +898,7 @@ type SearchPage struct {
 	// Action Always `search`.
 	Action string `json:"action"`
 
-	// After If the search is not complete, where it goes on.
+	// After If the search is not complete, where it continues.
 	After *string `json:"after,omitempty"`
 
 	// Index The index at which the tree was read.
@@ -917,17 +917,17 @@ type SelfStats struct {
 	Name                 string `json:"name"`
 	RecvAppendRequestCnt int64  `json:"recvAppendRequestCnt"`
 
-	// RecvBandwidthRate Bytes a second.
+	// RecvBandwidthRate Bytes per second.
 	RecvBandwidthRate *float32 `json:"recvBandwidthRate,omitempty"`
 
-	// RecvPkgRate Messages a second.
+	// RecvPkgRate Messages per second.
 	RecvPkgRate          *float32 `json:"recvPkgRate,omitempty"`
 	SendAppendRequestCnt int64    `json:"sendAppendRequestCnt"`
 
-	// SendBandwidthRate Bytes a second.
+	// SendBandwidthRate Bytes per second.
 	SendBandwidthRate *float32 `json:"sendBandwidthRate,omitempty"`
 
-	// SendPkgRate Messages a second.
+	// SendPkgRate Messages per second.
 	SendPkgRate *float32       `json:"sendPkgRate,omitempty"`
 	StartTime   time.Time      `json:"startTime"`
 	State       SelfStatsState `json:"state"`
@@ -1131,10 +1131,10 @@ type GetReadyParams struct {
 
 // BatchParams defines parameters for Batch.
 type BatchParams struct {
-	// Encoding `value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.
+	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *BatchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1146,22 +1146,22 @@ type GetEventsParams struct {
 	// Since The lowest index wanted. Without it, the changes from now on.
 	Since *int64 `form:"since,omitempty" json:"since,omitempty"`
 
-	// Prefix The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait Answer when something changes.
+	// Wait Watch, that is, respond at the next change.
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1179,22 +1179,22 @@ type HeadEventsParams struct {
 	// Since The lowest index wanted. Without it, the changes from now on.
 	Since *int64 `form:"since,omitempty" json:"since,omitempty"`
 
-	// Prefix The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
 	MaxBytes *MaxBytes `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait Answer when something changes.
+	// Wait Watch, that is, respond at the next change.
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadEventsParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1209,16 +1209,16 @@ type HeadEventsParamsEncoding string
 
 // GetHistoryParams defines parameters for GetHistory.
 type GetHistoryParams struct {
-	// After Go on after the event with this index, that is, with older ones.
+	// After In the history, continue with the events that are older than this index.
 	After *int64 `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
@@ -1227,7 +1227,7 @@ type GetHistoryParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1236,16 +1236,16 @@ type GetHistoryParamsEncoding string
 
 // HeadHistoryParams defines parameters for HeadHistory.
 type HeadHistoryParams struct {
-	// After Go on after the event with this index, that is, with older ones.
+	// After In the history, continue with the events that are older than this index.
 	After *int64 `form:"after,omitempty" json:"after,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadHistoryParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
 	// MinIndex First wait until this member has seen this index. After `timeout`, a minute at most, the status is 504. Not in etcd.
@@ -1254,7 +1254,7 @@ type HeadHistoryParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1263,34 +1263,34 @@ type HeadHistoryParamsEncoding string
 
 // GetRootParams defines parameters for GetRoot.
 type GetRootParams struct {
-	// Recursive Also all below the directory.
+	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always in order.
+	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Answer when something changes.
+	// Wait Watch, that is, respond at the next change.
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, from which index on.
+	// WaitIndex With `wait`, the first index to watch.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// Stream With `wait`, go on answering.
+	// Stream With `wait`, keep the response open and send every change.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw Answer with the value and nothing else. A directory is error 102. Not in etcd.
+	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1299,10 +1299,10 @@ type GetRootParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Answer with the number of nodes that the listing would have. Not in etcd.
+	// Count Return only the number of nodes that the listing would have. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1317,16 +1317,16 @@ type GetRootParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat With `stream`, send a newline whenever nothing has happened for this long (100ms at least); with server-sent events, a comment. Not in etcd.
+	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Answer with 304 if the key has one of these ETags. Not in etcd.
+	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
-	// LastEventID With server-sent events, resume after this index. It wins over `waitIndex`. Not in etcd.
+	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
 	LastEventID *LastEventID `json:"Last-Event-ID,omitempty"`
 }
 
@@ -1335,22 +1335,22 @@ type GetRootParamsEncoding string
 
 // HeadRootParams defines parameters for HeadRoot.
 type HeadRootParams struct {
-	// Recursive Also all below the directory.
+	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always in order.
+	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw Answer with the value and nothing else. A directory is error 102. Not in etcd.
+	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1359,10 +1359,10 @@ type HeadRootParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Answer with the number of nodes that the listing would have. Not in etcd.
+	// Count Return only the number of nodes that the listing would have. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1377,10 +1377,10 @@ type HeadRootParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Answer with 304 if the key has one of these ETags. Not in etcd.
+	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1401,22 +1401,22 @@ type CreateInOrderInRootParams struct {
 	// Value The value, if it is not in the body.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL After how many seconds the key goes by itself. Without one it stays, also if it had one.
+	// TTL The seconds until the key expires. A write without it makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir A directory and not a value.
+	// Dir The key is a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
-	// NoValueOnSuccess Answer with the action alone if it went well.
+	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body, of any type, is the value. All other parameters are in the query. Not in etcd.
+	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.
+	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *CreateInOrderInRootParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1444,10 +1444,10 @@ type PutRootFormdataBodyEncoding string
 
 // DeleteKeyParams defines parameters for DeleteKey.
 type DeleteKeyParams struct {
-	// Recursive Also all below the directory.
+	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Dir A directory and not a value.
+	// Dir The key is a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
 	// PrevIndex The `modifiedIndex` that the key must have. 0 is no condition.
@@ -1456,13 +1456,13 @@ type DeleteKeyParams struct {
 	// PrevValue The value that the key must have.
 	PrevValue *PrevValue `form:"prevValue,omitempty" json:"prevValue,omitempty"`
 
-	// Encoding `value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.
+	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *DeleteKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfMatch The key's `ETag`, which means the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+	// IfMatch The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 }
 
@@ -1471,34 +1471,34 @@ type DeleteKeyParamsEncoding string
 
 // GetKeyParams defines parameters for GetKey.
 type GetKeyParams struct {
-	// Recursive Also all below the directory.
+	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always in order.
+	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
-	// Wait Answer when something changes.
+	// Wait Watch, that is, respond at the next change.
 	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// WaitIndex With `wait`, from which index on.
+	// WaitIndex With `wait`, the first index to watch.
 	WaitIndex *WaitIndex `form:"waitIndex,omitempty" json:"waitIndex,omitempty"`
 
-	// Stream With `wait`, go on answering.
+	// Stream With `wait`, keep the response open and send every change.
 	Stream *Stream `form:"stream,omitempty" json:"stream,omitempty"`
 
-	// Raw Answer with the value and nothing else. A directory is error 102. Not in etcd.
+	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *GetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1507,10 +1507,10 @@ type GetKeyParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Answer with the number of nodes that the listing would have. Not in etcd.
+	// Count Return only the number of nodes that the listing would have. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1525,16 +1525,16 @@ type GetKeyParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// Heartbeat With `stream`, send a newline whenever nothing has happened for this long (100ms at least); with server-sent events, a comment. Not in etcd.
+	// Heartbeat With `stream`, send a newline after this long without a change (100ms at least); with server-sent events, a comment line. Not in etcd.
 	Heartbeat *Heartbeat `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Answer with 304 if the key has one of these ETags. Not in etcd.
+	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 
-	// LastEventID With server-sent events, resume after this index. It wins over `waitIndex`. Not in etcd.
+	// LastEventID With server-sent events, resume after this index. It takes precedence over `waitIndex`. Not in etcd.
 	LastEventID *LastEventID `json:"Last-Event-ID,omitempty"`
 }
 
@@ -1543,22 +1543,22 @@ type GetKeyParamsEncoding string
 
 // HeadKeyParams defines parameters for HeadKey.
 type HeadKeyParams struct {
-	// Recursive Also all below the directory.
+	// Recursive Include everything below the directory.
 	Recursive *Recursive `form:"recursive,omitempty" json:"recursive,omitempty"`
 
-	// Sorted Accepted as in etcd; listings are always in order.
+	// Sorted Accepted as in etcd; listings are always sorted.
 	Sorted *Sorted `form:"sorted,omitempty" json:"sorted,omitempty"`
 
-	// Raw Answer with the value and nothing else. A directory is error 102. Not in etcd.
+	// Raw In a read, return only the value, as `text/plain` if it is UTF-8 and otherwise as `application/octet-stream`. A directory is error 102. Not in etcd.
 	Raw *RawValue `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1567,10 +1567,10 @@ type HeadKeyParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
-	// Count Answer with the number of nodes that the listing would have. Not in etcd.
+	// Count Return only the number of nodes that the listing would have. Not in etcd.
 	Count *Count `form:"count,omitempty" json:"count,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
@@ -1585,10 +1585,10 @@ type HeadKeyParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfNoneMatch Answer with 304 if the key has one of these ETags. Not in etcd.
+	// IfNoneMatch In a read, respond with 304 if the key has one of these ETags. The JSON of a key with a TTL is always sent. Not in etcd.
 	IfNoneMatch *KnownETags `json:"If-None-Match,omitempty"`
 }
 
@@ -1609,22 +1609,22 @@ type CreateInOrderParams struct {
 	// Value The value, if it is not in the body.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL After how many seconds the key goes by itself. Without one it stays, also if it had one.
+	// TTL The seconds until the key expires. A write without it makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir A directory and not a value.
+	// Dir The key is a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
-	// NoValueOnSuccess Answer with the action alone if it went well.
+	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body, of any type, is the value. All other parameters are in the query. Not in etcd.
+	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.
+	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *CreateInOrderParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1652,16 +1652,16 @@ type SetKeyParams struct {
 	// Value The value, if it is not in the body.
 	Value *Value `form:"value,omitempty" json:"value,omitempty"`
 
-	// TTL After how many seconds the key goes by itself. Without one it stays, also if it had one.
+	// TTL The seconds until the key expires. A write without it makes the key permanent.
 	TTL *TTL `form:"ttl,omitempty" json:"ttl,omitempty"`
 
-	// Dir A directory and not a value.
+	// Dir The key is a directory.
 	Dir *Dir `form:"dir,omitempty" json:"dir,omitempty"`
 
-	// Refresh Set the TTL, leave the value, and wake no watcher.
+	// Refresh Set the TTL, keep the value, and notify no watcher.
 	Refresh *Refresh `form:"refresh,omitempty" json:"refresh,omitempty"`
 
-	// PrevExist Whether the key must be there already, or must not.
+	// PrevExist The key must exist (`true`) or must not (`false`).
 	PrevExist *PrevExist `form:"prevExist,omitempty" json:"prevExist,omitempty"`
 
 	// PrevIndex The `modifiedIndex` that the key must have. 0 is no condition.
@@ -1670,22 +1670,22 @@ type SetKeyParams struct {
 	// PrevValue The value that the key must have.
 	PrevValue *PrevValue `form:"prevValue,omitempty" json:"prevValue,omitempty"`
 
-	// NoValueOnSuccess Answer with the action alone if it went well.
+	// NoValueOnSuccess On success, return only the action.
 	NoValueOnSuccess *NoValueOnSuccess `form:"noValueOnSuccess,omitempty" json:"noValueOnSuccess,omitempty"`
 
-	// Raw The body, of any type, is the value. All other parameters are in the query. Not in etcd.
+	// Raw In a write, the body is the value, whatever its media type, and all parameters are in the query. Not in etcd.
 	Raw *RawBody `form:"raw,omitempty" json:"raw,omitempty"`
 
-	// Encoding `value` and `prevValue` are sent in base64, and the answer shows values so. Not in etcd.
+	// Encoding In a write, `value` and `prevValue` are in base64, and so are the values of the response. Not in etcd.
 	Encoding *SetKeyParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 
-	// IfMatch The key's `ETag`, which means the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
+	// IfMatch The key's `ETag`, strong or weak, which is the same as `prevIndex`; or `*`, the same as `prevExist=true`. Not in etcd.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
-	// IfNoneMatch Only `*`, which means the same as `prevExist=false`. Not in etcd.
+	// IfNoneMatch In a write only `*`, which is the same as `prevExist=false`. Not in etcd.
 	IfNoneMatch *IfAbsent `json:"If-None-Match,omitempty"`
 }
 
@@ -1710,22 +1710,22 @@ type SearchParams struct {
 	// Q The text to find.
 	Q string `form:"q" json:"q"`
 
-	// In Where to look.
+	// In Where to search.
 	In *SearchParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
 	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
 	Match *SearchParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
-	// Case Whether upper and lower case differ.
+	// Case Whether the search is case-sensitive.
 	Case *SearchParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Prefix The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1734,16 +1734,16 @@ type SearchParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *SearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
@@ -1755,7 +1755,7 @@ type SearchParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1776,22 +1776,22 @@ type HeadSearchParams struct {
 	// Q The text to find.
 	Q string `form:"q" json:"q"`
 
-	// In Where to look.
+	// In Where to search.
 	In *HeadSearchParamsIn `form:"in,omitempty" json:"in,omitempty"`
 
 	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
 	Match *HeadSearchParamsMatch `form:"match,omitempty" json:"match,omitempty"`
 
-	// Case Whether upper and lower case differ.
+	// Case Whether the search is case-sensitive.
 	Case *HeadSearchParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
-	// Prefix The directory to look below. It is a whole key, so `/a` does not include `/ab`.
+	// Prefix The directory to read. It is a whole key, so `/a` does not include `/ab`.
 	Prefix *Prefix `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit The most nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
+	// Limit The maximum number of nodes or events in a page. Events and search have 1,000 by default. Not in etcd.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Start the page after this key, which is below the directory and need not exist. Not in etcd.
+	// After In a listing or a search, start the page after this key, which is below the directory and need not exist. Not in etcd.
 	After *After `form:"after,omitempty" json:"after,omitempty"`
 
 	// MaxBytes End the page with the node or event at which the body reaches this size, or 4 MiB. Not in etcd.
@@ -1800,16 +1800,16 @@ type HeadSearchParams struct {
 	// Depth How many levels of a recursive listing to read. Deeper directories have no `nodes`. Not in etcd.
 	Depth *Depth `form:"depth,omitempty" json:"depth,omitempty"`
 
-	// KeysOnly Leave the values out. Not in etcd.
+	// KeysOnly Omit the values. Not in etcd.
 	KeysOnly *KeysOnly `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
 
 	// Hidden Include nodes whose names begin with `_`. Not in etcd.
 	Hidden *Hidden `form:"hidden,omitempty" json:"hidden,omitempty"`
 
-	// Encoding Show values in base64, which keeps bytes that are not UTF-8. Not in etcd.
+	// Encoding In a read, return values in base64, which keeps bytes that are not UTF-8. Not in etcd.
 	Encoding *HeadSearchParamsEncoding `form:"encoding,omitempty" json:"encoding,omitempty"`
 
-	// Quorum Ask the cluster and not only this member, whose copy may be a moment old.
+	// Quorum Make the read linearizable. Without it this member's replica is read, which may be stale.
 	Quorum *Quorum `form:"quorum,omitempty" json:"quorum,omitempty"`
 
 	// AtIndex Read the tree as it was right after this index; 0 means now. Error 401 if the history is shorter, 203 if this member has not seen the index. Not in etcd.
@@ -1821,7 +1821,7 @@ type HeadSearchParams struct {
 	// Timeout How long to wait for a change or for `minIndex`, as `30s`, `1m30s` or a number of seconds. A long poll then ends with 204; a stream just ends. Not in etcd.
 	Timeout *Timeout `form:"timeout,omitempty" json:"timeout,omitempty"`
 
-	// XEtcdIndex The highest index that this client has seen, at whichever member. What it writes then has a higher one, also with several groups. Not in etcd.
+	// XEtcdIndex The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
 	XEtcdIndex *Seen `json:"X-Etcd-Index,omitempty"`
 }
 
@@ -1943,7 +1943,7 @@ type ClientInterface interface {
 
 	// SetLogLevelWithBody Change the log level
 	//
-	// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -1952,7 +1952,7 @@ type ClientInterface interface {
 
 	// SetLogLevel Change the log level
 	//
-	// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -1972,7 +1972,7 @@ type ClientInterface interface {
 	// Corresponds with HEAD /debug/pprof/{profile} (the `HeadProfile` operationId).
 	HeadProfile(ctx context.Context, profile string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHealth Whether a quorum answers
+	// GetHealth Whether a quorum responds
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -1984,7 +1984,7 @@ type ClientInterface interface {
 
 	// GetLive Whether the process serves requests
 	//
-	// Who gets no answer may restart it. It answers while the member still starts, too.
+	// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
 	//
 	// Corresponds with GET /livez (the `GetLive` operationId).
 	GetLive(ctx context.Context, params *GetLiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -1996,7 +1996,7 @@ type ClientInterface interface {
 
 	// GetMetrics Metrics for Prometheus
 	//
-	// Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+	// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2006,7 +2006,7 @@ type ClientInterface interface {
 	// Corresponds with HEAD /metrics (the `HeadMetrics` operationId).
 	HeadMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetReady Whether clients should be sent here
+	// GetReady Whether the server is ready for clients
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReady(ctx context.Context, params *GetReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2028,14 +2028,14 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadAuthEnabled The headers of that answer
+	// HeadAuthEnabled The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
 	HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// EnableAuth Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 	EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2045,7 +2045,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadRoles The headers of that list
+	// HeadRoles The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
 	HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2084,7 +2084,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadUsers The headers of that list
+	// HeadUsers The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
 	HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2096,7 +2096,7 @@ type ClientInterface interface {
 
 	// GetUser Show a user
 	//
-	// As in etcd, the answer is also 404 if one of the user's roles does not exist.
+	// As in etcd, the status is also 404 if one of the user's roles does not exist.
 	//
 	// Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 	GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2120,21 +2120,21 @@ type ClientInterface interface {
 	// Corresponds with PUT /v2/auth/users/{name} (the `PutUser` operationId).
 	PutUser(ctx context.Context, name string, body PutUserJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// Whoami Who the caller is and what it may do
+	// Whoami Show the caller and its permissions
 	//
 	// Not in etcd.
 	//
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadWhoami The headers of that answer
+	// HeadWhoami The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 	HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBackup Back up the whole tree at one index
 	//
-	// Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
+	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
 	// Corresponds with GET /v2/backup (the `GetBackup` operationId).
 	GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2144,22 +2144,22 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/backup (the `HeadBackup` operationId).
 	HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// BatchWithBody Do several operations at once, all or none
+	// BatchWithBody Apply several operations atomically
 	//
-	// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-	// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v2/batch (the `Batch` operationId).
 	BatchWithBody(ctx context.Context, params *BatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// Batch Do several operations at once, all or none
+	// Batch Apply several operations atomically
 	//
-	// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-	// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2168,9 +2168,9 @@ type ClientInterface interface {
 
 	// GetEvents Read the changes below a prefix, many at a time
 	//
-	// The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
-	// With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
-	// below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+	// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
+	// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
+	// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
 	//
 	// Corresponds with GET /v2/events (the `GetEvents` operationId).
 	GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2185,7 +2185,7 @@ type ClientInterface interface {
 	// GetHistory Read the past changes of one key, newest first
 	//
 	// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
-	// refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 	//
 	// Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
 	GetHistory(ctx context.Context, key Key, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2195,14 +2195,14 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/history/{key} (the `HeadHistory` operationId).
 	HeadHistory(ctx context.Context, key Key, params *HeadHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteRoot Refused, since the root cannot be removed
+	// DeleteRoot Refused, because the root cannot be deleted
 	//
 	// Corresponds with DELETE /v2/keys (the `DeleteRoot` operationId).
 	DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetRoot List or watch the whole tree
 	//
-	// What `GET /v2/keys/{key}` does, for the root.
+	// The same as `GET /v2/keys/{key}`, for the root.
 	//
 	// Corresponds with GET /v2/keys (the `GetRoot` operationId).
 	GetRoot(ctx context.Context, params *GetRootParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2212,116 +2212,116 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/keys (the `HeadRoot` operationId).
 	HeadRoot(ctx context.Context, params *HeadRootParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateInOrderInRootWithBody Make a key in the root whose name the server chooses
+	// CreateInOrderInRootWithBody Create an in-order key in the root
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithBody(ctx context.Context, params *CreateInOrderInRootParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateInOrderInRootWithFormdataBody Make a key in the root whose name the server chooses
+	// CreateInOrderInRootWithFormdataBody Create an in-order key in the root
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithFormdataBody(ctx context.Context, params *CreateInOrderInRootParams, body CreateInOrderInRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRootWithBody Refused, since the root cannot be changed
+	// PutRootWithBody Refused, because the root cannot be changed
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PutRootWithFormdataBody Refused, since the root cannot be changed
+	// PutRootWithFormdataBody Refused, because the root cannot be changed
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithFormdataBody(ctx context.Context, body PutRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DeleteKey Remove a key, or a directory
+	// DeleteKey Delete a key or a directory
 	//
-	// An empty directory needs `dir=true`, one with something in it `recursive=true`.
+	// An empty directory needs `dir=true`, any other `recursive=true`.
 	//
 	// Corresponds with DELETE /v2/keys/{key} (the `DeleteKey` operationId).
 	DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetKey Read a key, list a directory, or watch either
 	//
-	// Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
+	// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
 	// from listings.
 	//
-	// With `wait` the answer comes when the key changes next, or with `waitIndex` with the first change from that
-	// index on, which may have happened already. Set no time limit in the client. An empty answer with status 200 means: ask
-	// again. With `stream` too, answers go on coming, each a JSON document.
+	// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
+	// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
+	// the response continues, with one JSON document for each change.
 	//
 	// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-	// says that the history does not go back that far: read again.
+	// means that the history does not go back that far: read again.
 	//
-	// With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
+	// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
 	// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
 	//
-	// With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
+	// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
 	// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-	// stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
+	// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
 	//
 	// Corresponds with GET /v2/keys/{key} (the `GetKey` operationId).
 	GetKey(ctx context.Context, key Key, params *GetKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// HeadKey The headers that a GET would have
 	//
-	// It cannot `wait`, and is always answered from this member's copy.
+	// It cannot `wait`, and always reads this member's replica.
 	//
 	// Corresponds with HEAD /v2/keys/{key} (the `HeadKey` operationId).
 	HeadKey(ctx context.Context, key Key, params *HeadKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateInOrderWithBody Make a key in a directory, whose name the server chooses
+	// CreateInOrderWithBody Create an in-order key in a directory
 	//
-	// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithBody(ctx context.Context, key Key, params *CreateInOrderParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CreateInOrderWithFormdataBody Make a key in a directory, whose name the server chooses
+	// CreateInOrderWithFormdataBody Create an in-order key in a directory
 	//
-	// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithFormdataBody(ctx context.Context, key Key, params *CreateInOrderParams, body CreateInOrderFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SetKeyWithBody Write a key, on conditions if you like
+	// SetKeyWithBody Write a key, optionally on a condition
 	//
-	// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-	// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-	// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithBody(ctx context.Context, key Key, params *SetKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// SetKeyWithFormdataBody Write a key, on conditions if you like
+	// SetKeyWithFormdataBody Write a key, optionally on a condition
 	//
-	// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-	// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-	// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type.
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithFormdataBody(ctx context.Context, key Key, params *SetKeyParams, body SetKeyFormdataRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListMachines List where clients are served
+	// ListMachines List the client URLs
 	//
 	// Corresponds with GET /v2/machines (the `ListMachines` operationId).
 	ListMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadMachines The headers of that list
+	// HeadMachines The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/machines (the `HeadMachines` operationId).
 	HeadMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2336,14 +2336,14 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/members (the `HeadMembers` operationId).
 	HeadMembers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AddMemberWithBody Add a member, which is started afterwards
+	// AddMemberWithBody Add a member, before it is started
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v2/members (the `AddMember` operationId).
 	AddMemberWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AddMember Add a member, which is started afterwards
+	// AddMember Add a member, before it is started
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2360,21 +2360,21 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/members/leader (the `HeadLeader` operationId).
 	HeadLeader(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RemoveMember Remove a member for good
+	// RemoveMember Remove a member
 	//
-	// It stops by itself. Its id never comes back.
+	// The member shuts down. Its id is never used again.
 	//
 	// Corresponds with DELETE /v2/members/{id} (the `RemoveMember` operationId).
 	RemoveMember(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UpdateMemberWithBody Say where a member serves its peers from now on
+	// UpdateMemberWithBody Change the peer URLs of a member
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v2/members/{id} (the `UpdateMember` operationId).
 	UpdateMemberWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UpdateMember Say where a member serves its peers from now on
+	// UpdateMember Change the peer URLs of a member
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2383,8 +2383,8 @@ type ClientInterface interface {
 
 	// Search Find nodes by a text in their key or value
 	//
-	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
-	// with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
+	// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
 	//
 	// Corresponds with GET /v2/search (the `Search` operationId).
 	Search(ctx context.Context, params *SearchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2401,47 +2401,47 @@ type ClientInterface interface {
 	// Corresponds with GET /v2/stats/groups (the `GetGroupStats` operationId).
 	GetGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadGroupStats The headers of that
+	// HeadGroupStats The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 	HeadGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetLeaderStats How the followers keep up, from the leader
+	// GetLeaderStats The leader's statistics of its followers
 	//
 	// Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 	GetLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadLeaderStats The headers of that
+	// HeadLeaderStats The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 	HeadLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetSelfStats Who this member is and whom it follows
+	// GetSelfStats This member's identity, state and leader
 	//
 	// Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 	GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadSelfStats The headers of that
+	// HeadSelfStats The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 	HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetStoreStats How often each operation went well and how often not, on this member since it started
+	// GetStoreStats Successes and failures of each operation on this member since it started
 	//
 	// Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 	GetStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadStoreStats The headers of these counts
+	// HeadStoreStats The headers that a GET would have
 	//
 	// Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 	HeadStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetVersion The etcd whose v2 API is served
+	// GetVersion The version of etcd whose API is served
 	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// HeadVersion The headers of that
+	// HeadVersion The headers that a GET would have
 	//
 	// Corresponds with HEAD /version (the `HeadVersion` operationId).
 	HeadVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2449,7 +2449,7 @@ type ClientInterface interface {
 
 // SetLogLevelWithBody Change the log level
 //
-// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2468,7 +2468,7 @@ func (c *Client) SetLogLevelWithBody(ctx context.Context, contentType string, bo
 
 // SetLogLevel Change the log level
 //
-// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2518,7 +2518,7 @@ func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...
 	return c.Client.Do(req)
 }
 
-// GetHealth Whether a quorum answers
+// GetHealth Whether a quorum responds
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2550,7 +2550,7 @@ func (c *Client) HeadHealth(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetLive Whether the process serves requests
 //
-// Who gets no answer may restart it. It answers while the member still starts, too.
+// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
 //
 // Corresponds with GET /livez (the `GetLive` operationId).
 func (c *Client) GetLive(ctx context.Context, params *GetLiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2582,7 +2582,7 @@ func (c *Client) HeadLive(ctx context.Context, reqEditors ...RequestEditorFn) (*
 
 // GetMetrics Metrics for Prometheus
 //
-// Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2612,7 +2612,7 @@ func (c *Client) HeadMetrics(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// GetReady Whether clients should be sent here
+// GetReady Whether the server is ready for clients
 //
 // Corresponds with GET /readyz (the `GetReady` operationId).
 func (c *Client) GetReady(ctx context.Context, params *GetReadyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2674,7 +2674,7 @@ func (c *Client) GetAuthEnabled(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// HeadAuthEnabled The headers of that answer
+// HeadAuthEnabled The headers that a GET would have
 //
 // Corresponds with HEAD /v2/auth/enable (the `HeadAuthEnabled` operationId).
 func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2691,7 +2691,7 @@ func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEdito
 
 // EnableAuth Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 func (c *Client) EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2721,7 +2721,7 @@ func (c *Client) ListRoles(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadRoles The headers of that list
+// HeadRoles The headers that a GET would have
 //
 // Corresponds with HEAD /v2/auth/roles (the `HeadRoles` operationId).
 func (c *Client) HeadRoles(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2830,7 +2830,7 @@ func (c *Client) ListUsers(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// HeadUsers The headers of that list
+// HeadUsers The headers that a GET would have
 //
 // Corresponds with HEAD /v2/auth/users (the `HeadUsers` operationId).
 func (c *Client) HeadUsers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2862,7 +2862,7 @@ func (c *Client) DeleteUser(ctx context.Context, name string, reqEditors ...Requ
 
 // GetUser Show a user
 //
-// As in etcd, the answer is also 404 if one of the user's roles does not exist.
+// As in etcd, the status is also 404 if one of the user's roles does not exist.
 //
 // Corresponds with GET /v2/auth/users/{name} (the `GetUser` operationId).
 func (c *Client) GetUser(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2926,7 +2926,7 @@ func (c *Client) PutUser(ctx context.Context, name string, body PutUserJSONReque
 	return c.Client.Do(req)
 }
 
-// Whoami Who the caller is and what it may do
+// Whoami Show the caller and its permissions
 //
 // Not in etcd.
 //
@@ -2943,7 +2943,7 @@ func (c *Client) Whoami(ctx context.Context, reqEditors ...RequestEditorFn) (*ht
 	return c.Client.Do(req)
 }
 
-// HeadWhoami The headers of that answer
+// HeadWhoami The headers that a GET would have
 //
 // Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2960,7 +2960,7 @@ func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetBackup Back up the whole tree at one index
 //
-// Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
+// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 //
 // Corresponds with GET /v2/backup (the `GetBackup` operationId).
 func (c *Client) GetBackup(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2990,11 +2990,11 @@ func (c *Client) HeadBackup(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// BatchWithBody Do several operations at once, all or none
+// BatchWithBody Apply several operations atomically
 //
-// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3011,11 +3011,11 @@ func (c *Client) BatchWithBody(ctx context.Context, params *BatchParams, content
 	return c.Client.Do(req)
 }
 
-// Batch Do several operations at once, all or none
+// Batch Apply several operations atomically
 //
-// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3034,9 +3034,9 @@ func (c *Client) Batch(ctx context.Context, params *BatchParams, body BatchJSONR
 
 // GetEvents Read the changes below a prefix, many at a time
 //
-// The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
-// With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
-// below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
+// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
+// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
 //
 // Corresponds with GET /v2/events (the `GetEvents` operationId).
 func (c *Client) GetEvents(ctx context.Context, params *GetEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3071,7 +3071,7 @@ func (c *Client) HeadEvents(ctx context.Context, params *HeadEventsParams, reqEd
 // GetHistory Read the past changes of one key, newest first
 //
 // The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
-// refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 //
 // Corresponds with GET /v2/history/{key} (the `GetHistory` operationId).
 func (c *Client) GetHistory(ctx context.Context, key Key, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3101,7 +3101,7 @@ func (c *Client) HeadHistory(ctx context.Context, key Key, params *HeadHistoryPa
 	return c.Client.Do(req)
 }
 
-// DeleteRoot Refused, since the root cannot be removed
+// DeleteRoot Refused, because the root cannot be deleted
 //
 // Corresponds with DELETE /v2/keys (the `DeleteRoot` operationId).
 func (c *Client) DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3118,7 +3118,7 @@ func (c *Client) DeleteRoot(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetRoot List or watch the whole tree
 //
-// What `GET /v2/keys/{key}` does, for the root.
+// The same as `GET /v2/keys/{key}`, for the root.
 //
 // Corresponds with GET /v2/keys (the `GetRoot` operationId).
 func (c *Client) GetRoot(ctx context.Context, params *GetRootParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3148,7 +3148,7 @@ func (c *Client) HeadRoot(ctx context.Context, params *HeadRootParams, reqEditor
 	return c.Client.Do(req)
 }
 
-// CreateInOrderInRootWithBody Make a key in the root whose name the server chooses
+// CreateInOrderInRootWithBody Create an in-order key in the root
 //
 // Takes any type of body and a specified content type.
 //
@@ -3165,7 +3165,7 @@ func (c *Client) CreateInOrderInRootWithBody(ctx context.Context, params *Create
 	return c.Client.Do(req)
 }
 
-// CreateInOrderInRootWithFormdataBody Make a key in the root whose name the server chooses
+// CreateInOrderInRootWithFormdataBody Create an in-order key in the root
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3182,7 +3182,7 @@ func (c *Client) CreateInOrderInRootWithFormdataBody(ctx context.Context, params
 	return c.Client.Do(req)
 }
 
-// PutRootWithBody Refused, since the root cannot be changed
+// PutRootWithBody Refused, because the root cannot be changed
 //
 // Takes any type of body and a specified content type.
 //
@@ -3199,7 +3199,7 @@ func (c *Client) PutRootWithBody(ctx context.Context, contentType string, body i
 	return c.Client.Do(req)
 }
 
-// PutRootWithFormdataBody Refused, since the root cannot be changed
+// PutRootWithFormdataBody Refused, because the root cannot be changed
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3216,9 +3216,9 @@ func (c *Client) PutRootWithFormdataBody(ctx context.Context, body PutRootFormda
 	return c.Client.Do(req)
 }
 
-// DeleteKey Remove a key, or a directory
+// DeleteKey Delete a key or a directory
 //
-// An empty directory needs `dir=true`, one with something in it `recursive=true`.
+// An empty directory needs `dir=true`, any other `recursive=true`.
 //
 // Corresponds with DELETE /v2/keys/{key} (the `DeleteKey` operationId).
 func (c *Client) DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3235,22 +3235,22 @@ func (c *Client) DeleteKey(ctx context.Context, key Key, params *DeleteKeyParams
 
 // GetKey Read a key, list a directory, or watch either
 //
-// Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
+// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
 // from listings.
 //
-// With `wait` the answer comes when the key changes next, or with `waitIndex` with the first change from that
-// index on, which may have happened already. Set no time limit in the client. An empty answer with status 200 means: ask
-// again. With `stream` too, answers go on coming, each a JSON document.
+// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
+// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
+// the response continues, with one JSON document for each change.
 //
 // To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-// says that the history does not go back that far: read again.
+// means that the history does not go back that far: read again.
 //
-// With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
+// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
 // page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
 //
-// With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
+// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
 // action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-// stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
+// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
 //
 // Corresponds with GET /v2/keys/{key} (the `GetKey` operationId).
 func (c *Client) GetKey(ctx context.Context, key Key, params *GetKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3267,7 +3267,7 @@ func (c *Client) GetKey(ctx context.Context, key Key, params *GetKeyParams, reqE
 
 // HeadKey The headers that a GET would have
 //
-// It cannot `wait`, and is always answered from this member's copy.
+// It cannot `wait`, and always reads this member's replica.
 //
 // Corresponds with HEAD /v2/keys/{key} (the `HeadKey` operationId).
 func (c *Client) HeadKey(ctx context.Context, key Key, params *HeadKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3282,9 +3282,9 @@ func (c *Client) HeadKey(ctx context.Context, key Key, params *HeadKeyParams, re
 	return c.Client.Do(req)
 }
 
-// CreateInOrderWithBody Make a key in a directory, whose name the server chooses
+// CreateInOrderWithBody Create an in-order key in a directory
 //
-// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3301,9 +3301,9 @@ func (c *Client) CreateInOrderWithBody(ctx context.Context, key Key, params *Cre
 	return c.Client.Do(req)
 }
 
-// CreateInOrderWithFormdataBody Make a key in a directory, whose name the server chooses
+// CreateInOrderWithFormdataBody Create an in-order key in a directory
 //
-// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3320,11 +3320,11 @@ func (c *Client) CreateInOrderWithFormdataBody(ctx context.Context, key Key, par
 	return c.Client.Do(req)
 }
 
-// SetKeyWithBody Write a key, on conditions if you like
+// SetKeyWithBody Write a key, optionally on a condition
 //
-// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3341,11 +3341,11 @@ func (c *Client) SetKeyWithBody(ctx context.Context, key Key, params *SetKeyPara
 	return c.Client.Do(req)
 }
 
-// SetKeyWithFormdataBody Write a key, on conditions if you like
+// SetKeyWithFormdataBody Write a key, optionally on a condition
 //
-// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type.
 //
@@ -3362,7 +3362,7 @@ func (c *Client) SetKeyWithFormdataBody(ctx context.Context, key Key, params *Se
 	return c.Client.Do(req)
 }
 
-// ListMachines List where clients are served
+// ListMachines List the client URLs
 //
 // Corresponds with GET /v2/machines (the `ListMachines` operationId).
 func (c *Client) ListMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3377,7 +3377,7 @@ func (c *Client) ListMachines(ctx context.Context, reqEditors ...RequestEditorFn
 	return c.Client.Do(req)
 }
 
-// HeadMachines The headers of that list
+// HeadMachines The headers that a GET would have
 //
 // Corresponds with HEAD /v2/machines (the `HeadMachines` operationId).
 func (c *Client) HeadMachines(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3422,7 +3422,7 @@ func (c *Client) HeadMembers(ctx context.Context, reqEditors ...RequestEditorFn)
 	return c.Client.Do(req)
 }
 
-// AddMemberWithBody Add a member, which is started afterwards
+// AddMemberWithBody Add a member, before it is started
 //
 // Takes any type of body and a specified content type.
 //
@@ -3439,7 +3439,7 @@ func (c *Client) AddMemberWithBody(ctx context.Context, contentType string, body
 	return c.Client.Do(req)
 }
 
-// AddMember Add a member, which is started afterwards
+// AddMember Add a member, before it is started
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3486,9 +3486,9 @@ func (c *Client) HeadLeader(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// RemoveMember Remove a member for good
+// RemoveMember Remove a member
 //
-// It stops by itself. Its id never comes back.
+// The member shuts down. Its id is never used again.
 //
 // Corresponds with DELETE /v2/members/{id} (the `RemoveMember` operationId).
 func (c *Client) RemoveMember(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3503,7 +3503,7 @@ func (c *Client) RemoveMember(ctx context.Context, id string, reqEditors ...Requ
 	return c.Client.Do(req)
 }
 
-// UpdateMemberWithBody Say where a member serves its peers from now on
+// UpdateMemberWithBody Change the peer URLs of a member
 //
 // Takes any type of body and a specified content type.
 //
@@ -3520,7 +3520,7 @@ func (c *Client) UpdateMemberWithBody(ctx context.Context, id string, contentTyp
 	return c.Client.Do(req)
 }
 
-// UpdateMember Say where a member serves its peers from now on
+// UpdateMember Change the peer URLs of a member
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3539,8 +3539,8 @@ func (c *Client) UpdateMember(ctx context.Context, id string, body UpdateMemberJ
 
 // Search Find nodes by a text in their key or value
 //
-// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
-// with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
+// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
 //
 // Corresponds with GET /v2/search (the `Search` operationId).
 func (c *Client) Search(ctx context.Context, params *SearchParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3587,7 +3587,7 @@ func (c *Client) GetGroupStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// HeadGroupStats The headers of that
+// HeadGroupStats The headers that a GET would have
 //
 // Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 func (c *Client) HeadGroupStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3602,7 +3602,7 @@ func (c *Client) HeadGroupStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// GetLeaderStats How the followers keep up, from the leader
+// GetLeaderStats The leader's statistics of its followers
 //
 // Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 func (c *Client) GetLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3617,7 +3617,7 @@ func (c *Client) GetLeaderStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// HeadLeaderStats The headers of that
+// HeadLeaderStats The headers that a GET would have
 //
 // Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 func (c *Client) HeadLeaderStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3632,7 +3632,7 @@ func (c *Client) HeadLeaderStats(ctx context.Context, reqEditors ...RequestEdito
 	return c.Client.Do(req)
 }
 
-// GetSelfStats Who this member is and whom it follows
+// GetSelfStats This member's identity, state and leader
 //
 // Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 func (c *Client) GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3647,7 +3647,7 @@ func (c *Client) GetSelfStats(ctx context.Context, reqEditors ...RequestEditorFn
 	return c.Client.Do(req)
 }
 
-// HeadSelfStats The headers of that
+// HeadSelfStats The headers that a GET would have
 //
 // Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 func (c *Client) HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3662,7 +3662,7 @@ func (c *Client) HeadSelfStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// GetStoreStats How often each operation went well and how often not, on this member since it started
+// GetStoreStats Successes and failures of each operation on this member since it started
 //
 // Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 func (c *Client) GetStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3677,7 +3677,7 @@ func (c *Client) GetStoreStats(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// HeadStoreStats The headers of these counts
+// HeadStoreStats The headers that a GET would have
 //
 // Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3692,7 +3692,7 @@ func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
-// GetVersion The etcd whose v2 API is served
+// GetVersion The version of etcd whose API is served
 //
 // Corresponds with GET /version (the `GetVersion` operationId).
 func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3707,7 +3707,7 @@ func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// HeadVersion The headers of that
+// HeadVersion The headers that a GET would have
 //
 // Corresponds with HEAD /version (the `HeadVersion` operationId).
 func (c *Client) HeadVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8316,7 +8316,7 @@ type ClientWithResponsesInterface interface {
 
 	// SetLogLevelWithBodyWithResponse Change the log level
 	//
-	// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8325,7 +8325,7 @@ type ClientWithResponsesInterface interface {
 
 	// SetLogLevelWithResponse Change the log level
 	//
-	// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+	// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8349,7 +8349,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /debug/pprof/{profile} (the `HeadProfile` operationId).
 	HeadProfileWithResponse(ctx context.Context, profile string, reqEditors ...RequestEditorFn) (*HeadProfileResponse, error)
 
-	// GetHealthWithResponse Whether a quorum answers
+	// GetHealthWithResponse Whether a quorum responds
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8365,7 +8365,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetLiveWithResponse Whether the process serves requests
 	//
-	// Who gets no answer may restart it. It answers while the member still starts, too.
+	// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8381,7 +8381,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetMetricsWithResponse Metrics for Prometheus
 	//
-	// Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+	// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8395,7 +8395,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /metrics (the `HeadMetrics` operationId).
 	HeadMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadMetricsResponse, error)
 
-	// GetReadyWithResponse Whether clients should be sent here
+	// GetReadyWithResponse Whether the server is ready for clients
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8425,7 +8425,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/enable (the `GetAuthEnabled` operationId).
 	GetAuthEnabledWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetAuthEnabledResponse, error)
 
-	// HeadAuthEnabledWithResponse The headers of that answer
+	// HeadAuthEnabledWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8434,7 +8434,7 @@ type ClientWithResponsesInterface interface {
 
 	// EnableAuthWithResponse Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8448,7 +8448,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/roles (the `ListRoles` operationId).
 	ListRolesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListRolesResponse, error)
 
-	// HeadRolesWithResponse The headers of that list
+	// HeadRolesWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8497,7 +8497,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/users (the `ListUsers` operationId).
 	ListUsersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListUsersResponse, error)
 
-	// HeadUsersWithResponse The headers of that list
+	// HeadUsersWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8513,7 +8513,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetUserWithResponse Show a user
 	//
-	// As in etcd, the answer is also 404 if one of the user's roles does not exist.
+	// As in etcd, the status is also 404 if one of the user's roles does not exist.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8541,7 +8541,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v2/auth/users/{name} (the `PutUser` operationId).
 	PutUserWithResponse(ctx context.Context, name string, body PutUserJSONRequestBody, reqEditors ...RequestEditorFn) (*PutUserResponse, error)
 
-	// WhoamiWithResponse Who the caller is and what it may do
+	// WhoamiWithResponse Show the caller and its permissions
 	//
 	// Not in etcd.
 	//
@@ -8550,7 +8550,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/auth/whoami (the `Whoami` operationId).
 	WhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoamiResponse, error)
 
-	// HeadWhoamiWithResponse The headers of that answer
+	// HeadWhoamiWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8559,7 +8559,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetBackupWithResponse Back up the whole tree at one index
 	//
-	// Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
+	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8573,22 +8573,22 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/backup (the `HeadBackup` operationId).
 	HeadBackupWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadBackupResponse, error)
 
-	// BatchWithBodyWithResponse Do several operations at once, all or none
+	// BatchWithBodyWithResponse Apply several operations atomically
 	//
-	// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-	// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/batch (the `Batch` operationId).
 	BatchWithBodyWithResponse(ctx context.Context, params *BatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*BatchResponse, error)
 
-	// BatchWithResponse Do several operations at once, all or none
+	// BatchWithResponse Apply several operations atomically
 	//
-	// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-	// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-	// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+	// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+	// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+	// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8597,9 +8597,9 @@ type ClientWithResponsesInterface interface {
 
 	// GetEventsWithResponse Read the changes below a prefix, many at a time
 	//
-	// The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
-	// With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
-	// below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+	// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
+	// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
+	// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8618,7 +8618,7 @@ type ClientWithResponsesInterface interface {
 	// GetHistoryWithResponse Read the past changes of one key, newest first
 	//
 	// The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
-	// refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+	// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8632,7 +8632,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/history/{key} (the `HeadHistory` operationId).
 	HeadHistoryWithResponse(ctx context.Context, key Key, params *HeadHistoryParams, reqEditors ...RequestEditorFn) (*HeadHistoryResponse, error)
 
-	// DeleteRootWithResponse Refused, since the root cannot be removed
+	// DeleteRootWithResponse Refused, because the root cannot be deleted
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8641,7 +8641,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetRootWithResponse List or watch the whole tree
 	//
-	// What `GET /v2/keys/{key}` does, for the root.
+	// The same as `GET /v2/keys/{key}`, for the root.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8655,37 +8655,37 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/keys (the `HeadRoot` operationId).
 	HeadRootWithResponse(ctx context.Context, params *HeadRootParams, reqEditors ...RequestEditorFn) (*HeadRootResponse, error)
 
-	// CreateInOrderInRootWithBodyWithResponse Make a key in the root whose name the server chooses
+	// CreateInOrderInRootWithBodyWithResponse Create an in-order key in the root
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithBodyWithResponse(ctx context.Context, params *CreateInOrderInRootParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateInOrderInRootResponse, error)
 
-	// CreateInOrderInRootWithFormdataBodyWithResponse Make a key in the root whose name the server chooses
+	// CreateInOrderInRootWithFormdataBodyWithResponse Create an in-order key in the root
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/keys (the `CreateInOrderInRoot` operationId).
 	CreateInOrderInRootWithFormdataBodyWithResponse(ctx context.Context, params *CreateInOrderInRootParams, body CreateInOrderInRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*CreateInOrderInRootResponse, error)
 
-	// PutRootWithBodyWithResponse Refused, since the root cannot be changed
+	// PutRootWithBodyWithResponse Refused, because the root cannot be changed
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutRootResponse, error)
 
-	// PutRootWithFormdataBodyWithResponse Refused, since the root cannot be changed
+	// PutRootWithFormdataBodyWithResponse Refused, because the root cannot be changed
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys (the `PutRoot` operationId).
 	PutRootWithFormdataBodyWithResponse(ctx context.Context, body PutRootFormdataRequestBody, reqEditors ...RequestEditorFn) (*PutRootResponse, error)
 
-	// DeleteKeyWithResponse Remove a key, or a directory
+	// DeleteKeyWithResponse Delete a key or a directory
 	//
-	// An empty directory needs `dir=true`, one with something in it `recursive=true`.
+	// An empty directory needs `dir=true`, any other `recursive=true`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8694,22 +8694,22 @@ type ClientWithResponsesInterface interface {
 
 	// GetKeyWithResponse Read a key, list a directory, or watch either
 	//
-	// Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
+	// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
 	// from listings.
 	//
-	// With `wait` the answer comes when the key changes next, or with `waitIndex` with the first change from that
-	// index on, which may have happened already. Set no time limit in the client. An empty answer with status 200 means: ask
-	// again. With `stream` too, answers go on coming, each a JSON document.
+	// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
+	// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
+	// the response continues, with one JSON document for each change.
 	//
 	// To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-	// says that the history does not go back that far: read again.
+	// means that the history does not go back that far: read again.
 	//
-	// With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
+	// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
 	// page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
 	//
-	// With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
+	// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
 	// action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-	// stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
+	// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8718,61 +8718,61 @@ type ClientWithResponsesInterface interface {
 
 	// HeadKeyWithResponse The headers that a GET would have
 	//
-	// It cannot `wait`, and is always answered from this member's copy.
+	// It cannot `wait`, and always reads this member's replica.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/keys/{key} (the `HeadKey` operationId).
 	HeadKeyWithResponse(ctx context.Context, key Key, params *HeadKeyParams, reqEditors ...RequestEditorFn) (*HeadKeyResponse, error)
 
-	// CreateInOrderWithBodyWithResponse Make a key in a directory, whose name the server chooses
+	// CreateInOrderWithBodyWithResponse Create an in-order key in a directory
 	//
-	// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithBodyWithResponse(ctx context.Context, key Key, params *CreateInOrderParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateInOrderResponse, error)
 
-	// CreateInOrderWithFormdataBodyWithResponse Make a key in a directory, whose name the server chooses
+	// CreateInOrderWithFormdataBodyWithResponse Create an in-order key in a directory
 	//
-	// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+	// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/keys/{key} (the `CreateInOrder` operationId).
 	CreateInOrderWithFormdataBodyWithResponse(ctx context.Context, key Key, params *CreateInOrderParams, body CreateInOrderFormdataRequestBody, reqEditors ...RequestEditorFn) (*CreateInOrderResponse, error)
 
-	// SetKeyWithBodyWithResponse Write a key, on conditions if you like
+	// SetKeyWithBodyWithResponse Write a key, optionally on a condition
 	//
-	// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-	// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-	// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithBodyWithResponse(ctx context.Context, key Key, params *SetKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SetKeyResponse, error)
 
-	// SetKeyWithFormdataBodyWithResponse Write a key, on conditions if you like
+	// SetKeyWithFormdataBodyWithResponse Write a key, optionally on a condition
 	//
-	// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-	// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-	// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+	// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+	// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+	// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 	//
 	// Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/keys/{key} (the `SetKey` operationId).
 	SetKeyWithFormdataBodyWithResponse(ctx context.Context, key Key, params *SetKeyParams, body SetKeyFormdataRequestBody, reqEditors ...RequestEditorFn) (*SetKeyResponse, error)
 
-	// ListMachinesWithResponse List where clients are served
+	// ListMachinesWithResponse List the client URLs
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/machines (the `ListMachines` operationId).
 	ListMachinesWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListMachinesResponse, error)
 
-	// HeadMachinesWithResponse The headers of that list
+	// HeadMachinesWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8793,14 +8793,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/members (the `HeadMembers` operationId).
 	HeadMembersWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadMembersResponse, error)
 
-	// AddMemberWithBodyWithResponse Add a member, which is started afterwards
+	// AddMemberWithBodyWithResponse Add a member, before it is started
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v2/members (the `AddMember` operationId).
 	AddMemberWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AddMemberResponse, error)
 
-	// AddMemberWithResponse Add a member, which is started afterwards
+	// AddMemberWithResponse Add a member, before it is started
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8821,23 +8821,23 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/members/leader (the `HeadLeader` operationId).
 	HeadLeaderWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadLeaderResponse, error)
 
-	// RemoveMemberWithResponse Remove a member for good
+	// RemoveMemberWithResponse Remove a member
 	//
-	// It stops by itself. Its id never comes back.
+	// The member shuts down. Its id is never used again.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v2/members/{id} (the `RemoveMember` operationId).
 	RemoveMemberWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*RemoveMemberResponse, error)
 
-	// UpdateMemberWithBodyWithResponse Say where a member serves its peers from now on
+	// UpdateMemberWithBodyWithResponse Change the peer URLs of a member
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v2/members/{id} (the `UpdateMember` operationId).
 	UpdateMemberWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateMemberResponse, error)
 
-	// UpdateMemberWithResponse Say where a member serves its peers from now on
+	// UpdateMemberWithResponse Change the peer URLs of a member
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8846,8 +8846,8 @@ type ClientWithResponsesInterface interface {
 
 	// SearchWithResponse Find nodes by a text in their key or value
 	//
-	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
-	// with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+	// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
+	// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8870,63 +8870,63 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v2/stats/groups (the `GetGroupStats` operationId).
 	GetGroupStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetGroupStatsResponse, error)
 
-	// HeadGroupStatsWithResponse The headers of that
+	// HeadGroupStatsWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/groups (the `HeadGroupStats` operationId).
 	HeadGroupStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadGroupStatsResponse, error)
 
-	// GetLeaderStatsWithResponse How the followers keep up, from the leader
+	// GetLeaderStatsWithResponse The leader's statistics of its followers
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/leader (the `GetLeaderStats` operationId).
 	GetLeaderStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLeaderStatsResponse, error)
 
-	// HeadLeaderStatsWithResponse The headers of that
+	// HeadLeaderStatsWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/leader (the `HeadLeaderStats` operationId).
 	HeadLeaderStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadLeaderStatsResponse, error)
 
-	// GetSelfStatsWithResponse Who this member is and whom it follows
+	// GetSelfStatsWithResponse This member's identity, state and leader
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/self (the `GetSelfStats` operationId).
 	GetSelfStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetSelfStatsResponse, error)
 
-	// HeadSelfStatsWithResponse The headers of that
+	// HeadSelfStatsWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/self (the `HeadSelfStats` operationId).
 	HeadSelfStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadSelfStatsResponse, error)
 
-	// GetStoreStatsWithResponse How often each operation went well and how often not, on this member since it started
+	// GetStoreStatsWithResponse Successes and failures of each operation on this member since it started
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v2/stats/store (the `GetStoreStats` operationId).
 	GetStoreStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStoreStatsResponse, error)
 
-	// HeadStoreStatsWithResponse The headers of these counts
+	// HeadStoreStatsWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with HEAD /v2/stats/store (the `HeadStoreStats` operationId).
 	HeadStoreStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadStoreStatsResponse, error)
 
-	// GetVersionWithResponse The etcd whose v2 API is served
+	// GetVersionWithResponse The version of etcd whose API is served
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersionWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetVersionResponse, error)
 
-	// HeadVersionWithResponse The headers of that
+	// HeadVersionWithResponse The headers that a GET would have
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14379,7 +14379,7 @@ func (r HeadVersionResponse) ContentType() string {
 
 // SetLogLevelWithBodyWithResponse Change the log level
 //
-// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14394,7 +14394,7 @@ func (c *ClientWithResponses) SetLogLevelWithBodyWithResponse(ctx context.Contex
 
 // SetLogLevelWithResponse Change the log level
 //
-// Of the member or gateway that answers, until it is restarted. A gateway obeys only clients with a loopback address.
+// It applies to the member or gateway that responds, until that is restarted. A gateway accepts it only from a loopback address.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14436,7 +14436,7 @@ func (c *ClientWithResponses) HeadProfileWithResponse(ctx context.Context, profi
 	return ParseHeadProfileResponse(rsp)
 }
 
-// GetHealthWithResponse Whether a quorum answers
+// GetHealthWithResponse Whether a quorum responds
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14464,7 +14464,7 @@ func (c *ClientWithResponses) HeadHealthWithResponse(ctx context.Context, reqEdi
 
 // GetLiveWithResponse Whether the process serves requests
 //
-// Who gets no answer may restart it. It answers while the member still starts, too.
+// A supervisor may restart a process that does not respond. It responds while the member is starting, too.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14492,7 +14492,7 @@ func (c *ClientWithResponses) HeadLiveWithResponse(ctx context.Context, reqEdito
 
 // GetMetricsWithResponse Metrics for Prometheus
 //
-// Those of the member or gateway that answers. `docs/monitoring.md` lists them.
+// The metrics of the member or gateway that responds. `docs/monitoring.md` lists them.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14518,7 +14518,7 @@ func (c *ClientWithResponses) HeadMetricsWithResponse(ctx context.Context, reqEd
 	return ParseHeadMetricsResponse(rsp)
 }
 
-// GetReadyWithResponse Whether clients should be sent here
+// GetReadyWithResponse Whether the server is ready for clients
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14572,7 +14572,7 @@ func (c *ClientWithResponses) GetAuthEnabledWithResponse(ctx context.Context, re
 	return ParseGetAuthEnabledResponse(rsp)
 }
 
-// HeadAuthEnabledWithResponse The headers of that answer
+// HeadAuthEnabledWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14587,7 +14587,7 @@ func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, r
 
 // EnableAuthWithResponse Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 says that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14613,7 +14613,7 @@ func (c *ClientWithResponses) ListRolesWithResponse(ctx context.Context, reqEdit
 	return ParseListRolesResponse(rsp)
 }
 
-// HeadRolesWithResponse The headers of that list
+// HeadRolesWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14704,7 +14704,7 @@ func (c *ClientWithResponses) ListUsersWithResponse(ctx context.Context, reqEdit
 	return ParseListUsersResponse(rsp)
 }
 
-// HeadUsersWithResponse The headers of that list
+// HeadUsersWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14732,7 +14732,7 @@ func (c *ClientWithResponses) DeleteUserWithResponse(ctx context.Context, name s
 
 // GetUserWithResponse Show a user
 //
-// As in etcd, the answer is also 404 if one of the user's roles does not exist.
+// As in etcd, the status is also 404 if one of the user's roles does not exist.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14784,7 +14784,7 @@ func (c *ClientWithResponses) PutUserWithResponse(ctx context.Context, name stri
 	return ParsePutUserResponse(rsp)
 }
 
-// WhoamiWithResponse Who the caller is and what it may do
+// WhoamiWithResponse Show the caller and its permissions
 //
 // Not in etcd.
 //
@@ -14799,7 +14799,7 @@ func (c *ClientWithResponses) WhoamiWithResponse(ctx context.Context, reqEditors
 	return ParseWhoamiResponse(rsp)
 }
 
-// HeadWhoamiWithResponse The headers of that answer
+// HeadWhoamiWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14814,7 +14814,7 @@ func (c *ClientWithResponses) HeadWhoamiWithResponse(ctx context.Context, reqEdi
 
 // GetBackupWithResponse Back up the whole tree at one index
 //
-// Not in etcd. `witan restore --from FILE` makes a cluster of it. A connection that breaks means that the backup is not whole.
+// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14840,11 +14840,11 @@ func (c *ClientWithResponses) HeadBackupWithResponse(ctx context.Context, reqEdi
 	return ParseHeadBackupResponse(rsp)
 }
 
-// BatchWithBodyWithResponse Do several operations at once, all or none
+// BatchWithBodyWithResponse Apply several operations atomically
 //
-// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14857,11 +14857,11 @@ func (c *ClientWithResponses) BatchWithBodyWithResponse(ctx context.Context, par
 	return ParseBatchResponse(rsp)
 }
 
-// BatchWithResponse Do several operations at once, all or none
+// BatchWithResponse Apply several operations atomically
 //
-// The operations are done in order, each seeing those before it, and no other write comes between them. The first one that fails
-// decides the answer: its own error, with its number in `op`, and nothing has happened. The body may be as long as `--max-batch-bytes`.
-// With several key groups all keys must be in one, which those below one top-level directory are. Not in etcd.
+// The operations are applied in order, each seeing those before it, and no other write comes between them. If one fails,
+// nothing is applied, and the response is its error with its position in `op`. The body may be as long as `--max-batch-bytes`.
+// With several key groups all keys must be in one group; keys below one top-level directory always are. Not in etcd.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14876,9 +14876,9 @@ func (c *ClientWithResponses) BatchWithResponse(ctx context.Context, params *Bat
 
 // GetEventsWithResponse Read the changes below a prefix, many at a time
 //
-// The changes that a recursive watch of `prefix` sees, in order. Ask again with `since` = `index` + 1 to miss and repeat none.
-// With `wait` the answer comes when there is a change or `timeout` is over. `index` moves on although nothing happens
-// below the prefix. Error 401 says that the history does not go back to `since`. Not in etcd.
+// The changes that a recursive watch of `prefix` sees, in order. Continue with `since` = `index` + 1 to miss and repeat none.
+// With `wait` the response comes at the first change or after `timeout`. `index` advances even if nothing changes
+// below the prefix. Error 401 means that the history does not go back to `since`. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14909,7 +14909,7 @@ func (c *ClientWithResponses) HeadEventsWithResponse(ctx context.Context, params
 // GetHistoryWithResponse Read the past changes of one key, newest first
 //
 // The events that a watch of the key has seen, as far as `--event-history` keeps them: also the removal of a directory above it, but no
-// refresh of its TTL. A page may be short or empty; go on while there is a `Link`. Not in etcd.
+// refresh of its TTL. A page may be short or empty; follow `Link` until there is none. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14935,7 +14935,7 @@ func (c *ClientWithResponses) HeadHistoryWithResponse(ctx context.Context, key K
 	return ParseHeadHistoryResponse(rsp)
 }
 
-// DeleteRootWithResponse Refused, since the root cannot be removed
+// DeleteRootWithResponse Refused, because the root cannot be deleted
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14950,7 +14950,7 @@ func (c *ClientWithResponses) DeleteRootWithResponse(ctx context.Context, reqEdi
 
 // GetRootWithResponse List or watch the whole tree
 //
-// What `GET /v2/keys/{key}` does, for the root.
+// The same as `GET /v2/keys/{key}`, for the root.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -14976,7 +14976,7 @@ func (c *ClientWithResponses) HeadRootWithResponse(ctx context.Context, params *
 	return ParseHeadRootResponse(rsp)
 }
 
-// CreateInOrderInRootWithBodyWithResponse Make a key in the root whose name the server chooses
+// CreateInOrderInRootWithBodyWithResponse Create an in-order key in the root
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -14989,7 +14989,7 @@ func (c *ClientWithResponses) CreateInOrderInRootWithBodyWithResponse(ctx contex
 	return ParseCreateInOrderInRootResponse(rsp)
 }
 
-// CreateInOrderInRootWithFormdataBodyWithResponse Make a key in the root whose name the server chooses
+// CreateInOrderInRootWithFormdataBodyWithResponse Create an in-order key in the root
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15002,7 +15002,7 @@ func (c *ClientWithResponses) CreateInOrderInRootWithFormdataBodyWithResponse(ct
 	return ParseCreateInOrderInRootResponse(rsp)
 }
 
-// PutRootWithBodyWithResponse Refused, since the root cannot be changed
+// PutRootWithBodyWithResponse Refused, because the root cannot be changed
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15015,7 +15015,7 @@ func (c *ClientWithResponses) PutRootWithBodyWithResponse(ctx context.Context, c
 	return ParsePutRootResponse(rsp)
 }
 
-// PutRootWithFormdataBodyWithResponse Refused, since the root cannot be changed
+// PutRootWithFormdataBodyWithResponse Refused, because the root cannot be changed
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15028,9 +15028,9 @@ func (c *ClientWithResponses) PutRootWithFormdataBodyWithResponse(ctx context.Co
 	return ParsePutRootResponse(rsp)
 }
 
-// DeleteKeyWithResponse Remove a key, or a directory
+// DeleteKeyWithResponse Delete a key or a directory
 //
-// An empty directory needs `dir=true`, one with something in it `recursive=true`.
+// An empty directory needs `dir=true`, any other `recursive=true`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15045,22 +15045,22 @@ func (c *ClientWithResponses) DeleteKeyWithResponse(ctx context.Context, key Key
 
 // GetKeyWithResponse Read a key, list a directory, or watch either
 //
-// Of a directory, the answer lists what is in it, and with `recursive` all below. Keys that begin with `_` are hidden
+// For a directory, the response lists its children, and with `recursive` all descendants. Keys that begin with `_` are hidden
 // from listings.
 //
-// With `wait` the answer comes when the key changes next, or with `waitIndex` with the first change from that
-// index on, which may have happened already. Set no time limit in the client. An empty answer with status 200 means: ask
-// again. With `stream` too, answers go on coming, each a JSON document.
+// With `wait` the response is the next change of the key, or with `waitIndex` the first change from that index on, which may
+// be in the past. Set no timeout in the client. An empty response with status 200 means: send the request again. With `stream`
+// the response continues, with one JSON document for each change.
 //
 // To miss no change, read the key, then watch from `X-Etcd-Index` + 1, and after each event from its `modifiedIndex` + 1. Error 401
-// says that the history does not go back that far: read again.
+// means that the history does not go back that far: read again.
 //
-// With `limit`, `after` or `maxBytes` the answer is one page. Follow `Link` until there is none, also after a short or empty
+// With `limit`, `after` or `maxBytes` the response is one page. Follow `Link` until there is none, also after a short or empty
 // page; all pages show the tree at one index. A recursive page that starts inside subdirectories repeats those directories.
 //
-// With `wait` and `Accept: text/event-stream` the answer is a stream of server-sent events: `id` is the index, `event` the
+// With `wait` and `Accept: text/event-stream` the response is a stream of server-sent events: `id` is the index, `event` the
 // action, `data` the usual JSON. If the history is too short, the only event is `cleared`. A server that cannot serve the
-// stream now answers 200 with `Retry-After` and no event, because browsers do not reconnect after another status.
+// stream now responds with 200, `Retry-After` and no event, because browsers do not reconnect after another status.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15075,7 +15075,7 @@ func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key Key, p
 
 // HeadKeyWithResponse The headers that a GET would have
 //
-// It cannot `wait`, and is always answered from this member's copy.
+// It cannot `wait`, and always reads this member's replica.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15088,9 +15088,9 @@ func (c *ClientWithResponses) HeadKeyWithResponse(ctx context.Context, key Key, 
 	return ParseHeadKeyResponse(rsp)
 }
 
-// CreateInOrderWithBodyWithResponse Make a key in a directory, whose name the server chooses
+// CreateInOrderWithBodyWithResponse Create an in-order key in a directory
 //
-// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15103,9 +15103,9 @@ func (c *ClientWithResponses) CreateInOrderWithBodyWithResponse(ctx context.Cont
 	return ParseCreateInOrderResponse(rsp)
 }
 
-// CreateInOrderWithFormdataBodyWithResponse Make a key in a directory, whose name the server chooses
+// CreateInOrderWithFormdataBodyWithResponse Create an in-order key in a directory
 //
-// Names of later keys sort after those of earlier ones, as a queue needs it. The directory is made if it is not there.
+// The server chooses a name that sorts after those of earlier keys, as a queue needs. A missing directory is created.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15118,11 +15118,11 @@ func (c *ClientWithResponses) CreateInOrderWithFormdataBodyWithResponse(ctx cont
 	return ParseCreateInOrderResponse(rsp)
 }
 
-// SetKeyWithBodyWithResponse Write a key, on conditions if you like
+// SetKeyWithBodyWithResponse Write a key, optionally on a condition
 //
-// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15135,11 +15135,11 @@ func (c *ClientWithResponses) SetKeyWithBodyWithResponse(ctx context.Context, ke
 	return ParseSetKeyResponse(rsp)
 }
 
-// SetKeyWithFormdataBodyWithResponse Write a key, on conditions if you like
+// SetKeyWithFormdataBodyWithResponse Write a key, optionally on a condition
 //
-// With no condition the key is written whatever was there. `prevExist=false` writes it only if it is not there, `prevExist=true` only if it
-// is. `prevIndex` and `prevValue` write it only if it was last changed at that index, or has that value: this is what locks and
-// elections are made of. `refresh=true` with `ttl` sets a new TTL, leaves the value and wakes no watcher.
+// By default any existing value is replaced. `prevExist=false` only creates the key, and `prevExist=true` only updates
+// it. `prevIndex` and `prevValue` make the write a compare-and-swap, on which locks and elections are built. `refresh=true` with
+// `ttl` sets a new TTL, keeps the value and notifies no watcher.
 //
 // Takes a body of the `application/x-www-form-urlencoded` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15152,7 +15152,7 @@ func (c *ClientWithResponses) SetKeyWithFormdataBodyWithResponse(ctx context.Con
 	return ParseSetKeyResponse(rsp)
 }
 
-// ListMachinesWithResponse List where clients are served
+// ListMachinesWithResponse List the client URLs
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15165,7 +15165,7 @@ func (c *ClientWithResponses) ListMachinesWithResponse(ctx context.Context, reqE
 	return ParseListMachinesResponse(rsp)
 }
 
-// HeadMachinesWithResponse The headers of that list
+// HeadMachinesWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15204,7 +15204,7 @@ func (c *ClientWithResponses) HeadMembersWithResponse(ctx context.Context, reqEd
 	return ParseHeadMembersResponse(rsp)
 }
 
-// AddMemberWithBodyWithResponse Add a member, which is started afterwards
+// AddMemberWithBodyWithResponse Add a member, before it is started
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15217,7 +15217,7 @@ func (c *ClientWithResponses) AddMemberWithBodyWithResponse(ctx context.Context,
 	return ParseAddMemberResponse(rsp)
 }
 
-// AddMemberWithResponse Add a member, which is started afterwards
+// AddMemberWithResponse Add a member, before it is started
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15256,9 +15256,9 @@ func (c *ClientWithResponses) HeadLeaderWithResponse(ctx context.Context, reqEdi
 	return ParseHeadLeaderResponse(rsp)
 }
 
-// RemoveMemberWithResponse Remove a member for good
+// RemoveMemberWithResponse Remove a member
 //
-// It stops by itself. Its id never comes back.
+// The member shuts down. Its id is never used again.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15271,7 +15271,7 @@ func (c *ClientWithResponses) RemoveMemberWithResponse(ctx context.Context, id s
 	return ParseRemoveMemberResponse(rsp)
 }
 
-// UpdateMemberWithBodyWithResponse Say where a member serves its peers from now on
+// UpdateMemberWithBodyWithResponse Change the peer URLs of a member
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15284,7 +15284,7 @@ func (c *ClientWithResponses) UpdateMemberWithBodyWithResponse(ctx context.Conte
 	return ParseUpdateMemberResponse(rsp)
 }
 
-// UpdateMemberWithResponse Say where a member serves its peers from now on
+// UpdateMemberWithResponse Change the peer URLs of a member
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15299,8 +15299,8 @@ func (c *ClientWithResponses) UpdateMemberWithResponse(ctx context.Context, id s
 
 // SearchWithResponse Find nodes by a text in their key or value
 //
-// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and then answers
-// with what it found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
+// Reads the directory `prefix` in path order. One request looks at about 100,000 nodes or 32 MiB at most, and returns
+// what it has found, even if that is nothing. Follow `Link` until there is none. Not in etcd.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15341,7 +15341,7 @@ func (c *ClientWithResponses) GetGroupStatsWithResponse(ctx context.Context, req
 	return ParseGetGroupStatsResponse(rsp)
 }
 
-// HeadGroupStatsWithResponse The headers of that
+// HeadGroupStatsWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15354,7 +15354,7 @@ func (c *ClientWithResponses) HeadGroupStatsWithResponse(ctx context.Context, re
 	return ParseHeadGroupStatsResponse(rsp)
 }
 
-// GetLeaderStatsWithResponse How the followers keep up, from the leader
+// GetLeaderStatsWithResponse The leader's statistics of its followers
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15367,7 +15367,7 @@ func (c *ClientWithResponses) GetLeaderStatsWithResponse(ctx context.Context, re
 	return ParseGetLeaderStatsResponse(rsp)
 }
 
-// HeadLeaderStatsWithResponse The headers of that
+// HeadLeaderStatsWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15380,7 +15380,7 @@ func (c *ClientWithResponses) HeadLeaderStatsWithResponse(ctx context.Context, r
 	return ParseHeadLeaderStatsResponse(rsp)
 }
 
-// GetSelfStatsWithResponse Who this member is and whom it follows
+// GetSelfStatsWithResponse This member's identity, state and leader
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15393,7 +15393,7 @@ func (c *ClientWithResponses) GetSelfStatsWithResponse(ctx context.Context, reqE
 	return ParseGetSelfStatsResponse(rsp)
 }
 
-// HeadSelfStatsWithResponse The headers of that
+// HeadSelfStatsWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15406,7 +15406,7 @@ func (c *ClientWithResponses) HeadSelfStatsWithResponse(ctx context.Context, req
 	return ParseHeadSelfStatsResponse(rsp)
 }
 
-// GetStoreStatsWithResponse How often each operation went well and how often not, on this member since it started
+// GetStoreStatsWithResponse Successes and failures of each operation on this member since it started
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15419,7 +15419,7 @@ func (c *ClientWithResponses) GetStoreStatsWithResponse(ctx context.Context, req
 	return ParseGetStoreStatsResponse(rsp)
 }
 
-// HeadStoreStatsWithResponse The headers of these counts
+// HeadStoreStatsWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15432,7 +15432,7 @@ func (c *ClientWithResponses) HeadStoreStatsWithResponse(ctx context.Context, re
 	return ParseHeadStoreStatsResponse(rsp)
 }
 
-// GetVersionWithResponse The etcd whose v2 API is served
+// GetVersionWithResponse The version of etcd whose API is served
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -15445,7 +15445,7 @@ func (c *ClientWithResponses) GetVersionWithResponse(ctx context.Context, reqEdi
 	return ParseGetVersionResponse(rsp)
 }
 
-// HeadVersionWithResponse The headers of that
+// HeadVersionWithResponse The headers that a GET would have
 //
 // Returns a wrapper object for the known response body format(s).
 //
