@@ -48,9 +48,6 @@ type Config struct {
 	// WriteTimeout, if longer than Timeout, is how long a member that responds to
 	// probes may take for a write of keys. It outlasts an election where Timeout does not.
 	WriteTimeout time.Duration
-	// AbandonWrites ends a write with [ErrOutcomeUnknown] as soon as its member stalls,
-	// instead of after Timeout. It is for callers that can repeat all their writes.
-	AbandonWrites bool
 	// OnFailure, if set, hears of each request that the fail-over could not save,
 	// also of those that watches and recipes repeat. Calls may be concurrent.
 	OnFailure func(error)

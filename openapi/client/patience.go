@@ -43,7 +43,7 @@ func (c *Client) limitWait(req *http.Request, endpoint *url.URL, last bool, abor
 		}
 	})
 	stopMonitor := func() {}
-	if isWrite(req) && c.config.AbandonWrites || !last && canMove(req) {
+	if !last && canMove(req) {
 		stopMonitor = c.onStall(endpoint, abort)
 	}
 	return func() {
@@ -94,7 +94,8 @@ func (c *Client) noteAdmission(req *http.Request, resp *http.Response) {
 
 // canMove reports whether any member gives the same answer to a request, so that
 // it can leave one that has stalled. A plain read stays for its Timeout, since
-// the next member may not have seen the caller's last write.
+// the next member may not have seen the caller's last write. So does a write:
+// a member that wakes up could apply it after its repetition and later ones.
 func canMove(req *http.Request) bool {
 	if isWrite(req) {
 		return false

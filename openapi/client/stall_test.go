@@ -21,10 +21,7 @@ func TestStalledMemberIsLeft(t *testing.T) {
 	t.Parallel()
 	member, ctx := witantest.Start(t), testContext(t)
 	index := must(connect(t, member.URL).Set(ctx, "k", "v", nil)).Node.ModifiedIndex
-	silent := serve(t, func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body)
-		<-r.Context().Done()
-	})
+	silent := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	afterHeaders := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/v2/") {
 			w.(http.Flusher).Flush()
@@ -49,9 +46,6 @@ func TestStalledMemberIsLeft(t *testing.T) {
 			})
 		}
 	}
-	c := must(client.New(client.Config{Endpoints: []string{silent, member.URL}, Timeout: time.Hour, AbandonWrites: true}))
-	wantError(t, errorOf(c.Set(ctx, "w", "v", nil)), client.ErrOutcomeUnknown)
-	wantError(t, errorOf(c.Set(ctx, "w", "v", nil)), nil)
 }
 
 // roundTripFunc is a transport without a network, so a probe takes no time on a busy machine.
