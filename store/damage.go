@@ -26,6 +26,9 @@ func MarkCorrupt(dir, reason string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("store: %w", err)
 	}
+	if isRebuilding(dir) {
+		return nil // that mark must stay, or Quarantine would take the rebuild for an original
+	}
 	// durable.WriteFile would leave no file on a full disk. Even an empty file works as a mark.
 	path := filepath.Join(dir, damagedFile)
 	if err := os.WriteFile(path, []byte(reason+"\n"), 0o600); err != nil {
@@ -74,17 +77,13 @@ func (s *Store) markCorrupt(reason error) {
 	}
 }
 
-// Quarantine renames the closed store in dir to dir.damaged, replacing an older one, and leaves a
-// directory that can be opened only with Options.Rebuild. If dir holds an unfinished rebuild, it
-// is deleted instead, and dir.damaged is kept.
-func Quarantine(dir string) error {
-	reason, err := os.ReadFile(filepath.Join(dir, damagedFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("store: %w", err)
-	}
-	if string(reason) == rebuildingReason+"\n" {
+// Quarantine renames the closed store in dir to dir.damaged, and leaves a directory that can be
+// opened only with Options.Rebuild. An older dir.damaged becomes dir.N.damaged: it may hold the only
+// copy of some keys. If dir holds an unfinished rebuild, it is deleted instead.
+func Quarantine(dir string) (err error) {
+	if isRebuilding(dir) {
 		err = os.RemoveAll(dir)
-	} else if err = os.RemoveAll(dir + ".damaged"); err == nil {
+	} else if err = keepQuarantined(dir); err == nil {
 		err = os.Rename(dir, dir+".damaged")
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -94,6 +93,26 @@ func Quarantine(dir string) error {
 		return err
 	}
 	return durable.Sync(filepath.Dir(dir))
+}
+
+// keepQuarantined frees the name dir.damaged, by moving that directory to the first unused number.
+func keepQuarantined(dir string) error {
+	for n := 1; ; n++ {
+		name := fmt.Sprintf("%s.%d.damaged", dir, n)
+		if _, err := os.Lstat(name); err == nil {
+			continue
+		}
+		if err := os.Rename(dir+".damaged", name); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+}
+
+// isRebuilding reports whether dir has the mark that Quarantine leaves.
+func isRebuilding(dir string) bool {
+	reason, err := os.ReadFile(filepath.Join(dir, damagedFile))
+	return err == nil && string(reason) == rebuildingReason+"\n"
 }
 
 // rebuildingReason is the reason that Quarantine writes. It is compared with files on disk, so the

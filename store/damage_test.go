@@ -348,3 +348,24 @@ func TestLostTableStopsTheStore(t *testing.T) {
 		t.Error("opened with", err)
 	}
 }
+
+// A quarantined store may hold the only copy of its keys. Neither a failed rebuild nor later damage
+// deletes it.
+func TestQuarantineKeepsEveryStore(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "group-0")
+	for _, name := range []string{"first", "second"} {
+		err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Join(dir, name), 0o700), Quarantine(dir),
+			MarkCorrupt(dir, "the rebuild has failed"), Quarantine(dir))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, path := range []string{dir + ".1.damaged/first", dir + ".damaged/second"} {
+		if _, err := os.Stat(path); err != nil {
+			t.Error(err)
+		}
+	}
+	if all, _ := os.ReadDir(filepath.Dir(dir)); len(all) != 3 {
+		t.Errorf("failed rebuilds are kept too: %v", all)
+	}
+}
