@@ -24,6 +24,9 @@ func (n *Node) catchUp(ctx context.Context) error {
 	defer stop()
 	for {
 		err := n.catchUpOnce(ctx)
+		if err := n.saveFounding(); err != nil {
+			return err
+		}
 		switch {
 		case err == nil:
 			return nil
@@ -55,6 +58,7 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if err := n.seedAuth(ctx); err != nil {
 		return err
 	}
+	n.warnIfRenamed()
 	if err := n.members.Publish(ctx, n.cfg.Name, n.cfg.AdvertiseClientURLs, n.processNonce); err != nil {
 		return err
 	}

@@ -121,8 +121,7 @@ func TestFoundBesideAnotherCluster(t *testing.T) {
 	}
 }
 
-// lateFounder opens member 2 while the others are down, and restarts them once it has taken the
-// identity of a founder.
+// lateFounder opens member 2 while the others are down, and restarts them once it waits for them.
 func lateFounder(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
 	t.Helper()
 	c.Stop(0)
@@ -131,17 +130,24 @@ func lateFounder(t *testing.T, c *clustertest.Cluster) (*cluster.Node, error) {
 		n   *cluster.Node
 		err error
 	}
-	result := make(chan opened, 1)
+	result, waiting, cfg := make(chan opened, 1), make(chan struct{}), *c.Config(2)
+	cfg.Waiting = waitFor("it catches up", waiting)
+	if cfg.Join == cluster.JoinAuto { // only a directory from an earlier start gets that far
+		if has, _ := cluster.HasData(cfg.DataDir); !has {
+			cfg.Waiting = waitFor("it waits for", waiting)
+		}
+	}
 	go func() {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		n, err := cluster.Open(ctx, *c.Config(2))
+		n, err := cluster.Open(ctx, cfg)
 		result <- opened{n, err}
 	}()
-	clustertest.Eventually(t, "the founder has begun", func() bool {
-		has, err := cluster.HasData(c.Config(2).DataDir)
-		return err == nil && has
-	})
+	select {
+	case <-waiting:
+	case o := <-result:
+		t.Fatalf("the founder does not wait: %v", o.err)
+	}
 	c.Restart(0, 1)
 	o := <-result
 	return o.n, o.err
@@ -252,8 +258,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 		} else if !strings.Contains(err.Error(), "refused where member") {
 			t.Errorf("a founder that comes too late: %v", err)
 		}
-		// With ReplaceLostSelf it rejoins without an operator.
-		c.PutData(2, "")
+		// With ReplaceLostSelf it drops the directory of that attempt, and rejoins without an operator.
 		c.Config(2).Join, c.Config(2).ReplaceLostSelf = cluster.JoinAuto, true
 		n, err := lateFounder(t, c)
 		if err != nil {

@@ -33,7 +33,6 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 		if !again || discardErr != nil {
 			return n, errors.Join(err, discardErr)
 		}
-		cfg.clusterExists = true
 	}
 }
 
@@ -110,9 +109,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	if err := n.id.Save(dir); err != nil {
 		return err
 	}
-	if n.cfg.Groups != n.id.Groups {
-		n.log.Warn().Int("asked", n.cfg.Groups).Int("groups", n.id.Groups).Msg("the number of groups is fixed when a cluster is made")
-	}
+	n.warnOfIgnoredFlags()
 	n.log.Info().Str("cluster", peer.Target(n.id.ClusterID)).Str("member", peer.Target(n.id.MemberID)).
 		Str("name", n.cfg.Name).Int("groups", n.id.Groups).Bool("restart", n.id.Started).Msg("starting member")
 	return nil
@@ -184,6 +181,7 @@ func (n *Node) startBackground() {
 		Replicas: n.raftGroups(), Transport: n.transport, FailedDials: n.failedDials,
 		Life: n.life, Started: n.started, ElectionTimeout: n.cfg.ElectionTimeout,
 		Waiting: n.cfg.reportWaiting, Log: n.log, Members: n.meta, Directory: n.peers,
+		Flags: n.cfg.memberFlags(), Restored: n.id.Lineage != "" && !n.id.Published,
 	}
 	n.wg.Go(func() { monitor.Run(ctx) })
 	n.wg.Go(func() { membership.LogChanges(ctx, n.meta, n.life, n.log) })

@@ -10,7 +10,7 @@ import (
 // newTransport returns the transport for this member's raft messages.
 func (n *Node) newTransport() *peer.Transport {
 	return peer.New(peer.Config{
-		Cluster: n.id.ClusterID, Self: n.id.MemberID, Dialer: n.cfg.dialer(),
+		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
@@ -29,25 +29,39 @@ func (n *Node) openPeerPort() error {
 		Members: n.meta.PeerMembers,
 		Version: func() any { return VersionsOf(n.cfg.Version) },
 		Running: n.peers.Published,
+		Data:    n.describeData,
 		Join:    n.members.Join,
 		Store:   n.peerHandler.sendStore,
 	}, n.log)
-	ports, err := Ports(n.cfg.ListenPeerURLs)
-	if err != nil {
-		return err
-	}
-	for _, port := range ports {
-		l, err := n.cfg.listenForPeers(port)
-		if err != nil {
-			return fmt.Errorf("cluster: listen for peers on %s: %w", port.URL, err)
-		}
+	listeners, err := n.cfg.listenOnPeerPorts()
+	for _, l := range listeners {
 		n.wg.Go(func() {
 			if err := n.server.Serve(l); err != nil {
-				n.life.Fail(fmt.Errorf("cluster: serve peers on %s: %w", port.URL, err))
+				n.life.Fail(fmt.Errorf("cluster: serve peers on %s: %w", l.Addr(), err))
 			}
 		})
 	}
-	return nil
+	return err
+}
+
+// listenOnPeerPorts opens all peer ports, or none.
+func (c *Config) listenOnPeerPorts() ([]net.Listener, error) {
+	ports, err := Ports(c.ListenPeerURLs)
+	if err != nil {
+		return nil, err
+	}
+	var listeners []net.Listener
+	for _, port := range ports {
+		l, err := c.listenForPeers(port)
+		if err != nil {
+			for _, opened := range listeners {
+				opened.Close()
+			}
+			return nil, fmt.Errorf("cluster: listen for peers on %s: %w", port.URL, err)
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, nil
 }
 
 // listenForPeers opens one of the peer ports.

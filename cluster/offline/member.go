@@ -1,13 +1,12 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"time"
-
-	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
@@ -25,6 +24,7 @@ type member struct {
 	storeCfg *groupstore.Config
 	stores   []*store.Store // by key group
 	logs     []*raftlog.Log // by key group
+	metaLog  *raftlog.Log
 	host     *raftlog.Host
 
 	meta      *membership.State // with all committed entries applied
@@ -96,24 +96,21 @@ func (m *member) close() (err error) {
 }
 
 // loadMeta fills m.meta from the meta group's snapshot and committed entries.
-func (m *member) loadMeta() error {
-	log, err := m.host.ReadLog(raftlog.MetaShard)
-	if err != nil {
+func (m *member) loadMeta() (err error) {
+	if m.metaLog, err = m.host.ReadLog(raftlog.MetaShard); err != nil {
 		return err
 	}
-	machine := m.meta.NewStateMachine(raftlog.MetaShard, m.id.MemberID)
-	if log.HasSnapshot() {
-		if err := log.ReadSnapshot(func(r io.Reader) error { return machine.RecoverFromSnapshot(r, nil, nil) }); err != nil {
-			return err
-		}
-		m.metaIndex = log.First - 1
-	}
-	return log.Scan(log.First, log.Commit, func(index uint64, data []byte) error {
-		m.metaIndex = index
-		_, err := machine.Update(sm.Entry{Index: index, Cmd: data})
+	if m.metaIndex, err = m.meta.Replay(m.metaLog); err != nil {
 		return err
-	})
+	}
+	if logged := m.meta.Founding(); logged != 0 && logged != m.founding() {
+		return fmt.Errorf("the raft log is of founding %x, but %s of %x: the directory is put together from two clusters", logged, datadir.IdentityFile, m.founding())
+	}
+	return nil
 }
+
+// founding returns the founding id of the member's cluster, or 0 if the directory does not tell.
+func (m *member) founding() uint64 { return cmp.Or(m.id.Founding, m.meta.Founding()) }
 
 // applyCommitted brings every store up to the commit index of its log, durably.
 func (m *member) applyCommitted(ctx context.Context) error {

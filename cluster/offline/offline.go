@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // Config names a data directory and says how to open it. Only Restore needs more than DataDir.
@@ -51,12 +52,17 @@ func (c *Config) log() zerolog.Logger { return c.Logger.With().Str("component", 
 // lockStopped locks the directory of a stopped member and loads its identity. It refuses a
 // directory with an unfinished restore or recovery.
 func lockStopped(dir string) (id *datadir.Identity, _ *datadir.Lock, err error) {
-	if ok, err := datadir.HasIdentity(dir); err != nil || !ok {
-		return nil, nil, errors.Join(err, datadir.CheckNotRestoring(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
+	if ok, err := datadir.HasIdentity(dir); err != nil {
+		return nil, nil, err
+	} else if !ok {
+		return nil, nil, errors.Join(datadir.CheckNotRestoring(dir), fmt.Errorf("cluster: %s holds no member's data", dir))
 	}
 	lock, err := datadir.LockDir(dir)
-	if err != nil {
+	if errors.Is(err, durable.ErrLocked) {
 		return nil, nil, fmt.Errorf("%w; stop the member first", err)
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 	defer func() {
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -44,8 +45,8 @@ type Restored struct {
 // cluster's indexes start at least bump above the backup's. All members of c.InitialCluster must be
 // restored from the same backup with the same settings.
 //
-// c.DataDir must be empty or missing. After an error it is empty again. After a crash it holds a
-// marker file, and no member starts from it.
+// c.DataDir must be missing, empty, or that of a member which has only waited for its cluster. After
+// an error it holds no data. After a crash it holds a marker file, and no member starts from it.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
 	in, err := backup.NewReader(r)
 	if err != nil {
@@ -118,19 +119,16 @@ func (c *Config) validateRestore() error {
 
 // claimEmpty creates and locks an empty data directory, and marks it as an unfinished restore.
 func claimEmpty(dir string) (_ *datadir.Lock, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("cluster: restore: %w", err)
+	if err := datadir.Create(dir); err != nil {
+		return nil, err
 	}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
+	if err := datadir.CheckUnused(dir); err != nil { // before the lock adds a file
 		return nil, fmt.Errorf("cluster: restore: %w", err)
-	}
-	for _, e := range entries {
-		if e.Name() != "lost+found" { // dir may be a mount point
-			return nil, fmt.Errorf("cluster: restore: the data directory %s is not empty (%s is there); name another one, or remove what is in it", dir, e.Name())
-		}
 	}
 	lock, err := datadir.LockDir(dir)
+	if errors.Is(err, durable.ErrLocked) {
+		return nil, fmt.Errorf("%w; stop the member first", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -139,15 +137,18 @@ func claimEmpty(dir string) (_ *datadir.Lock, err error) {
 			lock.Close()
 		}
 	}()
+	if err := datadir.CheckUnused(dir); err != nil { // and under it, since undoRestore deletes stores
+		return nil, fmt.Errorf("cluster: restore: %w", err)
+	}
 	if err := durable.WriteFile(filepath.Join(dir, datadir.RestoringFile), []byte("witan restore has not finished here\n")); err != nil {
 		return nil, fmt.Errorf("cluster: restore: %w", err)
 	}
-	return lock, durable.Sync(filepath.Dir(dir))
+	return lock, datadir.ForgetInstance(dir)
 }
 
 // undoRestore removes the files of a failed restore. It removes the marker last.
 func undoRestore(dir string) error {
-	groups, err := filepath.Glob(filepath.Join(dir, "group-*"))
+	groups, err := dirglob.Glob(dir, "group-*")
 	if err != nil {
 		return err
 	}

@@ -116,3 +116,26 @@ func TestDifferentRestoresAreDifferentClusters(t *testing.T) {
 		t.Errorf("clusters %v", ids)
 	}
 }
+
+// The path of the data directory is not a pattern: d[1] does not mean d1.
+func TestRestoreBesideMatchingDirectory(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{})
+	root := t.TempDir()
+	c.Config(0).DataDir = filepath.Join(root, "d1")
+	c.Restart(0)
+	mustPut(t, c.Nodes[0], "/k", strings.Repeat("value ", 1000))
+	file, _ := clustertest.Backup(t, c.Nodes[0])
+	c.Stop(0)
+	cfg := *c.Config(0)
+	cfg.DataDir = filepath.Join(root, "d[1]")
+	if _, err := offline.Restore(t.Context(), cfg.Offline(), bytes.NewReader(file[:len(file)-1]), 0); err == nil {
+		t.Fatal("restored a backup that is cut off")
+	}
+	if _, err := os.Stat(filepath.Join(root, "d1", "group-0")); err != nil {
+		t.Errorf("the other directory has lost its store: %v", err)
+	}
+	if _, err := offline.Restore(t.Context(), cfg.Offline(), bytes.NewReader(file), 0); err != nil {
+		t.Errorf("after the failed restore: %v", err)
+	}
+}

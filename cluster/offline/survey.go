@@ -22,6 +22,7 @@ type Survivor struct {
 	Err error // why the directory cannot be recovered; the fields below are not set then
 
 	ClusterID uint64
+	Founding  uint64 // tells clusters with the same id apart; 0 if the directory does not record it
 	Self      membership.Member
 	Members   []membership.Member // from its member table, including Self
 	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
@@ -57,7 +58,8 @@ func (c *Changes) add(k store.Key) {
 
 // Survey compares the data directories of stopped members of one cluster, and reports for each what
 // Recover would lose. It has to apply their logs, so it works on temporary copies and does not
-// change the originals. The result is in the order of dirs. c.DataDir is ignored.
+// change the originals. The result is in the order of dirs. c.DataDir is ignored. Directories of
+// different clusters or foundings are an error.
 func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err error) {
 	scratch, err := os.MkdirTemp("", "witan-recover-")
 	if err != nil {
@@ -86,6 +88,9 @@ func Survey(ctx context.Context, c Config, dirs []string) (_ []Survivor, err err
 			usable = append(usable, s)
 		}
 	}
+	if err := checkOneFounding(usable); err != nil {
+		return nil, err
+	}
 	for _, s := range usable {
 		if err := s.compare(usable); err != nil {
 			return nil, fmt.Errorf("cluster: %s: %w", s.Dir, err)
@@ -108,6 +113,7 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	}
 	self, _ := s.open.meta.Record(id.MemberID)
 	s.ClusterID, s.Self, s.Members = id.ClusterID, self.Member, s.open.meta.Members()
+	s.Founding = s.open.founding()
 	for _, st := range s.open.stores {
 		s.Indexes = append(s.Indexes, st.Frontier())
 	}

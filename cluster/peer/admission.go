@@ -17,15 +17,21 @@ var (
 	// ErrRelayed means that a member has forwarded another member's proposal. This is normal after
 	// a leader change, and the proposer sends it again.
 	ErrRelayed = errors.New("another member proposes it")
-	// ErrOtherCluster means that the two members have different cluster ids.
+	// ErrOtherCluster means that the two members have different cluster ids or numbers of groups.
 	ErrOtherCluster = errors.New("another cluster")
+	// ErrOtherFounding means that the two members have the same cluster id, but that their clusters
+	// were founded separately and have different data.
+	ErrOtherFounding = errors.New("another founding of the cluster")
+	// ErrNoData means that the process at a member's address has no data, and waits for a cluster.
+	ErrNoData = errors.New("it has no data")
 )
 
 // refusals maps the HTTP status of a refused raft connection to its reason.
 var refusals = map[int]error{
-	http.StatusGone:               ErrExpelled,
-	http.StatusConflict:           ErrForeignData,
-	http.StatusMisdirectedRequest: ErrOtherCluster,
+	http.StatusGone:                ErrExpelled,
+	http.StatusConflict:            ErrForeignData,
+	http.StatusMisdirectedRequest:  ErrOtherCluster,
+	http.StatusUnprocessableEntity: ErrOtherFounding,
 }
 
 // refuse answers an upgrade request with the status for err.
@@ -41,12 +47,28 @@ func refuse(w http.ResponseWriter, err error) {
 
 // refusal converts a response written by refuse back to an error.
 func refusal(resp *http.Response) error {
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // only for the error message
-	reason := strings.TrimSpace(string(text))
+	if resp.StatusCode == http.StatusServiceUnavailable && Data(resp.Header.Get(headerData)) == DataNone {
+		return ErrNoData
+	}
 	if err, ok := refusals[resp.StatusCode]; ok {
-		return fmt.Errorf("%w: %s", err, strings.TrimPrefix(reason, err.Error()+": "))
+		return fmt.Errorf("%w: %s", err, strings.TrimPrefix(reasonOf(resp), err.Error()+": "))
+	}
+	return unexpectedResponse(resp)
+}
+
+// unexpectedResponse returns the error for a status that has no meaning between members.
+func unexpectedResponse(resp *http.Response) error {
+	reason := reasonOf(resp)
+	// The two texts are those of witan's TLS listener and of Go's HTTP server.
+	if resp.StatusCode == http.StatusBadRequest && (strings.Contains(reason, "use https://") || strings.Contains(reason, "HTTPS server")) {
+		return fmt.Errorf("%w: the URL is http, but the port serves only https", ErrScheme)
 	}
 	return fmt.Errorf("refused: %s: %s", resp.Status, reason)
+}
+
+func reasonOf(resp *http.Response) string {
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // only for the error message
+	return strings.TrimSpace(string(text))
 }
 
 // admit checks the member at the other end of a connection.

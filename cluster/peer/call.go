@@ -49,6 +49,7 @@ func (t *Transport) handshake(c *call, method, host string, h http.Header) error
 	h.Set(headerCluster, Target(t.cfg.Cluster))
 	h.Set(headerFrom, Target(t.cfg.Self))
 	h.Set(headerTo, Target(c.transcript.to))
+	t.describeSelf(h)
 	r := bufio.NewReader(c.conn)
 	if err := c.exchange(r, method, host, h); err != nil || c.resp.StatusCode != http.StatusUnauthorized {
 		return err // without an error, the caller finds the refusal in c.resp

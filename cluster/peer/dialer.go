@@ -2,7 +2,9 @@ package peer
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -21,6 +23,9 @@ type TLS interface {
 // ErrNoTLS refuses an https URL where no TLS was configured.
 var ErrNoTLS = errors.New("https needs TLS settings")
 
+// ErrScheme means that a peer URL says http where the port serves https, or the reverse.
+var ErrScheme = errors.New("wrong scheme")
+
 // Dialer connects to peer ports. The zero Dialer reaches http URLs only.
 type Dialer struct{ TLS TLS }
 
@@ -36,7 +41,11 @@ func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	return d.TLS.Client(ctx, conn, u.Hostname())
+	conn, err = d.TLS.Client(ctx, conn, u.Hostname())
+	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && string(record.RecordHeader[:]) == "HTTP/" {
+		return nil, fmt.Errorf("%w: the URL is https, but the port serves only http", ErrScheme)
+	}
+	return conn, err
 }
 
 // do sends a request. With https it follows no redirect, which could lead to http.

@@ -36,11 +36,16 @@ const (
 	headerNonce   = "X-Witan-Nonce"
 	headerOwn     = "X-Witan-Proof"       // that the sender knows its own instance number
 	headerOther   = "X-Witan-Proof-Other" // that it knows the receiver's; may be missing
+
+	headerFounding = "X-Witan-Founding" // missing while the sender does not know it
 )
 
 // Claim holds the boot count and the proofs that the other side of a connection has sent.
 type Claim struct {
 	Boots uint64 // how often it was started from its data directory
+	// Founding is its founding id, or 0 if it has sent none. The proofs do not cover it: it guards
+	// against mistakes, and members that do not send it must compute the same proofs.
+	Founding uint64
 
 	transcript transcript
 	own, other string
@@ -89,7 +94,8 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 		return nil, fmt.Errorf("%s: %w", headerBoots, err)
 	}
 	s.boots = boots
-	return &Claim{Boots: boots, transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
+	founding, _ := parseTarget(h.Get(headerFounding)) // 0 if it is missing
+	return &Claim{Boots: boots, Founding: founding, transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
 }
 
 // newNonce returns 128 random bits in hexadecimal.
@@ -129,6 +135,9 @@ func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, 
 	if err != nil || cluster != t.cfg.Cluster {
 		return nil, fmt.Errorf("%w: this is %x, not %q", ErrOtherCluster, t.cfg.Cluster, r.Header.Get(headerCluster))
 	}
+	if groups, _ := strconv.Atoi(r.Header.Get(headerGroups)); groups != 0 && t.cfg.Groups != 0 && groups != t.cfg.Groups {
+		return nil, fmt.Errorf("%w: this one has %d groups, not %d", ErrOtherCluster, t.cfg.Groups, groups)
+	}
 	nonce, err := nonceOf(r.Header)
 	if err != nil {
 		return nil, err
@@ -149,6 +158,19 @@ func (t *Transport) challenge(w http.ResponseWriter, r *http.Request) (*caller, 
 func (t *Transport) signResponse(sender *caller, h http.Header) {
 	sender.transcript.response = true
 	sender.transcript.sign(h, t.cfg.Origin, t.instance(sender.from))
+	t.describeSelf(h)
+}
+
+// describeSelf adds to a header what the cluster id does not cover: the number of groups, and the
+// founding id if it is known.
+func (t *Transport) describeSelf(h http.Header) {
+	h.Set(headerGroups, strconv.Itoa(t.cfg.Groups))
+	if t.cfg.Founding == nil {
+		return
+	}
+	if founding := t.cfg.Founding(); founding != 0 {
+		h.Set(headerFounding, Target(founding))
+	}
 }
 
 // instance returns the instance number of a member, 0 if it is not known.

@@ -30,7 +30,7 @@ type inbound struct {
 
 // ServeHTTP upgrades the request of an admitted member to a raft connection, and serves it. Other
 // callers get 401 without a proof, 409 with the wrong data directory, 410 if they were removed, 421
-// if they belong to another cluster, and 412 otherwise.
+// if they belong to another cluster, 422 if to another founding, and 412 otherwise.
 func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in, err := t.authenticate(w, r)
 	if err != nil {

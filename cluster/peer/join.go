@@ -20,6 +20,7 @@ type Cluster struct {
 	Founders   []Founder `json:"founders"` // the initial members
 	Removed    []uint64  `json:"removed,omitempty"`
 	Seed       string    `json:"seed,omitempty"`
+	Ancestors  []uint64  `json:"ancestors,omitempty"` // the foundings that it was recovered from
 }
 
 // Founder is one of the members a cluster began with.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
 )
 
 // maxResponse limits the body of an unauthenticated response, in bytes.
@@ -15,6 +16,19 @@ const (
 	headerClusterID = "X-Etcd-Cluster-Id"
 	headerMember    = "X-Witan-Member"
 	headerRunning   = "X-Witan-Running"
+	headerData      = "X-Witan-Data"
+	headerGroups    = "X-Witan-Groups"
+)
+
+// Data says what the data directory of a process holds. It is empty if the process does not say.
+type Data string
+
+// The values of Data.
+const (
+	DataNone     Data = "none"     // nothing: the process may take part in a founding
+	DataUnread   Data = "unread"   // it has not opened its stores yet
+	DataRestored Data = "restored" // a backup or a survivor's data, from which no cluster has run yet
+	DataSome     Data = "some"     // the data of a cluster that has run
 )
 
 // Member is a member as /members on the peer port shows it (docs/internals/v2-contract.md §4.1).
@@ -27,9 +41,15 @@ type Member struct {
 
 // Description is a member's view of its cluster.
 type Description struct {
-	Cluster string // its id, as Target writes it
-	Running bool   // see Info.Running
-	Members []Member
+	Cluster string   // its id, as Target writes it
+	Running bool     // see Info.Running
+	Members []Member // none if the process waits for a cluster (NewWaitingServer)
+
+	// These are zero if the server does not send them.
+	Member   uint64 // the one that Data is about
+	Founding uint64
+	Groups   int
+	Data     Data
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -39,7 +59,19 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 		return Description{}, err
 	}
 	defer resp.Body.Close()
-	desc := Description{Cluster: resp.Header.Get(headerClusterID), Running: resp.Header.Get(headerRunning) != ""}
+	h := resp.Header
+	desc := Description{Cluster: h.Get(headerClusterID), Running: h.Get(headerRunning) != "", Data: Data(h.Get(headerData))}
+	if desc.Data != "" {
+		desc.Member, _ = parseTarget(h.Get(headerMember))
+	}
+	desc.Founding, _ = parseTarget(h.Get(headerFounding))
+	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
+	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {
+		return desc, nil
+	}
+	if resp.StatusCode != http.StatusOK {
+		return Description{}, fmt.Errorf("peer: members of %s: %w", peerURL, unexpectedResponse(resp))
+	}
 	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, maxResponse)).Decode(&desc.Members); err != nil {
 		return Description{}, fmt.Errorf("peer: members of %s: %w", peerURL, err)
 	}
@@ -54,6 +86,9 @@ func (d Dialer) Identify(ctx context.Context, peerURL string) (cluster, member s
 		return "", "", err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return "", "", nil
+	}
 	return resp.Header.Get(headerClusterID), resp.Header.Get(headerMember), nil
 }
 

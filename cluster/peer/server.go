@@ -20,6 +20,8 @@ type Info struct {
 	// Running reports whether the member has ever caught up, which proves that its cluster has had
 	// a quorum. nil means false.
 	Running func() bool
+	// Data says what the member's directory holds. It may be nil.
+	Data func() Data
 	// Join accepts a process without data as a member.
 	Join func(context.Context, JoinRequest) (JoinResponse, error)
 	// Store writes the store of a group for a member that has lost its own.
@@ -43,6 +45,10 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 		if info.Running != nil && info.Running() {
 			w.Header().Set(headerRunning, "1")
 		}
+		if info.Data != nil {
+			w.Header().Set(headerData, string(info.Data()))
+		}
+		t.describeSelf(w.Header())
 		writeJSON(w, info.Members())
 	})
 	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
@@ -50,15 +56,19 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	})
 	mux.HandleFunc("POST /join", serveJoin(info.Join))
 	mux.HandleFunc("POST "+storePath, serveStore(t, info.Store))
+	return &Server{log: log, srv: newHTTPServer(mux)}
+}
+
+func newHTTPServer(h http.Handler) *http.Server {
 	conns := newConnLimiter()
-	return &Server{log: log, srv: &http.Server{
+	return &http.Server{
 		ConnContext:       conns.opened,
 		ConnState:         conns.stateChanged,
-		Handler:           mux,
+		Handler:           h,
 		ReadHeaderTimeout: 5 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
-	}}
+	}
 }
 
 // Serve accepts connections until Close. It may be called for several listeners.

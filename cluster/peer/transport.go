@@ -16,6 +16,7 @@ import (
 type Config struct {
 	Cluster uint64
 	Self    uint64
+	Groups  int // key groups; 0 is not compared
 	Dialer  Dialer
 	// Addresses returns the peer URLs of a member, nil for one that is not in
 	// the cluster. It is asked at every connect, so a member may move.
@@ -25,13 +26,15 @@ type Config struct {
 	// Announce receives the peer URLs that an admitted member has sent. It may be nil.
 	Announce func(member uint64, urls []string)
 	Origin   Origin // this member's data directory
+	// Founding returns the founding id of this member's cluster, or 0 while it is unknown. It may be nil.
+	Founding func() uint64
 	// Instance returns the instance number of a member, or 0 if it is unknown. It may be nil.
 	Instance func(member uint64) uint64
 	// Admit returns nil if raft messages may be exchanged with a member that
-	// claims c, or an error that may be ErrExpelled or ErrForeignData. nil admits all.
+	// claims c, or an error that may be ErrExpelled, ErrForeignData or ErrOtherFounding. nil admits all.
 	Admit func(member uint64, c *Claim) error
-	// Refused is called each time another member refuses this one with ErrExpelled, ErrForeignData
-	// or ErrOtherCluster. It may be nil.
+	// Refused is called each time another member refuses this one with ErrExpelled, ErrForeignData,
+	// ErrOtherCluster or ErrOtherFounding. It may be nil.
 	Refused func(by uint64, err error)
 	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
 	// and may be nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/writable"
 )
 
 // member holds the parts of a running member.
@@ -60,6 +61,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	// Listen first, so that an address in use is reported before the data is touched.
 	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
 		return m, err
+	}
+	if err := writable.Dir(s.cfg.DataDir); err != nil { // self-signed certificates are the first to go there
+		return m, fmt.Errorf("the data directory %s cannot be written: %w", s.cfg.DataDir, err)
 	}
 	if err := s.openTLS(memory); err != nil {
 		return m, err
@@ -245,5 +249,6 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		ForceNewCluster:     c.ForceNewCluster,
 		Logger:              log,
 		Version:             etcdVersion,
+		ProgramVersion:      version,
 	}
 }

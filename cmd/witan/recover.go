@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
 const recoverHelp = `witan recover goes on with one member when a majority is lost for good.
@@ -21,9 +22,9 @@ usage: witan recover DIR...        dry run: compare the data directories that ar
   --keep-uncommitted   with --apply: also do the writes that are not known to be committed
 
 Stop all members first. The dry run says what each directory knows, what would be
-lost with it, and which one to keep. It changes nothing: it works on copies, for
-which $TMPDIR needs room. --apply cannot be undone; run it as the user that the
-member runs as.
+lost with it, and which one to keep. It refuses directories of different foundings
+of a cluster. It changes nothing: it works on copies, for which $TMPDIR needs
+room. --apply cannot be undone; run it as the user that the member runs as.
 `
 
 // runRecover is `witan recover`.
@@ -93,6 +94,9 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 
 func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %d\n", s.Dir, s.Self.Name, s.Self.ID, s.ClusterID, len(s.Members))
+	if s.Founding != 0 {
+		fmt.Fprintf(w, "  founding: %x\n", s.Founding)
+	}
 	fmt.Fprintf(w, "  index of each group: %d\n", s.Indexes)
 	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
 	fmt.Fprintf(w, "  writes in its log that are not known to be committed: %s\n", describeChanges(s.Undecided))
@@ -133,5 +137,5 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 	if best.Undecided.Count > 0 {
 		fmt.Fprintln(w, "Clients may have been told that the writes in its log were done; --keep-uncommitted keeps them.")
 	}
-	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", best.Dir)
+	fmt.Fprintf(w, "Make sure that no other member runs, then: witan recover --apply %s\n", shell.Quote(best.Dir))
 }

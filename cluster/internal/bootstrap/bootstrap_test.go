@@ -1,28 +1,39 @@
 package bootstrap
 
 import (
-	"context"
+	"strings"
+	"syscall"
 	"testing"
-	"time"
 
-	"github.com/rs/zerolog"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/peer"
 )
 
-// A process that has learned of a cluster must not found one when the others stop responding. They
-// would refuse that identity for ever.
-func TestJoinOrFoundRemembersCluster(t *testing.T) {
-	cfg := Config{
-		Name: "b", PeerURLs: []string{"http://127.0.0.1:2"}, Groups: 1,
-		InitialCluster: []Peer{{"a", []string{"http://127.0.0.1:1"}}, {"b", []string{"http://127.0.0.1:2"}}},
-		DataDir:        t.TempDir(), ReplaceLostSelf: true, Waiting: func(string) {}, Log: zerolog.New(zerolog.NewTestWriter(t)),
+func TestWhyNotEmpty(t *testing.T) {
+	id := &datadir.Identity{ClusterID: 0xc, Groups: 4}
+	says := func(cluster string, member uint64, groups int, data peer.Data) response {
+		return response{Description: peer.Description{Cluster: cluster, Member: member, Groups: groups, Data: data}}
 	}
-	if id, err := cfg.JoinOrFound(t.Context()); err != nil || id == nil {
-		t.Fatalf("founding without responses: %v", err)
-	}
-	cfg.ClusterExists = true
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	if id, err := cfg.JoinOrFound(ctx); err == nil {
-		t.Errorf("founded a cluster as %x", id.MemberID)
+	for name, tc := range map[string]struct {
+		response
+		want string // "" if it counts as empty
+	}{
+		"empty":                    {says("c", 2, 4, peer.DataNone), ""},
+		"a founder of e413b1c":     {says("c", 0, 0, ""), ""},
+		"down":                     {response{err: syscall.ECONNREFUSED}, "connection refused"},
+		"restored":                 {says("d", 7, 4, peer.DataRestored), "restored backup"},
+		"restored by e413b1c":      {says("d", 0, 0, ""), "restored backup"},
+		"starting":                 {says("c", 2, 4, peer.DataUnread), "opening its data"},
+		"with keys":                {says("c", 2, 4, peer.DataSome), "holds data"},
+		"a word of a later build":  {says("c", 2, 4, "archived"), "holds data"},
+		"another token":            {says("d", 7, 4, peer.DataNone), "other settings"},
+		"another number of groups": {says("c", 2, 1, peer.DataNone), "other settings"},
+		"another founder":          {says("c", 3, 4, peer.DataNone), "another member"},
+		"no witan":                 {says("", 0, 0, ""), "other settings"},
+	} {
+		why, help := whyNotEmpty(id, 2, &tc.response)
+		if !strings.Contains(why, tc.want) || (why == "") != (tc.want == "") || (help == "") != (why == "") {
+			t.Errorf("%s: %q, %q; want %q", name, why, help, tc.want)
+		}
 	}
 }

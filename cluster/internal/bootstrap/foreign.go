@@ -13,19 +13,22 @@ import (
 const joinAdvice = "to join that one add this member to it (etcdctl member add NAME URL) and start with --initial-cluster-state=existing " +
 	"and an empty data directory"
 
-// foreignMember is an expected member whose URL answers with another cluster id. This happens when
-// founders are started with different settings.
+const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
+	"move their data directories away and restore it on each with the same settings; to join them instead, move this directory away"
+
+// foreignMember is an expected member whose URL answers with another cluster id or number of groups.
+// This happens when founders are started with different settings.
 type foreignMember struct {
 	member peer.Member // as this member knows it
 	response
 }
 
-// findForeign returns the members whose responses have another cluster id than this member.
+// findForeign returns the members whose responses show other settings than this member has.
 func findForeign(id *datadir.Identity, members []peer.Member, responses []response) []foreignMember {
 	var out []foreignMember
 	for _, m := range members {
 		i := slices.IndexFunc(responses, func(r response) bool { return slices.Contains(m.PeerURLs, r.url) })
-		if i >= 0 && responses[i].Cluster != peer.Target(id.ClusterID) {
+		if i >= 0 && responses[i].foreignTo(id) {
 			out = append(out, foreignMember{m, responses[i]})
 		}
 	}
@@ -41,6 +44,11 @@ func findForeign(id *datadir.Identity, members []peer.Member, responses []respon
 func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMember) error {
 	running := slices.DeleteFunc(slices.Clone(foreign), func(s foreignMember) bool { return !s.established() })
 	refuse := func(s *foreignMember, advice string) error {
+		if id.Lineage != "" {
+			advice = keptAdvice
+		} else if s.Groups != 0 && s.Groups != id.Groups {
+			advice = fmt.Sprintf("it has %d groups, this member %d; %s", s.Groups, id.Groups, advice)
+		}
 		return fmt.Errorf("cluster: %s is a member of a running cluster (%s), %w than that of --initial-cluster here (%s); %s",
 			s.url, describeMembers(s.Members), peer.ErrOtherCluster, describeMembers(founders(id)), advice)
 	}
@@ -52,6 +60,19 @@ func (c *Config) checkForeign(id *datadir.Identity, all int, foreign []foreignMe
 	}
 	if left := all - len(running); left < all/2+1 {
 		return refuse(&running[0], joinAdvice)
+	}
+	return nil
+}
+
+// checkOneFounding returns an error if members of one cluster id are of different foundings. Only the
+// operator can tell which of them a new member should join.
+func checkOneFounding(responses []response) error {
+	for i, a := range responses {
+		for _, b := range responses[:i] {
+			if a.Cluster == b.Cluster && a.Founding != 0 && b.Founding != 0 && a.Founding != b.Founding {
+				return fmt.Errorf("cluster: %s has founding %x, but %s is of %w (%x)", b.url, b.Founding, a.url, peer.ErrOtherFounding, a.Founding)
+			}
+		}
 	}
 	return nil
 }

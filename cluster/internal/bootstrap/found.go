@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -24,7 +25,17 @@ func (c *Config) Found(ctx context.Context) (*datadir.Identity, error) {
 	}
 	c.Waiting("it asks the other members of the initial cluster who they are")
 	responses := c.queryOthers(ctx, c.queryTimeout())
+	// A member that has just started names nobody until it has read its log.
+	for pause := firstPause; pause < queryPause && slices.ContainsFunc(responses, func(r response) bool { return r.Running && !r.namesMembers() }); pause *= 2 {
+		if err := sleep(ctx, pause); err != nil {
+			return nil, err
+		}
+		responses = c.queryOthers(ctx, c.queryTimeout())
+	}
 	for _, r := range responses {
+		if r.Data == peer.DataRestored {
+			return nil, fmt.Errorf("cluster: %s holds a restored backup, which a new cluster would ignore; %s", r.url, healthlog.RestoredAdvice)
+		}
 		if err := c.checkNeverStarted(id, r); err != nil {
 			return nil, err
 		}

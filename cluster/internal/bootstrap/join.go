@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -19,6 +20,9 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 	if len(responses) == 0 {
 		return nil, errors.New("cluster: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs; " +
 			"--initial-cluster-state=existing needs a running member in --initial-cluster")
+	}
+	if err := checkOneFounding(responses); err != nil {
+		return nil, fmt.Errorf("%w; %s", err, healthlog.OtherFoundingAdvice)
 	}
 	// One match is enough, because the others may not have applied the addition yet.
 	first := responses[0]
@@ -46,16 +50,13 @@ func (c *Config) checkMembers(members []peer.Member) error {
 }
 
 // requestJoin sends req to the members that responded, one after the other, until one of them
-// accepts or refuses it.
+// accepts or refuses it. There must be at least one.
 func (c *Config) requestJoin(ctx context.Context, responses []response, req peer.JoinRequest) (*datadir.Identity, error) {
 	instance, err := datadir.LoadInstance(c.DataDir)
 	if err != nil {
 		return nil, err
 	}
 	req.Instance, req.PeerURLs = instance, c.PeerURLs
-	if len(responses) == 0 {
-		return nil, errors.New("cluster: no other member answers")
-	}
 	var failures []error
 	for _, r := range responses {
 		accepted, err := c.Dialer.Join(ctx, r.url, req)
@@ -77,6 +78,7 @@ func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	id := datadir.NewIdentity(instance)
 	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true
 	id.Groups, id.FirstIndex, id.Lineage, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
+	id.Ancestors = c.Ancestors
 	for _, f := range c.Founders {
 		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
 		if f.ID == r.Member {

@@ -42,6 +42,8 @@ func (h *RefusalHandler) Refused(by uint64, err error) {
 	switch {
 	case errors.Is(err, peer.ErrExpelled):
 		h.life.MarkRemoved()
+	case errors.Is(err, peer.ErrOtherFounding):
+		// Both sides may hold keys, so neither gives way. Package healthlog reports it.
 	case errors.Is(err, peer.ErrOtherCluster):
 		// Another cluster uses the member's address, or the founders disagree. Run finds out.
 		select {
@@ -85,11 +87,7 @@ func (h *RefusalHandler) Run(ctx context.Context) {
 // logged holds the cluster id last logged for each member, to avoid repeating a line.
 func (h *RefusalHandler) inspect(ctx context.Context, r refusal, logged map[uint64]string) error {
 	members := h.directory.Others()
-	var urls []string
-	for _, m := range members {
-		urls = append(urls, m.PeerURLs...)
-	}
-	foreign := findForeign(h.id, members, h.cfg.query(ctx, urls, h.cfg.queryTimeout()))
+	foreign := findForeign(h.id, members, h.cfg.query(ctx, urlsOf(members), h.cfg.queryTimeout()))
 	here := peer.Target(h.id.ClusterID) + ": " + describeMembers(founders(h.id))
 	for _, s := range foreign {
 		if logged[s.member.ID] == s.Cluster { // the same cluster id implies the same founders

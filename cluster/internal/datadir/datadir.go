@@ -6,14 +6,20 @@
 package datadir
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/writable"
 )
 
 // Names in a data directory, besides those of RaftDir and GroupDir.
@@ -38,12 +44,33 @@ func GroupDir(dir string, group int) string {
 
 // Create creates a data directory with mode 0700, unless it exists.
 func Create(dir string) error {
+	if err := checkWritable(dir); err != nil {
+		return err
+	}
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
-		err = durable.Sync(filepath.Dir(dir))
+		if err = durable.Sync(filepath.Dir(dir)); errors.Is(err, fs.ErrPermission) {
+			return nil // a parent that this user may not read belongs to whoever created dir
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: make the data directory: %w", err)
+	}
+	return nil
+}
+
+// checkWritable returns an error if this user cannot use dir or one of a member's files in it. It
+// runs before anything is opened, because the databases may take such a file for a damaged one.
+func checkWritable(dir string) error {
+	err := writable.Dir(dir)
+	for _, pattern := range []string{IdentityFile, NextIdentityFile, LockFile, instanceFile, "raft", "group-?", "group-??"} {
+		found, _ := dirglob.Glob(dir, pattern) // writable.Dir has the better error
+		for _, path := range found {
+			err = cmp.Or(err, writable.Tree(dir, path))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: the data directory %s cannot be written: %w", dir, err)
 	}
 	return nil
 }
@@ -63,7 +90,7 @@ func WarnIfReadable(dir string, log zerolog.Logger) {
 // member that started there would be refused by its cluster or, if alone, serve an empty store.
 func CheckNoData(dir string) error {
 	for _, pattern := range []string{"raft", "group-*"} {
-		found, err := filepath.Glob(filepath.Join(dir, pattern))
+		found, err := dirglob.Glob(dir, pattern)
 		if err != nil {
 			return fmt.Errorf("cluster: %w", err)
 		}
@@ -82,23 +109,31 @@ func CheckNotRestoring(dir string) error {
 	return nil
 }
 
-// Discard removes everything in dir except the certificates. It keeps dir itself, which may be a
-// mount point. The identity is removed last, so the cluster still refuses a half-emptied directory.
-func Discard(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return fmt.Errorf("cluster: %w", err)
-	}
-	for _, e := range entries {
-		if e.Name() == IdentityFile || e.Name() == CertificatesDir {
-			continue
+// CheckUnused returns an error if dir holds anything but what a member leaves that has waited for
+// its cluster and never got an identity. A missing dir is unused.
+func CheckUnused(dir string) error {
+	entries, err := dirglob.Glob(dir, "*")
+	for _, path := range entries {
+		name := filepath.Base(path)
+		if !slices.Contains([]string{LockFile, instanceFile, CertificatesDir, "lost+found"}, name) { // dir may be a mount point
+			return fmt.Errorf("the data directory %s is not empty (%s is there); name another one, or move away what is in it", dir, name)
 		}
-		if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
+	}
+	return err
+}
+
+// Discard removes the raft log, the stores and the identity of a member from the locked directory
+// dir, and nothing else. The caller must have checked that they hold no keys. The identity is
+// removed last, so a half-emptied directory is still refused.
+func Discard(dir string, id *Identity) error {
+	paths := []string{RaftDir(dir)}
+	for g := range id.Groups {
+		paths = append(paths, GroupDir(dir, g))
+	}
+	for _, path := range append(paths, filepath.Join(dir, IdentityFile)) {
+		if err := os.RemoveAll(path); err != nil {
 			return fmt.Errorf("cluster: %w", err)
 		}
 	}
-	if err := os.Remove(filepath.Join(dir, IdentityFile)); err != nil {
-		return fmt.Errorf("cluster: %w", err)
-	}
-	return nil
+	return durable.Sync(dir)
 }

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/stored"
 )
 
 // Identity says whose data a data directory holds. It is synced before the first replica starts,
@@ -38,6 +40,12 @@ type Identity struct {
 	Started bool `json:"started"`
 	// Published says that the cluster has accepted the member with this directory.
 	Published bool `json:"published,omitempty"`
+
+	// Founding tells this cluster from others that were founded with the same flags, and so have the
+	// same ids. It is 0 until the member has learned it (membership.Directory.Founding).
+	Founding uint64 `json:"founding,omitempty,string"`
+	// Ancestors are the foundings that the cluster was recovered from, with 0 for an unknown one.
+	Ancestors []uint64 `json:"ancestors,omitempty"`
 
 	// Joined says that the member was added to a running cluster. Its replicas
 	// began as learners, and Dragonboat has to be told so at every start, long
@@ -94,9 +102,9 @@ func (id *Identity) encode() ([]byte, error) {
 }
 
 // checksumMatches verifies the file content b. Files of older versions have no checksum, and pass.
-func (id *Identity) checksumMatches(b []byte) bool {
+func checksumMatches(b []byte, sum string) bool {
 	b = bytes.TrimSuffix(b, []byte{'\n'})
-	return id.Checksum == "" || identityChecksum(bytes.Replace(b, checksumField(id.Checksum), checksumField(noChecksum), 1)) == id.Checksum
+	return sum == "" || identityChecksum(bytes.Replace(b, checksumField(sum), checksumField(noChecksum), 1)) == sum
 }
 
 // Member is a member as an Identity records it.
@@ -126,7 +134,7 @@ func NewIdentity(instance uint64) *Identity {
 }
 
 // LoadIdentity reads the identity of a data directory. It returns nil if there is none, and an
-// error if the file is damaged or has an unknown format.
+// error if the file is damaged or has a format or a field that this build does not know.
 func LoadIdentity(dir string) (*Identity, error) { return loadIdentityFrom(dir, IdentityFile) }
 
 // LoadNextIdentity reads the identity that SaveNext wrote. It returns nil if there is none.
@@ -140,23 +148,43 @@ func loadIdentityFrom(dir, name string) (*Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
-	id := new(Identity)
-	err = json.Unmarshal(b, id)
-	switch {
-	case err != nil:
-	case id.Format == 0:
-		err = errors.New("it does not say whose data this is")
-	case !id.checksumMatches(b):
-		err = errors.New("its checksum is wrong")
+	id, err := decodeIdentity(b)
+	if errors.Is(err, stored.ErrNotUnderstood) {
+		return nil, fmt.Errorf("cluster: %s in %s: %w", name, dir, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %s in %s cannot be read (%w); %s", name, dir, err, LossAdvice)
 	}
-	if id.Format != identityFormat {
-		return nil, fmt.Errorf("cluster: the data in %s has format %d, this program knows %d: start the version that wrote it", dir, id.Format, identityFormat)
-	}
 	if id.LogStore != logStore || id.LogShards != LogShards || id.ExecShards != ExecShards {
 		return nil, fmt.Errorf("cluster: the data in %s was written with another raft log layout (%s, %d, %d)", dir, id.LogStore, id.LogShards, id.ExecShards)
+	}
+	return id, nil
+}
+
+// decodeIdentity tells a damaged file from an intact one of another version, for which the error
+// wraps stored.ErrNotUnderstood.
+func decodeIdentity(b []byte) (*Identity, error) {
+	var head struct {
+		Format   int    `json:"format"`
+		Checksum string `json:"checksum"`
+	}
+	if err := json.Unmarshal(b, &head); err != nil {
+		return nil, err
+	}
+	switch {
+	case head.Format == 0:
+		return nil, errors.New("it does not say whose data this is")
+	case head.Format != identityFormat: // another format may have another checksum
+		return nil, stored.NotUnderstood(fmt.Errorf("it has format %d, not %d", head.Format, identityFormat))
+	case !checksumMatches(b, head.Checksum):
+		return nil, errors.New("its checksum is wrong")
+	}
+	id := new(Identity)
+	if err := stored.Decode(b, id); err != nil {
+		return nil, err
+	}
+	if id.ClusterID == 0 || id.MemberID == 0 || id.Groups < 1 || len(id.Members) == 0 {
+		return nil, errors.New("it lacks the cluster, the member, the groups or the founders")
 	}
 	return id, nil
 }
@@ -168,7 +196,7 @@ func HasIdentity(dir string) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cluster: %w", err)
+		return false, cmp.Or(checkWritable(dir), fmt.Errorf("cluster: %w", err))
 	}
 	return true, nil
 }

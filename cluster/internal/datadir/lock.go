@@ -15,8 +15,12 @@ type Lock struct {
 	file *os.File
 }
 
-// LockDir locks a data directory. It fails at once if the directory is locked already.
+// LockDir locks a data directory. It fails at once if the directory is locked already, or if this
+// user cannot write to it.
 func LockDir(dir string) (*Lock, error) {
+	if err := checkWritable(dir); err != nil {
+		return nil, err
+	}
 	file, err := durable.Lock(filepath.Join(dir, LockFile))
 	if errors.Is(err, durable.ErrLocked) {
 		return nil, fmt.Errorf("cluster: the data directory %s is %w", dir, err)

@@ -1,5 +1,5 @@
-// Package healthlog tells operators, in the log, when leaders change, when the quorum is lost and
-// when other members are unreachable.
+// Package healthlog tells operators, in the log, when leaders change, when the quorum is lost,
+// when other members are unreachable, and when the flags contradict the stored members.
 //
 // It reports states that last, not single attempts, so that a restart or a crash makes one or two
 // lines, however many groups there are.
@@ -37,6 +37,8 @@ type Monitor struct {
 	Log             zerolog.Logger
 	Members         *membership.State
 	Directory       *membership.Directory
+	Flags           Flags
+	Restored        bool // the member holds a backup from which no cluster has run yet
 }
 
 // Run logs until ctx ends.
@@ -44,6 +46,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { m.watchLeaders(ctx) })
 	wg.Go(func() { m.watchPeers(ctx) })
+	wg.Go(func() { m.watchFlags(ctx) })
 	wg.Wait()
 }
 

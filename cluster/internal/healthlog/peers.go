@@ -41,6 +41,7 @@ type outageKind int
 const (
 	notReported outageKind = iota
 	otherCluster
+	otherFounding
 	refused
 	unreachable
 )
@@ -49,6 +50,8 @@ func kindOf(err error) outageKind {
 	switch {
 	case errors.Is(err, peer.ErrOtherCluster):
 		return otherCluster
+	case errors.Is(err, peer.ErrOtherFounding):
+		return otherFounding
 	case errors.Is(err, peer.ErrExpelled), errors.Is(err, peer.ErrForeignData):
 		return refused
 	}
@@ -104,9 +107,14 @@ func (m *Monitor) checkOutage(ctx context.Context, id uint64, o *outage) bool {
 	o.reported = kind
 	switch kind {
 	case otherCluster: // logged with more detail where the refusal is handled
+	case otherFounding:
+		log.Error().Err(err).Str("help", OtherFoundingAdvice).Msg("a member is of another founding of the cluster; this one goes on without it")
 	case refused:
 		log.Warn().Err(err).Msg("a member refuses to talk to this one")
 	default:
+		if help := m.urlProblem(id, member.PeerURLs, err); help != "" {
+			log = log.With().Str("help", help).Logger()
+		}
 		log.Warn().Err(err).Msg("a member cannot be reached")
 	}
 	return true

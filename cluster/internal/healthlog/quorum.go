@@ -1,10 +1,12 @@
 package healthlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -22,18 +24,27 @@ const (
 )
 
 // LostQuorumAdvice is what to do when members do not come back.
-const LostQuorumAdvice = "start the missing members; only if most members have lost their data for good, start one that has its data " +
-	"with --force-new-cluster, or restore a backup (witan restore)"
+const LostQuorumAdvice = "start the missing members; only if most members have lost their data for good, stop the others and run witan recover " +
+	"on their data directories (or start one with --force-new-cluster), or restore a backup (witan restore)"
 
-// FoundersAdvice tells the operator what to do when founders have computed different cluster ids.
-const FoundersAdvice = "--initial-cluster and --initial-cluster-token must be the same on all members that found a cluster; " +
+// FoundersAdvice tells the operator what to do when founders have different settings.
+const FoundersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
 	"correct those of the member that is wrong and start it again with an empty data directory"
+
+// RestoredAdvice is what to do when too few members were restored from a backup.
+const RestoredAdvice = "stop the members without data, run witan restore on them with the same backup and settings, and start them again; " +
+	"or restore one member with an --initial-cluster of itself alone, and let the others join it"
+
+// OtherFoundingAdvice is what to do when members have the same cluster id but different data.
+const OtherFoundingAdvice = "the cluster was founded again with the same flags, and the two foundings have different keys; nothing is deleted or merged; " +
+	"stop all members, compare their data directories with witan recover DIR..., and move those of the unwanted founding away"
 
 // quorumState is the memory of checkQuorum during one leaderless period.
 type quorumState struct {
 	probed      time.Time // when the other voters were last probed
 	reported    bool
 	missing     []string  // the names in the last report
+	help        string    // and its advice
 	enoughSince time.Time // since when a quorum is reachable, or zero
 }
 
@@ -59,8 +70,9 @@ func (m *Monitor) checkQuorum(ctx context.Context, q *quorumState, since time.Ti
 		names, missing = append(names, a.member.Name), append(missing, a.String())
 	}
 	enough := all-len(missing) >= all/2+1
+	help := m.quorumAdvice(absences, enough)
 	if starting {
-		m.Waiting(waitsFor(enough, missing))
+		m.Waiting(waitsFor(enough, missing, help))
 	}
 	if !enough {
 		q.enoughSince = time.Time{}
@@ -68,22 +80,51 @@ func (m *Monitor) checkQuorum(ctx context.Context, q *quorumState, since time.Ti
 		q.enoughSince = now
 	}
 	electing := enough && now.Sub(q.enoughSince) < m.grace() // give the election time
-	if since.IsZero() || electing || q.reported && slices.Equal(names, q.missing) {
+	if since.IsZero() || electing || q.reported && slices.Equal(names, q.missing) && help == q.help {
 		return
 	}
-	q.reported, q.missing = true, names
+	q.reported, q.missing, q.help = true, names, help
 	log := m.Log.With().Str("since", since.UTC().Format(time.RFC3339)).Strs("missing", missing).Logger()
-	foreign := func(a absence) bool { return errors.Is(a.reason, peer.ErrOtherCluster) }
 	switch {
-	case enough:
+	case enough && help == "":
 		log.Warn().Msg("there is no leader though enough members can be reached; writes fail until one is elected")
-	case starting && slices.ContainsFunc(absences, foreign):
-		log.Warn().Str("help", FoundersAdvice).Msg("waiting for a quorum of members, some of which are of another cluster")
+	case enough:
+		log.Warn().Str("help", help).Msg("there is no leader, and the others may look for this member at the wrong peer URLs")
+	case failedWith(absences, peer.ErrOtherFounding):
+		log.Error().Str("help", help).Msg("waiting for a quorum of members, some of which are of another founding")
+	case starting && failedWith(absences, peer.ErrOtherCluster):
+		log.Warn().Str("help", help).Msg("waiting for a quorum of members, some of which are of another cluster")
 	case starting:
-		log.Warn().Str("help", LostQuorumAdvice).Msg("waiting for a quorum of members")
+		log.Warn().Str("help", help).Msg("waiting for a quorum of members")
 	default:
-		log.Warn().Str("help", LostQuorumAdvice).Msg("the quorum is lost; writes fail until enough members are back")
+		log.Warn().Str("help", help).Msg("the quorum is lost; writes fail until enough members are back")
 	}
+}
+
+// quorumAdvice says what to do about a missing leader. It is "" if an election should bring one.
+func (m *Monitor) quorumAdvice(absences []absence, enough bool) string {
+	urls := m.ownURLProblem()
+	if enough {
+		return urls
+	}
+	for _, a := range absences {
+		urls = cmp.Or(urls, m.urlProblem(a.member.ID, a.member.PeerURLs, a.reason))
+	}
+	switch starting := m.starting(); {
+	case failedWith(absences, peer.ErrOtherFounding):
+		return OtherFoundingAdvice
+	case urls != "":
+		return urls + "; start any member that is down"
+	case starting && m.Restored && (failedWith(absences, peer.ErrNoData) || failedWith(absences, peer.ErrOtherCluster)):
+		return "this member holds a restored backup; " + RestoredAdvice
+	case starting && failedWith(absences, peer.ErrOtherCluster):
+		return FoundersAdvice
+	}
+	return LostQuorumAdvice
+}
+
+func failedWith(absences []absence, reason error) bool {
+	return slices.ContainsFunc(absences, func(a absence) bool { return errors.Is(a.reason, reason) })
 }
 
 // otherVoters returns the other voters of the meta group, and the number of all its voters. Until
@@ -98,11 +139,14 @@ func (m *Monitor) otherVoters() (others []peer.Member, all int) {
 }
 
 // waitsFor describes what a starting member is waiting for.
-func waitsFor(enough bool, missing []string) string {
-	if enough {
-		return "it waits until the members have a leader"
+func waitsFor(enough bool, missing []string, help string) string {
+	switch {
+	case !enough:
+		return fmt.Sprintf("it waits for a quorum of the members; missing: %s; %s", strings.Join(missing, ", "), help)
+	case help != "":
+		return "it waits until the members have a leader; " + help
 	}
-	return fmt.Sprintf("it waits for a quorum of the members; missing: %s", strings.Join(missing, ", "))
+	return "it waits until the members have a leader"
 }
 
 // absence is a member that does not accept a raft connection, with the reason.
@@ -113,18 +157,30 @@ type absence struct {
 
 // String returns "name=URLs (reason)".
 func (a absence) String() string {
-	return fmt.Sprintf("%s=%s (%s)", a.member.Name, strings.Join(a.member.PeerURLs, ","), shortReason(a.reason))
+	return fmt.Sprintf("%s=%s (%s)", a.member.Name, strings.Join(a.member.PeerURLs, ","), ShortReason(a.reason))
 }
 
-// shortReason reduces a connection error to its cause, without the address.
-func shortReason(err error) string {
+// ShortReason reduces a connection error to its cause, without the address.
+func ShortReason(err error) string {
 	var number syscall.Errno
+	var lookup *net.DNSError
 	var timeout net.Error
+	var request *url.Error
 	switch {
+	case errors.Is(err, peer.ErrScheme): // the errors of other URLs may be joined to it
+		_, text, _ := strings.Cut(err.Error(), peer.ErrScheme.Error()+": ")
+		text, _, _ = strings.Cut(text, "\n")
+		return text
+	case errors.Is(err, peer.ErrNoData):
+		return peer.ErrNoData.Error()
+	case errors.As(err, &lookup):
+		return "its name does not resolve"
 	case errors.As(err, &number):
 		return number.Error()
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return "no answer"
+	case errors.As(err, &request):
+		return request.Err.Error()
 	}
 	return err.Error()
 }

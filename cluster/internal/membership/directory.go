@@ -28,6 +28,7 @@ type Directory struct {
 	state     *State
 	life      *lifecycle.State
 	published atomic.Bool
+	founding  atomic.Uint64 // from the identity or another member; see Founding
 
 	mu        sync.Mutex          // lock order: mu, then State.mu
 	announced map[uint64][]string // peer URLs by member
@@ -37,6 +38,7 @@ type Directory struct {
 func NewDirectory(id *datadir.Identity, state *State, life *lifecycle.State) *Directory {
 	d := &Directory{id: id, state: state, life: life, announced: map[uint64][]string{}}
 	d.published.Store(id.Published)
+	d.founding.Store(id.Founding)
 	return d
 }
 
@@ -81,6 +83,13 @@ func (d *Directory) Announce(member uint64, urls []string) {
 	d.announced[member] = urls
 }
 
+// Announced returns the peer URLs that a member sent when it last connected, or nil.
+func (d *Directory) Announced(member uint64) []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.announced[member]
+}
+
 // forgetRemoved drops the announced URLs of removed members.
 func (d *Directory) forgetRemoved() {
 	d.mu.Lock()
@@ -95,6 +104,11 @@ func (d *Directory) forgetRemoved() {
 // number; only members can read that from the table. No proof is possible if the other member has
 // never started, or if this member's number is not in the table yet. The claim is then trusted.
 func (d *Directory) Admit(member uint64, c *peer.Claim) error {
+	// This comes first: the table says nothing about a member of another founding, which must not be
+	// told that it was removed or has the wrong data.
+	if err := d.checkFounding(member, c.Founding); err != nil {
+		return err
+	}
 	if d.state.removed(member) {
 		return fmt.Errorf("%w: %x", peer.ErrExpelled, member)
 	}
@@ -107,6 +121,8 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 		return fmt.Errorf("%w: %w", peer.ErrForeignData, ErrRolledBack)
 	case !known && !isContact && (d.published.Load() || d.id.Joined) && !c.Knows(d.id.Instance):
 		return fmt.Errorf("cluster: %x is not a member of this cluster", member)
+	case r.Instance != 0: // it has proved that it runs from a directory of this founding
+		d.LearnFounding(c.Founding)
 	}
 	return nil
 }

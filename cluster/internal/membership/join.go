@@ -98,6 +98,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 func (m *Manager) clusterInfo() peer.Cluster {
 	c := peer.Cluster{
 		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Lineage, Removed: m.Identity.Removed,
+		Ancestors: m.Identity.Ancestors,
 	}
 	for _, member := range m.Identity.Members {
 		c.Founders = append(c.Founders, peer.Founder{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})

@@ -1,0 +1,197 @@
+package bootstrap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/healthlog"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+const (
+	startFoundersAdvice = "start every member of --initial-cluster, with its data if it has any; " +
+		"only if this cluster has never run and a founder will not come, start the others with --initial-cluster-state=new"
+	noQuorumAdvice = "start the missing members with their data; if most members have lost it for good, stop the others and " +
+		"run witan recover on their data directories, or restore a backup (witan restore); this member then joins by itself"
+)
+
+// JoinOrFound joins the cluster if another member reports one. It returns the identity of a founder
+// only when all other founders have said, in one round, that they are empty: a silent one may hold
+// the last copy of the data. It waits for either until it is refused or ctx ends.
+func (c *Config) JoinOrFound(ctx context.Context) (*datadir.Identity, error) {
+	id, err := c.FounderIdentity()
+	if err != nil {
+		return nil, err
+	}
+	stop, err := c.sayEmpty(id)
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	others := slices.DeleteFunc(founders(id), func(m peer.Member) bool { return m.ID == id.MemberID })
+	w := waiter{Config: c, since: time.Now()}
+	c.Waiting("it asks the other members whether there is a cluster")
+	for pause := firstPause; ; pause = min(2*pause, queryPause) {
+		responses := c.ask(ctx, urlsOf(others), c.queryTimeout())
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		if slices.ContainsFunc(responses, response.established) {
+			if joined, err := w.join(ctx, responses); err == nil || errors.As(err, new(*peer.RefusedError)) {
+				return joined, err
+			}
+		} else if w.allEmpty(id, others, responses) {
+			c.Log.Info().Int("founders", len(id.Members)).Msg("all founders are empty; a new cluster is founded")
+			return id, nil
+		}
+		if err := sleep(ctx, pause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// sayEmpty tells the other founders on the peer port that this one is empty. The port is free again
+// when stop returns.
+func (c *Config) sayEmpty(id *datadir.Identity) (stop func(), err error) {
+	listeners, err := c.Listen()
+	if err != nil {
+		return nil, err
+	}
+	server := peer.NewWaitingServer(id.ClusterID, id.MemberID, id.Groups)
+	var wg sync.WaitGroup
+	for _, l := range listeners {
+		wg.Go(func() { _ = server.Serve(l) }) // if it fails, the others report this founder as missing
+	}
+	return func() { _ = server.Close(); wg.Wait() }, nil
+}
+
+// waiter reports what JoinOrFound waits for: to clients at once, and in the log when the wait has
+// lasted for a while and whenever its reason changes.
+type waiter struct {
+	*Config
+	since  time.Time
+	logged string
+}
+
+// report passes a reason to clients, and returns whether to log it.
+func (w *waiter) report(reason, help string) bool {
+	w.Waiting(reason + "; " + help)
+	if reason == w.logged || time.Since(w.since) < 2*w.queryTimeout() {
+		return false
+	}
+	w.logged = reason
+	return true
+}
+
+// allEmpty reports whether all other founders have said that they are empty, and else whom it waits
+// for.
+func (w *waiter) allEmpty(id *datadir.Identity, others []peer.Member, responses []response) bool {
+	var missing, advice []string
+	for _, m := range others {
+		if why, help := whyNotEmpty(id, m.ID, responseOf(m, responses)); why != "" {
+			missing = append(missing, describeAbsent(m, why))
+			if !slices.Contains(advice, help) {
+				advice = append(advice, help)
+			}
+		}
+	}
+	if len(missing) == 0 {
+		return true
+	}
+	if slices.Contains(advice, healthlog.RestoredAdvice) {
+		advice = []string{healthlog.RestoredAdvice} // founding a new cluster would ignore the backup
+	}
+	slices.Sort(missing)
+	help := strings.Join(advice, "; ")
+	if w.report("it has no data, and founds a cluster only when all founders have said that they are empty; it waits for "+strings.Join(missing, ", "), help) {
+		w.Log.Warn().Strs("missing", missing).Str("help", help).Msg("waiting until all founders have said that they are empty")
+	}
+	return false
+}
+
+// whyNotEmpty returns why a response, which shows no established cluster, is not a founder's word
+// that it is empty, and what to do. Both are "" if it is.
+func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help string) {
+	switch {
+	case errors.Is(r.err, peer.ErrScheme):
+		return healthlog.ShortReason(r.err), "give each member the same scheme in --listen-peer-urls and in --initial-cluster"
+	case r.err != nil:
+		return healthlog.ShortReason(r.err), startFoundersAdvice
+	case r.Data == peer.DataRestored:
+		return "it holds a restored backup", healthlog.RestoredAdvice
+	case r.Data == peer.DataUnread:
+		return "it is opening its data", startFoundersAdvice
+	case r.Data != peer.DataNone && r.Data != "": // earlier releases do not say, and show only that no cluster has run
+		return "it holds data", noQuorumAdvice
+	case r.foreignTo(id) && r.Data == "":
+		return "it has other settings, or holds a restored backup", healthlog.FoundersAdvice
+	case r.foreignTo(id):
+		return "it has other settings", healthlog.FoundersAdvice
+	case r.Data != "" && r.Member != founder:
+		return "another member answers there", "give each member its own address in --initial-cluster"
+	}
+	return "", ""
+}
+
+// join makes one attempt to join the cluster that some of the responses describe.
+func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Identity, error) {
+	members := responses[slices.IndexFunc(responses, response.established)].Members
+	quorum := len(members)/2 + 1
+	missing := w.absent(members, responses)
+	if len(members)-len(missing) < quorum { // the others may not be in --initial-cluster
+		unasked := slices.DeleteFunc(urlsOf(members), func(u string) bool {
+			return slices.ContainsFunc(responses, func(r response) bool { return r.url == u })
+		})
+		responses = append(responses, w.ask(ctx, unasked, w.queryTimeout())...)
+		missing = w.absent(members, responses)
+	}
+	running := slices.DeleteFunc(responses, func(r response) bool { return !r.established() })
+	if err := checkOneFounding(running); err != nil {
+		if w.report(err.Error(), healthlog.OtherFoundingAdvice) {
+			w.Log.Warn().Err(err).Str("help", healthlog.OtherFoundingAdvice).Msg("this member does not join, because the others are of different foundings")
+		}
+		return nil, err
+	}
+	answering := len(members) - len(missing)
+	if answering < quorum {
+		reason := fmt.Sprintf("it has no data, and only %d of %d members of its cluster answer, which is no quorum to take it in; missing: %s",
+			answering, len(members), strings.Join(missing, ", "))
+		if w.report(reason, noQuorumAdvice) {
+			w.Log.Warn().Str("reason", reason).Str("help", noQuorumAdvice).Msg("the cluster cannot accept this member: it has no quorum")
+		}
+	}
+	// Try even so: members that have never started are listed, but do not count for the quorum.
+	joined, err := w.requestJoin(ctx, running, peer.JoinRequest{Add: true, Replace: w.ReplaceLostSelf})
+	if err != nil && answering >= quorum && w.report("it waits to be taken in by its cluster", err.Error()) {
+		w.Log.Info().Err(err).Msg("the cluster has not accepted this member yet")
+	}
+	return joined, err
+}
+
+// absent describes the members of a running cluster that do not answer with their data.
+func (w *waiter) absent(members []peer.Member, responses []response) (missing []string) {
+	for _, m := range members {
+		switch r := responseOf(m, responses); {
+		case len(r.Members) > 0:
+		case membership.SameURLs(m.PeerURLs, w.PeerURLs):
+			missing = append(missing, describeAbsent(m, "this member"))
+		case r.err != nil:
+			missing = append(missing, describeAbsent(m, healthlog.ShortReason(r.err)))
+		default:
+			missing = append(missing, describeAbsent(m, peer.ErrNoData.Error()))
+		}
+	}
+	slices.Sort(missing)
+	return missing
+}
+
+func describeAbsent(m peer.Member, why string) string {
+	return fmt.Sprintf("%s (%s)", describeMembers([]peer.Member{m}), why)
+}

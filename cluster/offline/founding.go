@@ -1,0 +1,68 @@
+package offline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/store"
+)
+
+// checkOneFounding returns an error if directories with the same cluster id are of different
+// foundings. Their indexes then mean different changes, and cannot be compared. The error describes
+// each directory, so that the operator can choose.
+func checkOneFounding(all []*Survivor) error {
+	for _, a := range all {
+		if i := slices.IndexFunc(all, a.contradicts); i >= 0 {
+			var list strings.Builder
+			for _, s := range all {
+				list.WriteString("\n  " + s.describe())
+			}
+			return fmt.Errorf("cluster: %s is of %w than %s: it was founded twice with the same flags, and the two have different keys:%s\n"+
+				"Nothing was changed. Move the directories of the unwanted founding away, and compare the others alone",
+				all[i].Dir, peer.ErrOtherFounding, a.Dir, list.String())
+		}
+	}
+	return nil
+}
+
+// contradicts reports whether other cannot be of the founding of s. Without founding ids, that shows
+// when s knows the member of other by another data directory.
+func (s *Survivor) contradicts(other *Survivor) bool {
+	if s.Founding != 0 && other.Founding != 0 {
+		return s.Founding != other.Founding
+	}
+	r, _ := s.open.meta.Record(other.Self.ID)
+	return r.Instance != 0 && r.Instance != other.open.id.Instance
+}
+
+func (s *Survivor) describe() string {
+	founding := "not recorded"
+	if s.Founding != 0 {
+		founding = peer.Target(s.Founding)
+	}
+	var names []string
+	for _, st := range s.open.stores {
+		names = append(names, topKeys(st)...)
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("%s: member %s, founding %s, index of each group %d, first keys %q", s.Dir, s.Self.Name, founding, s.Indexes, names[:min(len(names), shownKeys)])
+}
+
+// topKeys returns the first few keys right below the root, as far as they can be read.
+func topKeys(st *store.Store) (keys []string) {
+	root, refused := st.Read(store.Key{}, false)
+	if refused != nil {
+		return nil
+	}
+	defer root.Tree.Close()
+	for len(keys) < shownKeys {
+		e, err := root.Tree.Next()
+		if e == nil || err != nil {
+			break
+		}
+		keys = append(keys, e.Node.Key.String())
+	}
+	return keys
+}
