@@ -36,6 +36,9 @@ func (n *Node) startRaft() (err error) {
 	if err := n.nh.Verify(); err != nil {
 		return err
 	}
+	if err := n.recallFounding(); err != nil {
+		return err
+	}
 	n.peerHandler.host = n.nh
 	n.life.Enter(lifecycle.StartingReplicas)
 	if err := n.nh.StartMetaGroup(n.meta.HaltingStateMachine(n.halt)); err != nil {
