@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
+	"github.com/witan-kv/witan/scripts/torture/report"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
@@ -80,6 +81,9 @@ func NewNemesis(clients *workload.Driver, opt NemesisOptions, c *procs.Config) (
 // is an error if it was requested by name, and is left out otherwise.
 func (nem *Nemesis) selectKinds(c *procs.Config) error {
 	asked := strings.FieldsFunc(nem.opt.Faults, func(r rune) bool { return r == ',' })
+	for i, name := range asked {
+		asked[i] = report.FaultName(name)
+	}
 	known := map[string]bool{}
 	for _, f := range families() {
 		known[f.name] = true

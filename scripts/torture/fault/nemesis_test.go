@@ -18,6 +18,7 @@ func TestSelectKinds(t *testing.T) {
 		want    string // empty if the selection must fail
 	}{
 		"family and kind":         {procs.Witan, 3, "members,pause", "pause replace join-leave"},
+		"alias":                   {procs.Witan, 3, "rot", "bit-rot"},
 		"all that are possible":   {procs.Etcd, 1, "", "kill stop pause kill-all cpu memory descriptors"},
 		"impossible but required": {procs.Witan, 1, "kill,network", ""},
 		"unknown":                 {procs.Witan, 3, "kill,flood", ""},

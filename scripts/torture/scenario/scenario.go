@@ -12,6 +12,7 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/report"
 )
 
 // Scenario is one test with its options. A value is good for one run.
@@ -37,10 +38,10 @@ func All() []Scenario {
 	}
 }
 
-// Find returns the named scenario, or nil.
+// Find returns the scenario with this name or alias, or nil.
 func Find(name string) Scenario {
 	for _, s := range All() {
-		if s.shared().name == name {
+		if s.shared().name == report.ScenarioName(name) {
 			return s
 		}
 	}

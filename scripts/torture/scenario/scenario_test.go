@@ -13,6 +13,14 @@ func TestEveryScenarioParses(t *testing.T) {
 	}
 }
 
+func TestFind(t *testing.T) {
+	for asked, want := range map[string]string{"kill": "kill", "storm": "nemesis", "power": "power-cut"} {
+		if s := Find(asked); s == nil || s.shared().name != want {
+			t.Errorf("Find(%q) is %v, want %s", asked, s, want)
+		}
+	}
+}
+
 func TestPartsInheritFromTheSuite(t *testing.T) {
 	suite := newQuick()
 	if err := Parse(suite, []string{"--seed", "7", "--binary", "/bin/sh", "--other-binary", "/bin/true"}, io.Discard); err != nil {
