@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -34,4 +35,18 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 		}
 	}
 	check(newRoot(&cli.App{}))
+}
+
+func TestSuggestions(t *testing.T) {
+	for typed, want := range map[string]string{
+		"tre": "tree", "gte": "get", "sl": "ls", "let": "get", "stat": "status", "Dump": "dump", "export": "dump", "laod": "load",
+		"rn": "--help", "re": "--help", "dir": "diff", "report": "--help", "member lst": "member list", "user remov": "user remove",
+	} {
+		var stderr strings.Builder
+		app := &cli.App{Stdout: io.Discard, Stderr: &stderr}
+		app.Run(t.Context(), newRoot(app), strings.Fields(typed))
+		if !strings.Contains(stderr.String(), "try 'witanctl "+want+"'") {
+			t.Errorf("%s: %s", typed, &stderr)
+		}
+	}
 }

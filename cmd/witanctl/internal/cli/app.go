@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strings"
@@ -82,7 +83,6 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		return
 	}
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.SuggestionsMinimumDistance = 2
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return cmd.Help()
@@ -90,10 +90,6 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		if ours, known := v3Commands[strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "witanctl ")]; known {
 			return Failf(ExitUnknownCommand, "%q is a command of etcdctl v3; try 'witanctl %s'", args[0], ours)
 		}
-		try := "--help"
-		if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
-			try = similar[0]
-		}
-		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), try)
+		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
 	}
 }

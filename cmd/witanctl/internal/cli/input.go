@@ -15,14 +15,24 @@ import (
 
 // ReadInput reads a whole file, or standard input if name is "-".
 func (a *App) ReadInput(ctx context.Context, name string) ([]byte, error) {
+	return ParseInput(ctx, a, name, io.ReadAll)
+}
+
+// ParseInput calls parse with a file, or with standard input if name is "-". It returns early when ctx ends.
+func ParseInput[T any](ctx context.Context, a *App, name string, parse func(io.Reader) (T, error)) (T, error) {
 	if name == "-" && IsTerminal(a.Stdin) {
 		a.Warnf("Reading from the terminal; end with Ctrl-D.")
 	}
-	return interruptible(ctx, func() ([]byte, error) {
+	return interruptible(ctx, func() (none T, _ error) {
 		if name == "-" {
-			return io.ReadAll(a.Stdin)
+			return parse(a.Stdin)
 		}
-		return os.ReadFile(name) //nolint:gosec // the user names the file
+		file, err := os.Open(name) //nolint:gosec // the user names the file
+		if err != nil {
+			return none, err
+		}
+		defer file.Close()
+		return parse(file)
 	})
 }
 
@@ -70,22 +80,32 @@ func (a *App) readLine(ctx context.Context) (string, error) {
 	return strings.TrimSuffix(string(line), "\r"), err
 }
 
-// interruptible returns when read does or when ctx ends. In the second case
-// the read is abandoned; the process is about to exit.
-func interruptible(ctx context.Context, read func() ([]byte, error)) ([]byte, error) {
-	var data []byte
+// Interruptible returns when work does or when ctx ends. It is for work that cannot watch ctx, such
+// as a write to a full pipe. The work is abandoned then; the process is about to exit.
+func Interruptible(ctx context.Context, work func() error) error {
+	_, err := interruptible(ctx, func() (struct{}, error) { return struct{}{}, work() })
+	return err
+}
+
+func interruptible[T any](ctx context.Context, work func() (T, error)) (none T, _ error) {
+	var result T
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		data, err = read()
+		result, err = work()
 		done <- err
 	}()
 	select {
 	case err := <-done:
-		return data, err
+		return result, err
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return none, ctx.Err()
 	}
+}
+
+// TextReader is DecodeText for a stream.
+func TextReader(in io.Reader) io.Reader {
+	return transform.NewReader(in, unicode.BOMOverride(transform.Nop))
 }
 
 // DecodeText removes a byte order mark, and converts UTF-16 that has one to

@@ -3,17 +3,20 @@ package keys
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 func bindReadFlags(cmd *cobra.Command, opts *client.GetOptions) {
-	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort by key (witan always does)")
-	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "see every write that was acknowledged before")
+	cmd.Flags().BoolVar(&opts.Sorted, "sort", false, "sort names as text, also the items of a list (10 before 2)")
+	cmd.Flags().BoolVarP(&opts.Quorum, "quorum", "q", false, "linearizable read: see every write that was acknowledged before")
 	cmd.Flags().Uint64Var(&opts.AtIndex, "at-index", 0, "read the state right after this `index`")
 	cmd.Flags().Uint64Var(&opts.MinIndex, "min-index", 0, "wait until the member has seen this `index`")
 }
@@ -67,7 +70,7 @@ func lsCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return l.run(cmd.Context(), c, cli.Arg(args, 0, "/"))
+			return cli.Interruptible(cmd.Context(), func() error { return l.run(cmd.Context(), c, cli.Arg(args, 0, "/")) })
 		},
 	}
 	bindReadFlags(cmd, &l.GetOptions)
@@ -95,11 +98,11 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 		return printResponse(l.app, r)
 	case l.long || l.app.Output == cli.FormatTable:
 		l.Base64 = true
-		return l.app.PrintNodes(c.List(ctx, dir, &l.GetOptions))
+		return l.app.PrintNodes(l.nodes(ctx, c, dir))
 	}
 	l.KeysOnly = true
 	out := bufio.NewWriter(l.app.Stdout)
-	for n, err := range c.List(ctx, dir, &l.GetOptions) {
+	for n, err := range l.nodes(ctx, c, dir) {
 		if err != nil {
 			return err
 		}
@@ -109,4 +112,33 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 		fmt.Fprintln(out, l.app.Name(n.Key))
 	}
 	return out.Flush()
+}
+
+// errLoopLeft ends a listing whose reader has stopped.
+var errLoopLeft = errors.New("the loop was left")
+
+// nodes yields a listing with the items of lists in their order. With --sort it keeps the server's, as etcdctl does.
+func (l *listing) nodes(ctx context.Context, c *client.Client, dir string) iter.Seq2[*client.Node, error] {
+	listed := c.List(ctx, dir, &l.GetOptions)
+	if l.Sorted {
+		return listed
+	}
+	return func(yield func(*client.Node, error) bool) {
+		ordered := treefile.ListOrder[*client.Node]{Visit: func(n *client.Node) error {
+			if !yield(n, nil) {
+				return errLoopLeft
+			}
+			return nil
+		}}
+		for n, err := range listed {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if ordered.Add(n.Key, n.Value, n) != nil {
+				return
+			}
+		}
+		_ = ordered.Flush() // its only error is errLoopLeft
+	}
 }

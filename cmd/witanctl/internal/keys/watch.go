@@ -35,7 +35,7 @@ func watchCommand(app *cli.App) *cobra.Command {
 		Long: `Wait for a change and print it. When a member fails, the watch reconnects and
 resumes at the next index, so no change is lost or printed twice. If the history
 no longer has that index, it ends with error 401. With --resync it warns instead,
-prints the current values and goes on.`,
+prints the current values and continues.`,
 		Example: `  witanctl watch /app/db/host
   witanctl watch --recursive --forever /app
   witanctl watch -f -o json --after-index 41 /app/db/host`,
@@ -59,7 +59,7 @@ prints the current values and goes on.`,
 		},
 	}
 	w.bind(cmd)
-	cmd.Flags().BoolVarP(&forever, "forever", "f", false, "go on after the first change, until interrupted")
+	cmd.Flags().BoolVarP(&forever, "forever", "f", false, "keep watching after the first change, until interrupted")
 	cmd.Flags().BoolVar(&dirs, "dirs", false, "also report changes of directories, such as a recursive removal")
 	return cmd
 }

@@ -84,7 +84,7 @@ func updatedirCommand(app *cli.App) *cobra.Command {
 }
 
 func (w *write) bind(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Int64Var(&w.ttl, "ttl", 0, "expire after so many `seconds`; 0 for never")
+	cmd.Flags().Int64Var(&w.ttl, "ttl", 0, "expire after this many `seconds`; 0 for never")
 	cmd.PreRunE, cmd.RunE = requireKey, w.run
 	if !w.Dir {
 		cmd.Annotations = map[string]string{cli.TakesValue: ""}

@@ -85,11 +85,14 @@ func (m *mirror) copyDifferences(ctx context.Context, source snapshot, diffs []d
 	if err := m.checkFirstCopy(source, diffs); err != nil {
 		return err
 	}
+	changes, done := changesFor(source, diffs), 0
+	if err := m.destination.checkSizes(ctx, changes); err != nil {
+		return err
+	}
 	if err := m.saveState(ctx, 0); err != nil {
 		return err
 	}
 	m.warnOfBinaryValues(source)
-	changes, done := plan(source, diffs), 0
 	for batch := range slices.Chunk(changes, batchChanges) {
 		if err := m.destination.apply(ctx, batch); err != nil {
 			return err
@@ -123,9 +126,14 @@ func (m *mirror) checkFirstCopy(source snapshot, diffs []difference) error {
 	return nil
 }
 
-// plan returns the changes that remove the differences.
-func plan(source snapshot, diffs []difference) (changes []change) {
-	removed := map[string]bool{}
+// changesFor returns the changes that remove the differences.
+func changesFor(source snapshot, diffs []difference) (changes []change) {
+	removed, parents := map[string]bool{}, map[string]bool{}
+	for _, d := range diffs {
+		if d.Kind == diffMissing && d.Key != "/" {
+			parents[path.Dir(d.Key)] = true
+		}
+	}
 	for _, d := range diffs {
 		if d.Kind == diffExtra || d.Kind == diffType {
 			if !removed[path.Dir(d.Key)] {
@@ -134,7 +142,8 @@ func plan(source snapshot, diffs []difference) (changes []change) {
 			removed[d.Key] = true
 		}
 		if d.Kind != diffExtra {
-			changes = append(changes, change{key: d.Key, node: source.nodes[d.Key]})
+			n := source.nodes[d.Key]
+			changes = append(changes, change{key: d.Key, node: n, implied: d.Kind == diffMissing && parents[d.Key] && !n.expires()})
 		}
 	}
 	return changes

@@ -27,7 +27,7 @@ func (m *mirror) checkSwitch(ctx context.Context) error {
 			cli.Count(len(diffs), "difference"), source.index, m.destination.absolute(diffs[i].Key), diffs[i].Kind)
 		return nil
 	}
-	if err := m.destination.apply(ctx, plan(source, diffs)); err != nil {
+	if err := m.destination.apply(ctx, changesFor(source, diffs)); err != nil {
 		return err
 	}
 	if err := m.copyTTLs(ctx, source, true); err != nil {

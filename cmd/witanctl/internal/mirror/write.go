@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -25,6 +27,9 @@ type change struct {
 	key   string
 	node  *node  // nil removes the key and all below it
 	index uint64 // of the source's event; 0 if it comes from a comparison
+	// implied marks a directory that later changes create on their way. It may be denied: a role
+	// such as /app/* does not allow writing /app.
+	implied bool
 }
 
 func (c change) size() int {
@@ -32,6 +37,20 @@ func (c change) size() int {
 		return len(c.key)
 	}
 	return len(c.key) + len(c.node.value)
+}
+
+// checkSizes fails if the side would refuse one of the changes for its size.
+func (s *side) checkSizes(ctx context.Context, changes []change) error {
+	var largest plan.Largest
+	for _, c := range changes {
+		if c.node != nil && !c.implied {
+			largest.Add(treefile.Node{Key: s.absolute(c.key), Value: c.node.value})
+		}
+	}
+	if err := largest.Check(ctx, s.client); err != nil {
+		return s.wrap(fmt.Errorf("%w; nothing was copied", err))
+	}
+	return nil
 }
 
 // apply makes the changes in order: as one batch where that is possible, and
@@ -80,6 +99,9 @@ func (s *side) write(ctx context.Context, c change) error {
 	if c.node.dir && errors.Is(err, client.ErrNotFile) { // it exists: only its TTL can change
 		options.PrevExist = new(true)
 		_, err = s.client.Set(ctx, key, "", &options)
+	}
+	if c.implied && errors.Is(err, client.ErrUnauthorized) {
+		return nil
 	}
 	if errors.Is(err, client.ErrNotFile) || client.IsMissing(err) {
 		return fmt.Errorf("%w: %w", errDiverged, err)

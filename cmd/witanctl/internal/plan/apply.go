@@ -4,20 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
-)
-
-// The limits of a batch. That for bytes is the server's default; a lower one is
-// found by trying.
-const (
-	maxBatchOps   = 1000
-	maxBatchBytes = 1 << 20
-	maxBatchDepth = 128 // parts of a key
 )
 
 // ErrTooLarge says that changes do not fit into one batch.
@@ -26,85 +18,65 @@ var ErrTooLarge = errors.New("too large for one atomic batch")
 // ErrSeveralGroups says that changes cannot be in one batch because of their keys.
 var ErrSeveralGroups = errors.New("the keys are in different groups")
 
-// Apply makes the changes in order, in as few batches as it can. It calls
-// progress after each batch, and returns how many changes are known to be made.
-func Apply(ctx context.Context, c *client.Client, changes []Change, progress func(done int)) (done int, err error) {
-	limit, grouped := len(changes), false
-	for done < len(changes) {
-		batch := nextBatch(changes[done:min(done+limit, len(changes))], grouped)
-		switch err := ApplyAtomically(ctx, c, batch); {
-		case errors.Is(err, ErrSeveralGroups) && !grouped:
-			grouped = true
-		case errors.Is(err, ErrTooLarge) && len(batch) > 1:
-			limit = len(batch) / 2
-		case err != nil:
-			return done, err
-		default:
-			done += len(batch)
-			limit = min(limit+limit/4+1, len(changes))
-			progress(done)
-		}
-	}
-	return done, nil
-}
+// ErrChanged says that a node is not as it was when the plan was made.
+var ErrChanged = errors.New("was changed meanwhile")
 
-// nextBatch returns the first changes that probably fit into a batch, and at
-// least one. If grouped, they are below one top-level directory.
-func nextBatch(changes []Change, grouped bool) []Change {
-	ops, bytes := 0, 0
-	for i, c := range changes {
-		if c.isDeep() {
-			return changes[:max(i, 1)]
+// Apply makes the changes in order, in as few batches as it can. It calls progress after each
+// batch, and returns how many changes are known to be made. If they need several batches, it first
+// checks that the server's limits and the user's roles allow all of them.
+func Apply(ctx context.Context, c *client.Client, changes iter.Seq[Change], progress func(done int)) (done int, err error) {
+	checked := false
+	err = inBatches(changes, maxBatchOps, func(batch []Change, last bool) error {
+		if !checked && !last {
+			if err := check(ctx, c, changes); err != nil {
+				return err
+			}
+			checked = true
 		}
-		for _, op := range c.ops() {
-			ops, bytes = ops+1, bytes+len(op.Key)+len(op.Value)
+		if err := send(ctx, c, batch); err != nil {
+			return err
 		}
-		if i > 0 && (ops > maxBatchOps || bytes > maxBatchBytes || grouped && topLevel(c) != topLevel(changes[0])) {
-			return changes[:i]
-		}
-	}
-	return changes
-}
-
-func topLevel(c Change) string {
-	name, _, _ := strings.Cut(c.Key()[1:], "/")
-	return name
+		done += len(batch)
+		progress(done)
+		return nil
+	})
+	return done, err
 }
 
 // ApplyAtomically makes all changes or none.
-func ApplyAtomically(ctx context.Context, c *client.Client, changes []Change) error {
-	if len(changes) == 1 && (changes[0].isDeep() || changes[0].New != nil && !changes[0].New.Dir) {
-		return explain(applyAlone(ctx, c, changes[0]), changes[0].Key())
-	}
-	var ops []client.Op
-	for _, change := range changes {
-		if ops = append(ops, change.ops()...); len(ops) > maxBatchOps {
+func ApplyAtomically(ctx context.Context, c *client.Client, changes iter.Seq[Change]) error {
+	var batch []Change
+	ops := 0
+	for change := range changes {
+		if batch, ops = append(batch, change), ops+len(change.ops()); ops > maxBatchOps {
 			return ErrTooLarge
 		}
 	}
-	_, err := c.Batch(ctx, ops...)
-	answer, answered := errors.AsType[*client.Error](err)
-	switch {
-	case !answered:
-		return err
-	case answer.Code == client.ErrInvalidField && slices.ContainsFunc(changes, func(c Change) bool { return topLevel(c) != topLevel(changes[0]) }):
-		// This error code has other causes too, which recur when the batch is split.
-		return ErrSeveralGroups
-	case answer.Op != nil && *answer.Op < len(ops):
-		return explain(err, ops[*answer.Op].Key)
-	case answer.Status == http.StatusRequestEntityTooLarge || answer.Code == client.ErrInvalidForm:
-		return ErrTooLarge
-	}
-	return err
+	return send(ctx, c, batch)
 }
 
-// isDeep reports whether the key has too many parts for a batch. The server writes such a key if
-// its directory exists, and a plan creates parents first.
-func (c Change) isDeep() bool { return strings.Count(c.Key(), "/") > maxBatchDepth }
+// send makes changes with one request.
+func send(ctx context.Context, c *client.Client, changes []Change) error {
+	var ops []client.Op
+	for _, change := range changes {
+		if len(changes) > 1 && change.isDeep() {
+			return ErrTooLarge
+		}
+		ops = append(ops, change.ops()...)
+	}
+	switch {
+	case len(ops) == 0:
+		return nil
+	case len(changes) == 1 && (len(ops) == 1 || changes[0].isDeep()):
+		return explain(sendAlone(ctx, c, changes[0]), changes[0].Key())
+	}
+	_, err := c.Batch(ctx, ops...)
+	return explainBatch(err, ops)
+}
 
-// applyAlone makes one change without a batch, into which the largest values and the deepest keys
+// sendAlone makes one change without a batch, into which the largest values and the deepest keys
 // do not fit. Outside a batch a directory cannot be compared by its index.
-func applyAlone(ctx context.Context, c *client.Client, change Change) error {
+func sendAlone(ctx context.Context, c *client.Client, change Change) error {
 	var prevIndex uint64
 	if change.Old != nil && !change.Old.Dir {
 		prevIndex = change.Old.Index
@@ -119,15 +91,35 @@ func applyAlone(ctx context.Context, c *client.Client, change Change) error {
 	return err
 }
 
+// explainBatch tells the errors that a smaller batch avoids from those of one operation. The API
+// has one code for many causes, so it goes by their texts, which are the same in every release.
+func explainBatch(err error, ops []client.Op) error {
+	answer, answered := errors.AsType[*client.Error](err)
+	switch {
+	case !answered:
+		return err
+	case answer.Code == client.ErrInvalidField && strings.Contains(answer.Cause, "are in different key groups"):
+		return ErrSeveralGroups
+	case answer.Code == client.ErrInvalidField && strings.HasPrefix(answer.Cause, "the batch touches more than"):
+		return ErrTooLarge
+	case answer.Op != nil && *answer.Op < len(ops):
+		return explain(err, ops[*answer.Op].Key)
+	case answer.Status == http.StatusRequestEntityTooLarge || answer.Code == client.ErrInvalidForm:
+		return ErrTooLarge
+	}
+	return err
+}
+
 // explain names the key in an error, and says what a failed condition means.
 func explain(err error, key string) error {
-	if err == nil {
+	switch {
+	case err == nil:
 		return nil
+	case errors.Is(err, client.ErrKeyNotFound) && strings.Contains(key, "\ufffd"):
+		return fmt.Errorf("%s: %w; if its name is not UTF-8, only 'witanctl rm' with the exact bytes reaches it", key, err)
+	case errors.Is(err, client.ErrCompareFailed), errors.Is(err, client.ErrKeyExists),
+		errors.Is(err, client.ErrKeyNotFound), errors.Is(err, client.ErrDirNotEmpty):
+		return fmt.Errorf("%s %w: %w", key, ErrChanged, err)
 	}
-	for _, code := range []client.Code{client.ErrCompareFailed, client.ErrKeyExists, client.ErrKeyNotFound, client.ErrDirNotEmpty} {
-		if errors.Is(err, code) {
-			return fmt.Errorf("%s was changed meanwhile: %w", key, err)
-		}
-	}
-	return fmt.Errorf("%s: %w", key, err)
+	return fmt.Errorf("%.200s: %w", key, err)
 }

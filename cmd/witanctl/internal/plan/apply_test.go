@@ -2,7 +2,9 @@ package plan
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"strings"
 	"testing"
 	"time"
@@ -23,8 +25,8 @@ func TestApply(t *testing.T) {
 	m := witantest.Start(t, "--groups", "4", "--max-batch-bytes", "4096")
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	ctx, quiet := t.Context(), func(int) {}
-	changesTo := func(document string) []Change {
-		return Replace(must(Read(ctx, c, "/", 0)), must(treefile.Parse([]byte(document))))
+	changesTo := func(document string) iter.Seq[Change] {
+		return must(Compare(ctx, c, must(treefile.Parse(strings.NewReader(document), treefile.Options{})).Tree, true)).InOrder()
 	}
 
 	t.Run("a write made meanwhile is never lost", func(t *testing.T) {
@@ -51,12 +53,43 @@ func TestApply(t *testing.T) {
 		all := changesTo(document)
 		done, err := Apply(interrupted, c, all, func(int) { cancel() })
 		rest := changesTo(document)
-		if err == nil || done == 0 || done+len(rest) != len(all) {
-			t.Fatalf("%d of %d changes made, %d left, error %v", done, len(all), len(rest), err)
+		if err == nil || done == 0 || done+Count(rest) != Count(all) {
+			t.Fatalf("%d of %d changes made, %d left, error %v", done, Count(all), Count(rest), err)
 		}
 		must(Apply(ctx, c, rest, quiet))
-		if left := changesTo(document); len(left) > 0 {
-			t.Errorf("%d changes are left", len(left))
+		if left := changesTo(document); Count(left) > 0 {
+			t.Errorf("%d changes are left", Count(left))
 		}
 	})
+}
+
+// A batch may touch 16 MiB, and that includes the values which it replaces or removes.
+func TestApplySplitsALargeReplacement(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes 40 MB")
+	}
+	m := witantest.Start(t)
+	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
+	tree := func(keys int, value string) *treefile.Tree {
+		var b treefile.Builder
+		b.Add(treefile.Node{Key: "/a", Dir: true})
+		for i := range keys {
+			b.Add(treefile.Node{Key: fmt.Sprint("/a/", i), Value: value})
+		}
+		return b.Tree("/a")
+	}
+	changesTo := func(wanted *treefile.Tree) iter.Seq[Change] {
+		return must(Compare(t.Context(), c, wanted, true)).InOrder()
+	}
+	large := tree(20, strings.Repeat("x", 1e6))
+	for _, wanted := range []*treefile.Tree{tree(20, "small"), tree(0, "")} {
+		must(Apply(t.Context(), c, changesTo(large), func(int) {}))
+		if err := ApplyAtomically(t.Context(), c, changesTo(wanted)); !errors.Is(err, ErrTooLarge) {
+			t.Errorf("as one batch: %v", err)
+		}
+		must(Apply(t.Context(), c, changesTo(wanted), func(int) {}))
+		if left := Count(changesTo(wanted)); left > 0 {
+			t.Errorf("%d changes are left", left)
+		}
+	}
 }

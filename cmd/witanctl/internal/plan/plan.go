@@ -6,10 +6,8 @@
 package plan
 
 import (
-	"fmt"
-	"maps"
-	"path"
-	"slices"
+	"iter"
+	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
@@ -20,6 +18,10 @@ import (
 type Change struct {
 	Old *treefile.Node `json:"old,omitempty"` // nil if it is added
 	New *treefile.Node `json:"new,omitempty"` // nil if it is removed
+
+	// implied marks a new directory that the next changes create on their way. It is not written
+	// itself, since a role such as /app/* does not allow that for /app.
+	implied bool
 }
 
 // Key returns the path of the node.
@@ -33,66 +35,155 @@ func (c Change) Key() string {
 // Destroys reports whether the change removes a node or overwrites a different value.
 func (c Change) Destroys() bool { return c.Old != nil && (c.New == nil || c.New.Value != c.Old.Value) }
 
-// Replace returns the changes that make current equal to wanted. Removals come
-// last, unless their nodes are in the way.
-func Replace(current, wanted *treefile.Tree) []Change {
-	var first, last []Change
-	for _, key := range slices.Backward(slices.Sorted(maps.Keys(current.Nodes))) { // children before parents
-		old := current.Nodes[key]
-		switch n, exists := wanted.Nodes[key]; {
-		case exists && n.Dir != old.Dir, belowValue(wanted, key):
-			first = append(first, Change{Old: &old})
-		case !exists:
-			last = append(last, Change{Old: &old})
-		}
-	}
-	return slices.Concat(first, writes(current, wanted), last)
+// Plan is the difference between two trees. It makes its changes as they are asked for, since they
+// take several times the memory of the trees.
+type Plan struct {
+	wanted    *treefile.Tree
+	unchanged []bool         // by position in wanted
+	old       *treefile.Tree // the current nodes that are replaced or removed
 }
 
-// Merge returns the changes that add wanted to current. It removes nothing, so
-// it fails if a path is a key in one tree and a directory in the other.
-func Merge(current, wanted *treefile.Tree) ([]Change, error) {
-	changes := writes(current, wanted)
-	for _, c := range changes {
-		if old, exists := current.Nodes[c.Key()]; exists && old.Dir && !c.New.Dir {
-			return nil, fmt.Errorf("%s is a directory and would become a key", old.Key)
-		} else if exists && !old.Dir && c.New.Dir {
-			return nil, fmt.Errorf("%s is a key and would become a directory", old.Key)
-		}
+// ConflictError says that a merge would have to turn a key into a directory, or back.
+type ConflictError struct{ old treefile.Node }
+
+func (e *ConflictError) Error() string {
+	if e.old.Dir {
+		return e.old.Key + " is a directory and would become a key"
 	}
-	// Writing into a directory that expires must not make it permanent.
-	return slices.DeleteFunc(changes, func(c Change) bool { return c.Old != nil && c.New.Dir && c.New.TTL == 0 }), nil
+	return e.old.Key + " is a key and would become a directory"
 }
 
-// writes returns the nodes to write, parents first. A node with a TTL is always
-// written, unless both trees have the very same version of it.
-func writes(current, wanted *treefile.Tree) (changes []Change) {
-	for _, key := range slices.Sorted(maps.Keys(wanted.Nodes)) {
-		n := wanted.Nodes[key]
-		switch old, exists := current.Nodes[key]; {
-		case !exists || old.Dir != n.Dir:
-			changes = append(changes, Change{New: &n})
-		case old.Value != n.Value, old.TTL+n.TTL > 0 && old.Index != n.Index:
-			changes = append(changes, Change{Old: &old, New: &n})
-		}
-	}
-	return changes
+// differ compares the current nodes, one by one, with a wanted tree.
+type differ struct {
+	wanted    *treefile.Tree
+	prune     bool
+	unchanged []bool
+	old       treefile.Builder
 }
 
-// belowValue reports whether an ancestor of key is a key with a value in t.
-func belowValue(t *treefile.Tree, key string) bool {
-	for dir := path.Dir(key); dir != "/"; dir = path.Dir(dir) {
-		if n, exists := t.Nodes[dir]; exists {
-			return !n.Dir
+func newDiffer(wanted *treefile.Tree, prune bool) *differ {
+	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len())}
+}
+
+// add takes a current node. One with a TTL is always written, unless both trees have the very same version of it.
+func (d *differ) add(old treefile.Node) error {
+	i, found := d.wanted.Find(old.Key)
+	if !found {
+		if d.prune {
+			d.old.Add(old)
+		}
+		return nil
+	}
+	switch n := d.wanted.At(i); {
+	case n.Dir != old.Dir && !d.prune:
+		return &ConflictError{old}
+	case n.Dir && n.TTL == 0 && !d.prune: // writing into a directory that expires must not make it permanent
+		d.unchanged[i] = true
+	case n.Dir != old.Dir, n.Value != old.Value, n.TTL+old.TTL > 0 && n.Index != old.Index:
+		d.old.Add(old)
+	default:
+		d.unchanged[i] = true
+	}
+	return nil
+}
+
+func (d *differ) plan() *Plan {
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Root)}
+}
+
+// Replace returns the plan that makes current equal to wanted.
+func Replace(current, wanted *treefile.Tree) *Plan {
+	d := newDiffer(wanted, true)
+	for n := range current.All() {
+		_ = d.add(n) // only a merge has conflicts
+	}
+	return d.plan()
+}
+
+// ByKey yields the changes in the order of their keys, for showing them.
+func (p *Plan) ByKey() iter.Seq[Change] {
+	return func(yield func(Change) bool) {
+		next := 0 // in p.old
+		for i, unchanged := range p.unchanged {
+			if unchanged {
+				continue
+			}
+			c := Change{New: new(p.wanted.At(i))}
+			for ; next < p.old.Len() && treefile.CompareKeys(p.old.At(next).Key, c.New.Key) <= 0; next++ {
+				if old := p.old.At(next); old.Key == c.New.Key && old.Dir == c.New.Dir {
+					c.Old = &old
+				} else if !yield(Change{Old: &old}) {
+					return
+				}
+			}
+			c.implied = c.Old == nil && p.isImplied(i)
+			if !yield(c) {
+				return
+			}
+		}
+		for ; next < p.old.Len(); next++ {
+			if !yield(Change{Old: new(p.old.At(next))}) {
+				return
+			}
 		}
 	}
-	return false
 }
+
+// isImplied reports whether writing what is below the wanted node at i creates that node too.
+func (p *Plan) isImplied(i int) bool {
+	n := p.wanted.At(i)
+	return n.Dir && n.TTL == 0 && depth(n.Key) < maxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
+}
+
+// InOrder yields the changes in the order in which they are made: parents are written before their
+// children and removed after them. Removals come last, unless their nodes are in the way.
+func (p *Plan) InOrder() iter.Seq[Change] {
+	return func(yield func(Change) bool) {
+		if !p.removals(true, yield) {
+			return
+		}
+		for c := range p.ByKey() {
+			if c.New != nil && !yield(c) {
+				return
+			}
+		}
+		p.removals(false, yield)
+	}
+}
+
+// removals yields either the removals that are in the way of a write, or the others.
+func (p *Plan) removals(inTheWay bool, yield func(Change) bool) (goOn bool) {
+	for i := p.old.Len() - 1; i >= 0; i-- {
+		old := p.old.At(i)
+		at, found := p.wanted.Find(old.Key)
+		if found && p.wanted.At(at).Dir == old.Dir {
+			continue
+		}
+		belowValue := at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
+		if (found || belowValue) == inTheWay && !yield(Change{Old: &old}) {
+			return false
+		}
+	}
+	return true
+}
+
+// Count returns the number of changes.
+func Count(changes iter.Seq[Change]) (n int) {
+	for range changes {
+		n++
+	}
+	return n
+}
+
+func depth(key string) int { return strings.Count(key, "/") }
 
 // ops returns the change as operations of a batch. A directory is removed only
 // when it is empty, so a key that was added to it meanwhile fails the batch.
 func (c Change) ops() []client.Op {
 	key := c.Key()
+	if c.implied {
+		return nil
+	}
 	if c.Old == nil {
 		return []client.Op{{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}}
 	}

@@ -21,16 +21,28 @@ func Walk(ctx context.Context, c *client.Client, root string, at uint64, visit f
 }
 
 // Read returns what Walk visits. A root that does not exist gives an empty tree.
-func Read(ctx context.Context, c *client.Client, root string, at uint64) (t *treefile.Tree, err error) {
-	t = treefile.New(root)
-	t.Index, err = Walk(ctx, c, root, at, func(n treefile.Node) error {
-		t.Nodes[n.Key] = n
+func Read(ctx context.Context, c *client.Client, root string, at uint64) (*treefile.Tree, error) {
+	var nodes treefile.Builder
+	index, err := Walk(ctx, c, root, at, func(n treefile.Node) error {
+		nodes.Add(n)
 		return nil
 	})
 	if client.IsMissing(err) {
 		return treefile.New(root), nil
 	}
+	t := nodes.Tree(root)
+	t.Index = index
 	return t, err
+}
+
+// Compare returns the plan that merges wanted into the cluster or, with prune, makes the cluster's
+// tree equal to it. It keeps only the nodes of the cluster that the plan changes.
+func Compare(ctx context.Context, c *client.Client, wanted *treefile.Tree, prune bool) (*Plan, error) {
+	d := newDiffer(wanted, prune)
+	if _, err := Walk(ctx, c, wanted.Root, 0, d.add); err != nil && !client.IsMissing(err) {
+		return nil, err
+	}
+	return d.plan(), nil
 }
 
 // NodeOf converts a node of an answer.

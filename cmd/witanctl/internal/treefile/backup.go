@@ -3,10 +3,11 @@ package treefile
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"strconv"
-	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -20,6 +21,7 @@ type BackupInfo struct {
 
 // ReadBackup calls visit for each node of a backup. The checksum is verified at
 // the end, so the nodes may be used only after it has returned without an error.
+// They share memory with a whole chunk of the file.
 func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 	buffered := bufio.NewReader(r)
 	if start, _ := buffered.Peek(len(backup.Magic)); string(start) != backup.Magic {
@@ -39,12 +41,28 @@ func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 		if err != nil {
 			return BackupInfo{}, err
 		}
-		// The copies keep a node from holding a whole chunk of the file in memory.
-		n := Node{Key: strings.Clone(saved.Key), Value: strings.Clone(saved.Value), Dir: saved.Dir}
+		n := Node{Key: saved.Key, Value: saved.Value, Dir: saved.Dir}
 		if saved.HasTTL {
 			n.TTL = max(int64(saved.Left/time.Second), 1)
 		}
 		visit(n)
 		info.Nodes++
 	}
+}
+
+// ParseBackup returns the nodes of a backup that are at and below root.
+func ParseBackup(in io.Reader, root string) (*Tree, error) {
+	var nodes Builder
+	var invalid string
+	_, err := ReadBackup(in, func(n Node) {
+		if Within(n.Key, root) {
+			if nodes.Add(n); !utf8.ValidString(n.Key) {
+				invalid = n.Key
+			}
+		}
+	})
+	if err == nil && invalid != "" { // a listing would show it under another name
+		err = fmt.Errorf("the key %q is not UTF-8; name a DIR without it, or use 'witan restore'", invalid)
+	}
+	return nodes.Tree(root), err
 }

@@ -8,26 +8,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 const (
 	dumpFormatPrefix = "witan-dump/"
 	dumpFormat       = dumpFormatPrefix + "1"
 )
-
-// dump is the content of a dump file.
-type dump struct {
-	Format string     `json:"format" yaml:"format"`
-	Root   string     `json:"root" yaml:"root"`
-	Nodes  []dumpNode `json:"nodes" yaml:"nodes"`
-	// Index is written last. YAML that was cut short is often still valid, and
-	// is recognized by the missing index.
-	Index *uint64 `json:"index" yaml:"index"`
-}
 
 type dumpNode struct {
 	Key      string `json:"key" yaml:"key"`
@@ -48,28 +41,77 @@ func (n Node) dumpNode() dumpNode {
 // MarshalJSON encodes the node as in a dump: a value that is not UTF-8 is in base64.
 func (n Node) MarshalJSON() ([]byte, error) { return compactJSON(n.dumpNode()), nil }
 
-func (d *dump) tree() (*Tree, error) {
-	if d.Format != dumpFormat {
-		return nil, fmt.Errorf("the format %q needs a newer witanctl", d.Format)
-	}
-	if d.Index == nil {
-		return nil, errors.New(`the dump is cut short: its last field, "index", is missing`)
-	}
-	t := New(d.Root)
-	t.Index = *d.Index
-	for _, n := range d.Nodes {
-		if n.Encoding != "" {
-			value, err := base64.StdEncoding.DecodeString(n.Value)
-			if err != nil || n.Encoding != "base64" {
-				return nil, fmt.Errorf("%q has an encoding, but is not valid base64", n.Key)
+// readDump reads the fields of a dump. The index is written last: YAML that was cut short is often
+// still valid, and is recognized by the missing index.
+func (l *loader) readDump(root value) error {
+	complete := false
+	err := root.fields(func(name string, v value) (err error) {
+		switch name {
+		case "format":
+			if v.text != dumpFormat {
+				err = fmt.Errorf("the format %q needs a newer witanctl", v.text)
 			}
-			n.Value = string(value)
+		case "root":
+			l.root, err = v.asText(name)
+		case "nodes":
+			err = v.items(l.readDumpNode)
+		case "index":
+			if l.index, err = strconv.ParseUint(v.text, 10, 64); err != nil {
+				err = errorAt(v.line, `"index" must be a whole number`)
+			}
+			complete = true
+		default:
+			err = v.unknown(name)
 		}
-		if err := t.add(Node{Key: Clean(n.Key), Value: n.Value, Dir: n.Dir, TTL: n.TTL}); err != nil {
-			return nil, err
-		}
+		return err
+	})
+	if err == nil && !complete {
+		err = errors.New(`the dump is cut short: its last field, "index", is missing`)
 	}
-	return t, nil
+	return err
+}
+
+func (l *loader) readDumpNode(item value) error {
+	r := record{line: item.line}
+	var encoding string
+	err := item.fields(func(name string, v value) (err error) {
+		switch name {
+		case "key":
+			r.Key, err = v.asText(name)
+		case "value":
+			r.Value, err = v.asText(name)
+		case "encoding":
+			encoding, err = v.asText(name)
+		case "dir":
+			r.Dir, err = v.asBool(name)
+		case "ttl":
+			r.TTL, err = v.asInt(name)
+		default:
+			err = v.unknown(name)
+		}
+		return err
+	})
+	if err == nil {
+		err = r.decode(encoding)
+	}
+	if err != nil {
+		return err
+	}
+	r.Key = Clean(r.Key)
+	return l.nodes.add(r)
+}
+
+// decode applies the field "encoding" of a dump or of an answer to the value.
+func (r *record) decode(encoding string) error {
+	if encoding == "" {
+		return nil
+	}
+	data, err := base64.StdEncoding.DecodeString(r.Value)
+	if err != nil || encoding != "base64" {
+		return errorAt(r.line, "%q has an encoding, but is not valid base64", r.Key)
+	}
+	r.Value = string(data)
+	return nil
 }
 
 // DumpWriter writes a dump node by node.
@@ -113,22 +155,22 @@ func (w *DumpWriter) Finish(index uint64) error {
 
 // yamlItem encodes a node as a list item. The library's block style is easier
 // to read, but does not keep all white space, so it is used only if it reads
-// back the same.
+// back the same and has no control character.
 func yamlItem(n dumpNode) []byte {
 	var back []dumpNode
 	item, err := yaml.Marshal([]dumpNode{n})
 	if err == nil && yaml.Unmarshal(item, &back) == nil && len(back) == 1 && back[0] == n &&
-		!strings.ContainsAny(n.Key+n.Value, "\u0085\u2028\u2029") && !bytes.HasSuffix(item, []byte("\n...\n")) {
+		!strings.ContainsAny(n.Key+n.Value, "\u0085\u2028\u2029") && !bytes.HasSuffix(item, []byte("\n...\n")) && cli.Escape(string(item)) == string(item) {
 		return item
 	}
 	return fmt.Appendf(nil, "- {key: %q, dir: %t, value: %q, encoding: %q, ttl: %d}\n", n.Key, n.Dir, n.Value, n.Encoding, n.TTL)
 }
 
-// compactJSON leaves <, > and & readable.
+// compactJSON leaves <, > and & readable, and no control character.
 func compactJSON(v any) []byte {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	_ = enc.Encode(v) // strings and numbers cannot fail
-	return bytes.TrimSpace(b.Bytes())
+	return cli.EscapeJSON(bytes.TrimSpace(b.Bytes()))
 }

@@ -1,46 +1,96 @@
 package treefile
 
 import (
-	"encoding/json"
 	"errors"
+	"io"
 	"path"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // minImportTTL, in seconds, gives the owners of imported keys time to connect
 // to the new cluster (docs/internals/v2-contract.md §6.7).
 const minImportTTL = 300
 
-type snapshotNode struct {
-	Path, Value string
-	ExpireTime  time.Time
-	Children    map[string]snapshotNode // nil for a key
+// snapshotReader reads the tree of a snapshot. Fields such as ACL and Stats are etcd's own state.
+type snapshotReader struct {
+	loader
+	hidden []string
+	now    time.Time
 }
 
 // ParseEtcdSnapshot reads the JSON snapshot of etcd 0.4. It leaves out hidden
-// nodes, except for those whose paths are listed in hidden.
-func ParseEtcdSnapshot(data []byte, hidden []string, now time.Time) (*Tree, error) {
-	var snapshot struct{ Root *snapshotNode }
-	if err := json.Unmarshal(data, &snapshot); err != nil || snapshot.Root == nil {
-		return nil, errors.New("not a JSON snapshot of etcd 0.4; for a dump use 'witanctl load'")
+// nodes with a warning, except for those whose paths are listed in hidden.
+func ParseEtcdSnapshot(in io.Reader, hidden []string, now time.Time) (*File, error) {
+	s := snapshotReader{now: now}
+	for _, key := range hidden {
+		s.hidden = append(s.hidden, Clean(key))
 	}
-	t := New("/")
-	var visit func(s snapshotNode, wanted bool) error
-	visit = func(s snapshotNode, wanted bool) (err error) {
-		n := Node{Key: Clean(s.Path), Value: s.Value, Dir: s.Children != nil}
-		if !s.ExpireTime.IsZero() {
-			n.TTL = max(int64(s.ExpireTime.Sub(now).Seconds()), minImportTTL)
+	found := false
+	err := jsonSyntax(cli.TextReader(in))(func(root value) error {
+		if root.kind != mapping {
+			return root.skip()
 		}
-		listed := slices.ContainsFunc(hidden, func(h string) bool { return Clean(h) == n.Key })
-		if wanted = listed || wanted && !strings.HasPrefix(path.Base(n.Key), "_"); wanted {
-			err = t.add(n)
-		}
-		for _, child := range s.Children {
-			err = errors.Join(err, visit(child, wanted))
+		return root.fields(func(name string, v value) error {
+			if name != "root" || v.kind != mapping {
+				return v.skip()
+			}
+			found = true
+			return s.readNode("", v)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, errors.New("not a JSON snapshot of etcd 0.4; for a dump or an export use 'witanctl load'")
+	}
+	return s.file(etcdSnapshot)
+}
+
+func (s *snapshotReader) readNode(_ string, node value) error {
+	r := record{line: node.line}
+	err := node.fields(func(name string, v value) (err error) {
+		switch {
+		case name == "path":
+			r.Key, err = v.asText(name)
+		case name == "value":
+			r.Value, err = v.asText(name)
+		case name == "expiretime" && v.kind != null:
+			end, invalid := time.Parse(time.RFC3339, v.text)
+			if invalid != nil {
+				return errorAt(v.line, "ExpireTime is not a time in the format of RFC 3339")
+			}
+			if !end.IsZero() {
+				r.TTL = min(max(int64(end.Sub(s.now).Seconds()), minImportTTL), maxTTL)
+			}
+		case name == "children" && v.kind == mapping:
+			r.Dir, err = true, v.each(s.readNode)
+		case name == "children" && v.kind != null:
+			err = errorAt(v.line, "Children must be a map")
+		default:
+			err = v.skip()
 		}
 		return err
+	})
+	if err != nil {
+		return err
 	}
-	return t, visit(*snapshot.Root, true)
+	if r.Key = Clean(r.Key); !s.wants(r.Key) {
+		s.note(r.Key, "hidden keys are left out unless --hidden names them")
+		return nil
+	}
+	return s.nodes.add(r)
+}
+
+func (s *snapshotReader) wants(key string) bool {
+	for ; key != "/" && !slices.Contains(s.hidden, key); key = path.Dir(key) {
+		if strings.HasPrefix(path.Base(key), "_") {
+			return false
+		}
+	}
+	return true
 }

@@ -1,134 +1,164 @@
 package treefile
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"path"
+	"net"
+	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
-
-	"go.yaml.in/yaml/v4"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/store/backup"
 )
 
-// Parse reads a dump or a plain document, each in JSON or YAML. In a plain
-// document, maps and lists are directories and everything else is a value;
-// its root is "/". The text is UTF-8, or UTF-16 with a byte order mark.
-func Parse(data []byte) (*Tree, error) {
-	data, err := cli.DecodeText(data)
-	if err != nil || !utf8.Valid(data) {
-		return nil, errors.New("not text in UTF-8 or UTF-16; for a backup use 'witanctl restore'")
+// Options say how to read a file.
+type Options struct {
+	Name       string // of the file; its extension tells JSON from YAML
+	Syntax     string // "json" or "yaml"; "" to go by the name and the content
+	Plain      bool   // read a plain document, even if it looks like a dump or an export
+	ListDigits int    // the names of list items get leading zeros up to this length
+}
+
+// File is what a file holds.
+type File struct {
+	Tree     *Tree
+	Format   Format
+	Warnings []string // about what cannot be stored
+}
+
+// loader collects the content of one file.
+type loader struct {
+	Options
+	nodes Builder
+	root  string
+	index uint64
+	notes []note
+}
+
+// note is a warning about some keys.
+type note struct {
+	text, first string
+	count       int
+}
+
+func (l *loader) note(key, text string) {
+	if i := slices.IndexFunc(l.notes, func(n note) bool { return n.text == text }); i >= 0 {
+		l.notes[i].count++
+		return
 	}
-	decode := decodeYAML
-	if json.Valid(data) {
-		decode = decodeJSON
-	}
-	var doc document
-	if err := decode(data, &doc); errors.Is(err, io.EOF) {
-		return nil, errors.New("the input is empty")
-	} else if err != nil {
+	l.notes = append(l.notes, note{text: text, first: key, count: 1})
+}
+
+// Parse reads a dump, an export or a plain document, each in JSON or YAML. The text is UTF-8, or
+// UTF-16 with a byte order mark.
+func Parse(in io.Reader, o Options) (*File, error) { return parse(in, o, yamlPieceBytes) }
+
+func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
+	in, isJSON, err := chooseSyntax(cli.TextReader(in), o)
+	if err != nil {
 		return nil, err
 	}
-	if strings.HasPrefix(doc.children["format"].value, dumpFormatPrefix) {
-		var d dump
-		if err := decode(data, &d); err != nil {
+	read := func(in io.Reader) syntax {
+		if isJSON {
+			return jsonSyntax(in)
+		}
+		return yamlSyntax(in, pieceBytes)
+	}
+	format := Plain
+	if !o.Plain {
+		var start replay // what it takes to tell the format is read twice
+		if format, err = detect(read(io.TeeReader(in, &start))); err != nil {
 			return nil, err
 		}
-		return d.tree()
+		in = io.MultiReader(&start.Buffers, in)
 	}
-	if doc.children == nil {
-		return nil, errors.New("expected a dump, or a JSON or YAML map of keys to values")
-	}
-	t := New("/")
-	return t, doc.addTo(t, "/")
-}
-
-func decodeJSON(data []byte, v any) error {
-	dec := json.NewDecoder(bytes.NewReader(data))
-	dec.DisallowUnknownFields()
-	return dec.Decode(v)
-}
-
-func decodeYAML(data []byte, v any) error {
-	dec := yaml.NewDecoder(bytes.NewReader(data))
-	dec.KnownFields(true)
-	if err := dec.Decode(v); err != nil {
-		return err
-	}
-	var more any
-	if err := dec.Decode(&more); more != nil || err != nil && !errors.Is(err, io.EOF) {
-		return errors.New("there is more than one document; load them one by one")
-	}
-	return nil
-}
-
-// document is a JSON or YAML value whose scalars keep their spelling, so that
-// a version 1.10 does not become 1.1.
-type document struct {
-	value    string
-	children map[string]document // nil for a scalar
-}
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (d *document) UnmarshalJSON(data []byte) error {
-	switch data[0] {
-	case '{':
-		return json.Unmarshal(data, &d.children)
-	case '[':
-		return d.decodeList(func(v any) error { return json.Unmarshal(data, v) })
-	case '"', 'n':
-		return json.Unmarshal(data, &d.value)
-	}
-	d.value = string(data)
-	return nil
-}
-
-// UnmarshalYAML decodes through the library's callback, which unlike
-// yaml.Node.Decode keeps its limits on recursive and excessive aliases.
-func (d *document) UnmarshalYAML(decode func(any) error) error {
-	var shape any
-	if err := decode(&shape); err != nil {
-		return err
-	}
-	switch shape.(type) {
-	case map[string]any, map[any]any:
-		return decode(&d.children)
-	case []any:
-		return d.decodeList(decode)
-	}
-	return decode(&d.value)
-}
-
-func (d *document) decodeList(decode func(any) error) error {
-	var items []*document
-	err := decode(&items)
-	d.children = make(map[string]document, len(items))
-	for i, item := range items {
-		if item == nil {
-			item = &document{}
+	l := &loader{Options: o}
+	if err := read(in)(l.readerOf(format)); err != nil {
+		if format != Plain && format != Dump {
+			err = fmt.Errorf("%w (read as %s)", err, format)
 		}
-		d.children[strconv.Itoa(i)] = *item
+		return nil, err
 	}
-	return err
+	return l.file(format)
 }
 
-func (d *document) addTo(t *Tree, key string) error {
-	if err := t.add(Node{Key: key, Value: d.value, Dir: d.children != nil}); err != nil {
-		return err
+// replay keeps what is written to it until it is read. Unlike bytes.Buffer, it frees memory as it goes.
+type replay struct{ net.Buffers }
+
+// Write implements io.Writer.
+func (r *replay) Write(p []byte) (int, error) {
+	r.Buffers = append(r.Buffers, bytes.Clone(p))
+	return len(p), nil
+}
+
+func (l *loader) readerOf(format Format) func(value) error {
+	switch format {
+	case Dump:
+		return l.readDump
+	case ConsulExport:
+		return l.readConsul
+	case EtcdV3Export:
+		return l.readV3
+	case EtcdV2Answer:
+		return l.readV2Answer
+	case EtcdV2Node:
+		return l.readV2Root
+	case EtcdV2List:
+		return func(root value) error { return root.items(l.readV2Item) }
 	}
-	for name, child := range d.children {
-		if Clean(name) == "/" || slices.Contains(strings.Split(name, "/"), "..") {
-			return fmt.Errorf("%q in %q is not a valid name for a key", name, key)
-		}
-		if err := child.addTo(t, path.Join(key, name)); err != nil {
-			return err
-		}
+	return l.readPlain
+}
+
+func (l *loader) file(format Format) (*File, error) {
+	t, err := l.nodes.complete(l.root)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	t.Index = l.index
+	f := &File{Tree: t, Format: format}
+	for _, n := range l.notes {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("%s (%s, such as %q)", n.text, cli.Count(n.count, "key"), n.first))
+	}
+	return f, nil
+}
+
+// jsonStart matches the start of what is meant as JSON, valid or not: brackets and a string, or a comment.
+var jsonStart = regexp.MustCompile(`^\s*(//\s|/\*[\s*]|\{\s*(["}]|/[/*])|\[[\s\[]*(["\]]|/[/*]|\{\s*(["}]|/[/*])))`)
+
+// otherExtensions are those of files that YAML would misread.
+var otherExtensions = []string{".toml", ".ini", ".env", ".properties", ".hcl", ".xml", ".csv"}
+
+// chooseSyntax tells JSON from YAML, and returns a reader of all of in. It never goes by whether
+// JSON is valid unless the name says YAML: YAML accepts most broken JSON, with another meaning.
+func chooseSyntax(in io.Reader, o Options) (all io.Reader, isJSON bool, _ error) {
+	buffered := bufio.NewReaderSize(in, 64<<10)
+	start, err := buffered.Peek(buffered.Size())
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, false, err
+	}
+	switch extension := strings.ToLower(filepath.Ext(o.Name)); {
+	case bytes.HasPrefix(start, []byte(backup.Magic)):
+		return nil, false, errors.New("it is a backup; use 'witanctl restore'")
+	case bytes.IndexByte(start, 0) >= 0:
+		return nil, false, errors.New("not text in UTF-8, or in UTF-16 with a byte order mark")
+	case o.Syntax != "":
+		return buffered, o.Syntax == "json", nil
+	case jsonStart.Match(start) && (extension == ".yaml" || extension == ".yml"):
+		data, err := io.ReadAll(buffered)
+		return bytes.NewReader(data), json.Valid(data), err
+	case jsonStart.Match(start):
+		return buffered, true, nil
+	case bytes.HasPrefix(start, []byte("format: "+dumpFormatPrefix)):
+		return buffered, false, nil
+	case slices.Contains(otherExtensions, extension):
+		return nil, false, fmt.Errorf("only JSON and YAML are read, not %s; convert it, or add --syntax yaml if it is YAML", extension)
+	default:
+		return buffered, strings.HasPrefix(extension, ".json"), nil
+	}
 }

@@ -1,13 +1,11 @@
 package treefile
 
 import (
-	"fmt"
+	"iter"
 	"path"
+	"slices"
 	"strings"
 )
-
-// maxTTL is the longest TTL that the server accepts, in seconds.
-const maxTTL int64 = 7_000_000_000
 
 // Node is a key or a directory.
 type Node struct {
@@ -18,55 +16,107 @@ type Node struct {
 	Index uint64 // modifiedIndex; only for nodes read from a cluster
 }
 
-// Tree is the nodes at and below one path. The directory "/" is never among them.
+// Tree is nodes at and below one path, in the order of CompareKeys. The directory "/" is never
+// among them. Its nodes do not change.
 type Tree struct {
 	Root  string
 	Index uint64 // at which it was read; 0 if unknown
-	Nodes map[string]Node
+
+	records  records
+	refs     []ref
+	from, to string // the prefix of all stored keys, and what replaces it
 }
 
 // New returns an empty tree.
-func New(root string) *Tree { return &Tree{Root: Clean(root), Nodes: map[string]Node{}} }
+func New(root string) *Tree { return &Tree{Root: Clean(root)} }
 
 // Clean returns a key as the server stores it.
-func Clean(key string) string { return path.Clean("/" + key) }
+func Clean(key string) string {
+	if strings.HasPrefix(key, "/") {
+		return path.Clean(key)
+	}
+	return path.Clean("/" + key)
+}
 
 // Within reports whether key is dir or lies below it. Both must be clean.
 func Within(key, dir string) bool {
-	return dir == "/" || key == dir || strings.HasPrefix(key, dir+"/")
+	rest, found := strings.CutPrefix(key, dir)
+	return dir == "/" || found && (rest == "" || rest[0] == '/')
 }
 
-// Moved returns a copy of the tree with another root.
-func (t *Tree) Moved(root string) (*Tree, error) {
-	moved := New(root)
-	moved.Index = t.Index
-	for _, n := range t.Nodes {
-		n.Key = path.Join(moved.Root, strings.TrimPrefix(n.Key, t.Root))
-		if err := moved.add(n); err != nil {
-			return nil, err
+// Len returns the number of nodes.
+func (t *Tree) Len() int { return len(t.refs) }
+
+// At returns the node at position i.
+func (t *Tree) At(i int) Node {
+	n := t.records.get(t.refs[i]).Node
+	if t.from != t.to {
+		n.Key = t.to + n.Key[len(t.from):]
+	}
+	return n
+}
+
+// All yields the nodes in order.
+func (t *Tree) All() iter.Seq[Node] {
+	return func(yield func(Node) bool) {
+		for i := range t.Len() {
+			if !yield(t.At(i)) {
+				return
+			}
 		}
 	}
-	return moved, nil
 }
 
-// add inserts a node and the missing directories between it and the root.
-func (t *Tree) add(n Node) error {
-	old, exists := t.Nodes[n.Key]
+// Find returns the position of a clean key, or where it would be.
+func (t *Tree) Find(key string) (position int, found bool) {
+	if t.from != t.to {
+		if t.to != "" && !Within(key, t.to) {
+			return max(CompareKeys(key, t.to), 0) * t.Len(), false
+		}
+		key = t.from + key[len(t.to):]
+	}
+	return slices.BinarySearchFunc(t.refs, key, func(r ref, key string) int { return CompareKeys(t.records.key(r), key) })
+}
+
+// Moved returns the tree with another root. It shares the memory of t.
+func (t *Tree) Moved(root string) (*Tree, error) {
+	moved := *t
+	moved.Root = Clean(root)
+	if moved.Root == t.Root || t.Len() == 0 {
+		return &moved, nil
+	}
+	if t.from == t.to {
+		moved.from = strings.TrimSuffix(t.Root, "/")
+	}
+	moved.to = strings.TrimSuffix(moved.Root, "/")
 	switch {
-	case !Within(n.Key, t.Root):
-		return fmt.Errorf("%q is not below the root %q", n.Key, t.Root)
-	case n.Key == "/" && n.Dir:
-		return nil
-	case n.Key == "/", n.Dir && n.Value != "", exists && old.Dir != n.Dir:
-		return fmt.Errorf("%q is a directory and cannot also have a value", n.Key)
-	case exists && !n.Dir:
-		return fmt.Errorf("%q occurs twice", n.Key)
-	case n.TTL < 0 || n.TTL > maxTTL:
-		return fmt.Errorf("%q has a TTL that is not between 0 and %d", n.Key, maxTTL)
+	case moved.Root == "/" && !t.At(0).Dir:
+		return nil, errBothKinds("/")
+	case moved.Root == "/":
+		moved.refs = t.refs[1:]
+	case t.Root == "/":
+		var top records
+		r := top.add(record{Node: Node{Key: moved.from, Dir: true}})
+		r.chunk = uint32(len(t.records.chunks))
+		moved.records = records{chunks: slices.Concat(t.records.chunks, top.chunks)}
+		moved.refs = slices.Concat([]ref{r}, t.refs)
 	}
-	t.Nodes[n.Key] = n
-	if parent := path.Dir(n.Key); n.Key != t.Root && !t.Nodes[parent].Dir {
-		return t.add(Node{Key: parent, Dir: true})
+	return &moved, nil
+}
+
+// Narrowed returns the tree with the deepest root that leaves out nothing but the permanent
+// directories above it. Comparing it with a cluster then needs no rights on other keys.
+func (t *Tree) Narrowed() *Tree {
+	narrow := *t
+	for i := 0; i < t.Len() && Within(t.At(t.Len()-1).Key, t.At(i).Key); i++ {
+		n := t.At(i)
+		narrow.Root, narrow.refs = n.Key, t.refs[i:]
+		if n.TTL > 0 {
+			break
+		}
 	}
-	return nil
+	if t.from != t.to && narrow.Root != t.Root {
+		narrow.from, narrow.to = t.from+narrow.Root[len(t.to):], narrow.Root
+	}
+	return &narrow
 }

@@ -1,7 +1,6 @@
 package trees
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -135,20 +134,13 @@ indexes and users, run "witan restore" on each member.`,
 			if cli.Arg(args, 1, "/") == "" { // an unset shell variable must not mean "everything"
 				return cli.Usagef("DIR is empty; give / for all keys")
 			}
-			data, err := app.ReadInput(ctx, args[0])
+			root := treefile.Clean(cli.Arg(args, 1, "/"))
+			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (*treefile.Tree, error) { return treefile.ParseBackup(in, root) })
 			if err != nil {
 				return err
 			}
-			wanted := treefile.New(cli.Arg(args, 1, "/"))
-			if _, err := treefile.ReadBackup(bytes.NewReader(data), func(n treefile.Node) {
-				if treefile.Within(n.Key, wanted.Root) {
-					wanted.Nodes[n.Key] = n
-				}
-			}); err != nil {
-				return fmt.Errorf("cannot restore %s: %w", args[0], err)
-			}
-			if len(wanted.Nodes) == 0 {
-				return fmt.Errorf("%s has nothing at %s", args[0], wanted.Root)
+			if wanted.Len() == 0 {
+				return fmt.Errorf("%s has nothing at %s", args[0], root)
 			}
 			return r.run(ctx, c, wanted)
 		}),

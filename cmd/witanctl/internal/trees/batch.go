@@ -10,13 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 func batchCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "batch [FILE]",
-		Short: "Make several changes, all or none",
+		Short: "Apply several operations atomically",
 		Long: `Send the operations in FILE, or on standard input, as one atomic batch, and print
 index, action and key of each change. The input is the JSON of POST /v2/batch; see
 docs/beyond-v2.md. With several groups, keep to one top-level directory.`,
@@ -39,12 +40,11 @@ docs/beyond-v2.md. With several groups, keep to one top-level directory.`,
 
 // sendBatch passes the JSON on as it is, so that the server sees a misspelled condition.
 func sendBatch(ctx context.Context, app *cli.App, c *client.Client, data []byte) error {
-	var body json.RawMessage
-	if err := json.Unmarshal(data, &body); err != nil {
-		return cli.Usagef("the input is not JSON: %w; see 'witanctl help batch'", err)
+	if err := treefile.CheckJSON(data); err != nil {
+		return cli.Usagef("cannot read the batch: %w; see 'witanctl help batch'", err)
 	}
 	var result client.Events
-	err := c.Call(ctx, http.MethodPost, "/v2/batch", body, &result)
+	err := c.Call(ctx, http.MethodPost, "/v2/batch", json.RawMessage(data), &result)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Op != nil {
 		return fmt.Errorf("%w; ops[%d] failed, and nothing was changed", err, *e.Op)
 	}

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -37,7 +39,7 @@ func treeCommand(app *cli.App) *cobra.Command {
 			return out.Flush()
 		}),
 	}
-	cmd.Flags().IntVarP(&opts.Depth, "depth", "L", 0, "show at most so many `levels`")
+	cmd.Flags().IntVarP(&opts.Depth, "depth", "L", 0, "show at most this many `levels`")
 	cmd.Flags().BoolVar(&opts.KeysOnly, "keys-only", false, "leave out the values")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also show keys that begin with an underscore")
 	cmd.Flags().Uint64Var(&opts.AtIndex, "at-index", 0, "show the state right after this `index`")
@@ -61,6 +63,9 @@ func (d drawing) draw(n *client.Node, name, indent string) {
 		label += d.app.Paint(cli.Faint, fmt.Sprintf(" (ttl %d)", n.TTL))
 	}
 	fmt.Fprintln(d.out, label)
+	if slices.ContainsFunc(n.Nodes, func(child *client.Node) bool { return path.Base(child.Key) == "0" }) { // a list
+		slices.SortFunc(n.Nodes, func(a, b *client.Node) int { return treefile.CompareKeys(a.Key, b.Key) })
+	}
 	for i, child := range n.Nodes {
 		branch, below := "├── ", "│   "
 		if i == len(n.Nodes)-1 {
@@ -100,7 +105,7 @@ contains TEXT. As with grep, the exit code is 1 if nothing is found.`,
 	}
 	cmd.Flags().StringVar(&opts.In, "in", "", "`where` to look: key, value or both (default both)")
 	cmd.Flags().BoolVar(&opts.Glob, "glob", false, "TEXT is a pattern for the whole path, with * and ?")
-	cmd.Flags().BoolVarP(&opts.IgnoreCase, "ignore-case", "i", false, "treat upper and lower case alike")
+	cmd.Flags().BoolVarP(&opts.IgnoreCase, "ignore-case", "i", false, "match case-insensitively")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also search keys that begin with an underscore")
 	return cmd
 }

@@ -3,9 +3,10 @@ package trees
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"fmt"
 	"io"
-	"slices"
+	"iter"
 	"strings"
 	"unicode/utf8"
 
@@ -16,11 +17,14 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
-// printChanges prints changes in key order, each marked with +, - or ~.
-func printChanges(app *cli.App, changes []plan.Change) error {
+// printChanges prints changes, each marked with +, - or ~.
+func printChanges(ctx context.Context, app *cli.App, changes iter.Seq[plan.Change]) error {
+	return cli.Interruptible(ctx, func() error { return writeChanges(app, changes) })
+}
+
+func writeChanges(app *cli.App, changes iter.Seq[plan.Change]) error {
 	out := bufio.NewWriter(app.Stdout)
-	byKey := func(a, b plan.Change) int { return strings.Compare(a.Key(), b.Key()) }
-	for _, c := range slices.SortedStableFunc(slices.Values(changes), byKey) {
+	for c := range changes {
 		switch {
 		case app.JSON():
 			if err := app.PrintJSON(c); err != nil {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -71,17 +71,25 @@ func (p *copier) run(ctx context.Context, c *client.Client, args []string) error
 	switch {
 	case err != nil:
 		return err
-	case len(source.Nodes) == 0:
-		return cli.Failf(cli.ExitServer, "%s does not exist; see 'witanctl ls %s'", from, path.Dir(from))
-	case source.Nodes[from].Dir && !p.recursive:
+	case source.Len() == 0:
+		return cli.Failf(cli.ExitServer, "%s does not exist; see: witanctl ls %s", from, cli.ShellQuote(path.Dir(from)))
+	case source.At(0).Dir && !p.recursive:
 		return fmt.Errorf("%s is a directory; add --recursive", from)
 	}
-	changes, err := p.changes(ctx, c, source, to)
-	switch {
-	case err != nil:
+	writes, err := p.writes(ctx, c, source, to)
+	if err != nil {
 		return err
+	}
+	if !p.move {
+		source = treefile.New(from)
+	}
+	removals := plan.Replace(source, treefile.New(from))
+	changes := concat(writes.InOrder(), removals.InOrder())
+	switch {
+	case p.dryRun && from < to:
+		return printChanges(ctx, p.app, concat(removals.ByKey(), writes.ByKey()))
 	case p.dryRun:
-		return printChanges(p.app, changes)
+		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()))
 	case p.nonAtomic:
 		return apply(ctx, p.app, c, changes)
 	}
@@ -92,24 +100,35 @@ func (p *copier) run(ctx context.Context, c *client.Client, args []string) error
 	return err
 }
 
-func (p *copier) changes(ctx context.Context, c *client.Client, source *treefile.Tree, to string) ([]plan.Change, error) {
+// writes returns the plan that copies source to the path to.
+func (p *copier) writes(ctx context.Context, c *client.Client, source *treefile.Tree, to string) (*plan.Plan, error) {
 	wanted, err := source.Moved(to)
 	if err != nil {
 		return nil, err
 	}
-	target, err := plan.Read(ctx, c, to, 0)
-	if err != nil {
-		return nil, err
-	}
-	changes, err := plan.Merge(target, wanted)
-	if err != nil {
+	writes, err := plan.Compare(ctx, c, wanted, false)
+	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first, or end the target with a slash to write inside a directory", err)
 	}
-	if i := slices.IndexFunc(changes, plan.Change.Destroys); i >= 0 && !p.force {
-		return nil, fmt.Errorf("%s exists with another value; add --force to overwrite it", changes[i].Key())
+	if err != nil || p.force {
+		return writes, err
 	}
-	if p.move {
-		changes = append(changes, plan.Replace(source, treefile.New(source.Root))...)
+	for change := range writes.ByKey() {
+		if change.Destroys() {
+			return nil, fmt.Errorf("%s exists with another value; add --force to overwrite it", change.Key())
+		}
 	}
-	return changes, nil
+	return writes, nil
+}
+
+func concat(parts ...iter.Seq[plan.Change]) iter.Seq[plan.Change] {
+	return func(yield func(plan.Change) bool) {
+		for _, part := range parts {
+			for change := range part {
+				if !yield(change) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -7,7 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,8 +25,8 @@ func editCommand(app *cli.App) *cobra.Command {
 		Short: "Change a value in your editor",
 		Long: `Open a value in $VISUAL, $EDITOR or vi. It is saved only if nobody has changed the
 key meanwhile; otherwise your text stays in a file. A missing key is created, and
-a key with a TTL keeps one. The newline that editors add at the end is dropped,
-unless the value had one.`,
+a key with a TTL keeps one. A final newline or a byte order mark that the editor
+adds is dropped, unless the value had one.`,
 		Example:           "  witanctl edit /app/config.json\n  EDITOR='code --wait' witanctl edit /app/config.json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -49,9 +50,12 @@ unless the value had one.`,
 	}
 }
 
+// extension matches the end of a key by which editors choose a syntax.
+var extension = regexp.MustCompile(`\.\w{1,15}$`)
+
 // edit lets the user change the new value, and makes the change.
 func edit(ctx context.Context, app *cli.App, c *client.Client, change plan.Change) error {
-	file, err := os.CreateTemp("", fmt.Sprintf("witanctl-*%.16s", path.Ext(change.Key()))) // editors choose a syntax by it
+	file, err := os.CreateTemp("", "witanctl-*"+extension.FindString(change.Key()))
 	if err != nil {
 		return err
 	}
@@ -63,7 +67,7 @@ func edit(ctx context.Context, app *cli.App, c *client.Client, change plan.Chang
 		app.Warnf("Nothing to change.")
 		return os.Remove(file.Name())
 	}
-	if err := plan.ApplyAtomically(ctx, c, []plan.Change{change}); err != nil {
+	if err := plan.ApplyAtomically(ctx, c, slices.Values([]plan.Change{change})); err != nil {
 		return fmt.Errorf("%w; your text is in %s", err, file.Name())
 	}
 	app.Warnf("Saved %s.", change.Key())
@@ -83,6 +87,9 @@ func runEditor(app *cli.App, file *os.File, value string) (string, error) {
 		return "", fmt.Errorf("nothing was saved: the editor %q failed: %w", editor, err)
 	}
 	edited, err := os.ReadFile(file.Name())
+	if err == nil && !strings.HasPrefix(value, "\ufeff") {
+		edited, err = cli.DecodeText(edited)
+	}
 	if text, added := strings.CutSuffix(string(edited), "\n"); added && !strings.HasSuffix(value, "\n") {
 		return strings.TrimSuffix(text, "\r"), err
 	}

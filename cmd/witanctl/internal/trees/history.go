@@ -20,8 +20,8 @@ func historyCommand(app *cli.App) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:               "history KEY",
-		Short:             "List the kept versions of a key",
-		Long:              "List the kept versions of a key, newest first: index, time, user, action and value.",
+		Short:             "List the retained versions of a key",
+		Long:              "List the retained versions of a key, newest first: index, time, user, action and value.",
 		Example:           "  witanctl history /app/db/host\n  witanctl history --limit 1 -o json /app/db/host",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
@@ -71,7 +71,7 @@ func diffCommand(app *cli.App) *cobra.Command {
 					return err
 				}
 			}
-			return printChanges(app, plan.Replace(states[0], states[1]))
+			return printChanges(ctx, app, plan.Replace(states[0], states[1]).ByKey())
 		}),
 	}
 }
@@ -80,8 +80,8 @@ func rollbackCommand(app *cli.App) *cobra.Command {
 	r := review{app: app, prune: true}
 	cmd := &cobra.Command{
 		Use:   "rollback KEY INDEX",
-		Short: "Put a key or a directory back as it was at an index",
-		Long: `Put a key, or a directory with everything below it, back as it was right after
+		Short: "Revert a key or a directory to its state at an index",
+		Long: `Revert a key, or a directory with everything below it, to its state right after
 INDEX. Keys that were added to the directory since are removed. The changes are
 shown and made as by load. They are new writes, so they can be rolled back too.`,
 		Example:           "  witanctl rollback /app/db/host 41\n  witanctl rollback --dry-run /app 41",
@@ -95,8 +95,8 @@ shown and made as by load. They are new writes, so they can be rolled back too.`
 			if err != nil {
 				return err
 			}
-			if len(wanted.Nodes) == 0 {
-				return fmt.Errorf("there was nothing at %s at index %s; see 'witanctl history %[1]s'", wanted.Root, args[1])
+			if wanted.Len() == 0 {
+				return fmt.Errorf("there was nothing at %s at index %s; see: witanctl history %s", wanted.Root, args[1], cli.ShellQuote(wanted.Root))
 			}
 			return r.run(ctx, c, wanted)
 		}),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/spf13/cobra"
 
@@ -27,20 +28,21 @@ func (r *review) bind(cmd *cobra.Command) {
 }
 
 func (r *review) run(ctx context.Context, c *client.Client, wanted *treefile.Tree) error {
-	changes, err := r.compare(ctx, c, wanted)
+	p, err := r.compare(ctx, c, wanted)
 	if err != nil {
 		return err
 	}
-	if len(changes) == 0 {
+	changes := plan.Count(p.ByKey())
+	if changes == 0 {
 		r.app.Warnf("Nothing to change.")
 		return nil
 	}
 	if !r.quiet {
-		if err := printChanges(r.app, changes); err != nil {
+		if err := printChanges(ctx, r.app, p.ByKey()); err != nil {
 			return err
 		}
 	}
-	count := cli.Count(len(changes), "change")
+	count := cli.Count(changes, "change")
 	if r.dryRun {
 		r.app.Warnf("Would make %s.", count)
 		return nil
@@ -48,41 +50,48 @@ func (r *review) run(ctx context.Context, c *client.Client, wanted *treefile.Tre
 	if !r.yes && !r.app.Confirm(ctx, "Make "+count+"?") {
 		return cli.Plainf("Nothing was changed.")
 	}
-	if err := apply(ctx, r.app, c, changes); err != nil {
+	if err := apply(ctx, r.app, c, p.InOrder()); err != nil {
 		return err
 	}
 	r.app.Warnf("Made %s.", count)
 	return nil
 }
 
-func (r *review) compare(ctx context.Context, c *client.Client, wanted *treefile.Tree) (changes []plan.Change, err error) {
+func (r *review) compare(ctx context.Context, c *client.Client, wanted *treefile.Tree) (*plan.Plan, error) {
 	if r.ifUnchanged && wanted.Index == 0 {
 		return nil, errors.New("--if-unchanged needs a file made by 'witanctl dump'")
 	}
-	current, err := plan.Read(ctx, c, wanted.Root, 0)
-	if err != nil {
-		return nil, err
+	p, err := plan.Compare(ctx, c, wanted, r.prune)
+	if errors.Is(err, client.ErrUnauthorized) && !r.prune { // the user may still read all that the merge touches
+		p, err = plan.Compare(ctx, c, wanted.Narrowed(), false)
 	}
-	if r.prune {
-		changes = plan.Replace(current, wanted)
-	} else if changes, err = plan.Merge(current, wanted); err != nil {
+	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first", err)
 	}
-	for _, change := range changes {
-		if r.ifUnchanged && change.Destroys() && change.Old.Index > wanted.Index {
-			return nil, fmt.Errorf("%s was written after the dump; see 'witanctl diff %d now %s'", change.Key(), wanted.Index, wanted.Root)
+	if err != nil || !r.ifUnchanged {
+		return p, err
+	}
+	for change := range p.ByKey() {
+		if change.Destroys() && change.Old.Index > wanted.Index {
+			return nil, fmt.Errorf("%s was written after the dump; see: witanctl diff %d now %s", change.Key(), wanted.Index, cli.ShellQuote(wanted.Root))
 		}
 	}
-	return changes, nil
+	return p, nil
 }
 
-// apply is plan.Apply with a progress line. Its error includes the progress made.
-func apply(ctx context.Context, app *cli.App, c *client.Client, changes []plan.Change) error {
-	progress := app.Progress()
+// apply is plan.Apply with a progress line. Its error says how far it came, and advises another
+// run only if that can end differently.
+func apply(ctx context.Context, app *cli.App, c *client.Client, changes iter.Seq[plan.Change]) error {
+	progress, total := app.Progress(), plan.Count(changes)
 	defer progress.Clear()
-	done, err := plan.Apply(ctx, c, changes, func(done int) { progress.Updatef("%d of %d changes", done, len(changes)) })
-	if err != nil {
-		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(len(changes), "change"))
+	done, err := plan.Apply(ctx, c, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil, errors.Is(err, plan.ErrChanged), errors.Is(err, context.DeadlineExceeded), client.IsTemporary(err):
+		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(total, "change"))
+	case done == 0:
+		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	return nil
+	return fmt.Errorf("%w; stopped after %d of %s", err, done, cli.Count(total, "change"))
 }

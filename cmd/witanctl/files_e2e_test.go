@@ -1,0 +1,100 @@
+//go:build e2e
+
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2ELimitsAndRoles(t *testing.T) {
+	tight := witantest.StartCluster(t, 1, "--max-value-bytes", "1000", "--max-key-bytes", "200", "--max-batch-bytes", "2000",
+		"--bcrypt-cost", "4", "--auth-guest", "none", "--initial-cluster-token", "tight")
+	runClusterScript(t, "limits", tight, "ROOMY="+witantest.Start(t).URL, "LONG="+strings.Repeat("x", 192))
+}
+
+func TestE2EEscapes(t *testing.T) {
+	witantest.Program(t, "script")
+	runClusterScript(t, "escapes", witantest.StartCluster(t, 1))
+}
+
+func TestE2EExports(t *testing.T) {
+	witantest.Program(t, "etcdctl")
+	witantest.Program(t, "curl")
+	runClusterScript(t, "exports", witantest.StartCluster(t, 1), "ETCD="+witantest.StartEtcd(t).URL)
+}
+
+// TestE2ELoadMemory compares a large file with a small one, which leaves out what the program itself takes.
+func TestE2ELoadMemory(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("Maxrss has another unit")
+	}
+	program, m := witantest.Binary(t, "witanctl"), witantest.Start(t)
+	for name, parts := range map[string][3]string{
+		"map.json":  {`{"top":{`, `"key%07d":"%080[1]d",`, `"last":1}}`},
+		"map.yaml":  {"top:\n", "  key%07d: v%080[1]d\n", ""},
+		"dump.yaml": {"format: witan-dump/1\nroot: /\nnodes:\n", "- key: /top/key%07d\n  value: v%060[1]d\n", "index: 1\n"},
+	} {
+		load := func(entries int) (fileBytes, memoryBytes int64) {
+			file, err := os.Create(filepath.Join(t.TempDir(), name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer file.Close()
+			w := bufio.NewWriter(file)
+			fmt.Fprint(w, parts[0])
+			for i := range entries {
+				fmt.Fprintf(w, parts[1], i)
+			}
+			fmt.Fprint(w, parts[2])
+			if err := w.Flush(); err != nil {
+				t.Fatal(err)
+			}
+			fileBytes, _ = file.Seek(0, io.SeekCurrent)
+			cmd := exec.Command(program, "load", "--dry-run", "--quiet", file.Name(), "/a")
+			cmd.Env = testEnv(m.URL)
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v: %s", name, err, out)
+			}
+			return fileBytes, int64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) << 10 //nolint:unconvert // it has 32 bits on some platforms
+		}
+		_, base := load(1)
+		if size, memory := load(200_000); memory-base > 3*size {
+			t.Errorf("%s has %d bytes and takes %d", name, size, memory-base)
+		}
+	}
+}
+
+func TestE2ELoadObeysSIGTERM(t *testing.T) {
+	cmd := exec.Command(witantest.Binary(t, "witanctl"), "load", "-", "/a")
+	var document strings.Builder
+	for i := range 40_000 {
+		fmt.Fprintf(&document, "name%d: value\n", i)
+	}
+	cmd.Env, cmd.Stdin = testEnv(witantest.Start(t).URL), strings.NewReader(document.String())
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The changes do not fit into the pipe, so it cannot get past printing them.
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		t.Error(err)
+	}
+	_ = cmd.Process.Signal(syscall.SIGTERM)
+	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 130 {
+		t.Errorf("it ended with %v", err)
+	}
+}

@@ -1,0 +1,119 @@
+package treefile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// The limits of every server, which its flags cannot raise.
+const (
+	maxTTL      int64 = 7_000_000_000 // seconds
+	maxKeyBytes       = 32 << 10
+)
+
+// Builder collects nodes in any order. The zero value is empty. It makes one tree.
+type Builder struct {
+	records records
+	refs    []ref
+}
+
+// Add adds a node that a cluster has listed.
+func (b *Builder) Add(n Node) { b.refs = append(b.refs, b.records.add(record{Node: n})) }
+
+// Tree returns exactly the nodes that were added.
+func (b *Builder) Tree(root string) *Tree {
+	slices.SortFunc(b.refs, func(x, y ref) int { return CompareKeys(b.records.key(x), b.records.key(y)) })
+	return &Tree{Root: Clean(root), records: b.records, refs: b.refs}
+}
+
+// add adds a node of a file.
+func (b *Builder) add(r record) error {
+	switch {
+	case r.Dir && r.Value != "", r.Key == "/" && !r.Dir:
+		return atLine(r.line, errBothKinds(r.Key))
+	case r.TTL < 0 || r.TTL > maxTTL:
+		return errorAt(r.line, "%q has a TTL that is not between 0 and %d", r.Key, maxTTL)
+	case len(r.Key) > maxKeyBytes:
+		return errorAt(r.line, "the key %.60q… is longer than %d bytes", r.Key, maxKeyBytes)
+	case !utf8.ValidString(r.Key):
+		return errorAt(r.line, "the key %q is not UTF-8", r.Key)
+	case r.Key != "/":
+		b.refs = append(b.refs, b.records.add(r))
+	}
+	return nil
+}
+
+// complete returns the nodes of a file with the missing directories between them and the root. It
+// fails if two of them collide.
+func (b *Builder) complete(root string) (*Tree, error) {
+	t := b.Tree(root)
+	refs := make([]ref, 0, len(t.refs)+len(t.refs)/8)
+	var last record // of refs; the directories above it are in refs too
+	for _, at := range t.refs {
+		r := b.records.get(at)
+		switch {
+		case !Within(r.Key, t.Root):
+			return nil, errorAt(r.line, "%q is not below the root %q", r.Key, t.Root)
+		case r.Key == last.Key && r.Dir && last.Dir && (r.implied || last.implied):
+			if last.implied {
+				refs[len(refs)-1], last = at, r
+			}
+			continue
+		case r.Key == last.Key:
+			return nil, errorAt(max(r.line, last.line), "%q occurs twice, also in line %d", r.Key, min(r.line, last.line))
+		case last.Key != "" && !last.Dir && Within(r.Key, last.Key):
+			return nil, errorAt(last.line, "%w: line %d has %q", errBothKinds(last.Key), r.line, r.Key)
+		}
+		for end := max(len(t.Root), commonPrefix(last.Key, r.Key)); end < len(r.Key); end++ {
+			if dir := r.Key[:end]; r.Key[end] == '/' && !Within(last.Key, dir) {
+				refs = append(refs, b.records.add(record{Node: Node{Key: dir, Dir: true}}))
+			}
+		}
+		refs, last = append(refs, at), r
+	}
+	t.records, t.refs = b.records, refs
+	return t, nil
+}
+
+func errBothKinds(key string) error {
+	return fmt.Errorf("%q is a directory and cannot also have a value", key)
+}
+
+func commonPrefix(a, b string) (length int) {
+	for length < len(a) && length < len(b) && a[length] == b[length] {
+		length++
+	}
+	return length
+}
+
+// CompareKeys orders clean keys depth first, with names in byte order, except that the numbers
+// which name the items of a list are compared as numbers.
+func CompareKeys(a, b string) int {
+	start := strings.LastIndexByte(a[:commonPrefix(a, b)], '/') + 1
+	x, _, _ := strings.Cut(a[start:], "/")
+	y, _, _ := strings.Cut(b[start:], "/")
+	switch xNumber, yNumber := isNumber(x), isNumber(y); {
+	case x == y: // one is the directory of the other
+		return cmp.Compare(len(a), len(b))
+	case xNumber && yNumber:
+		return cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(x, y))
+	case xNumber: // all numbers stand where 0 does, which keeps the order transitive
+		x = "0"
+	case yNumber:
+		y = "0"
+	}
+	return strings.Compare(x, y)
+}
+
+// isNumber reports whether name is decimal digits without a leading zero.
+func isNumber(name string) bool {
+	for i := range len(name) {
+		if name[i] < '0' || name[i] > '9' {
+			return false
+		}
+	}
+	return name == "0" || name != "" && name[0] != '0'
+}

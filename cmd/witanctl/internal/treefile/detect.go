@@ -1,0 +1,152 @@
+package treefile
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Format is the layout of a file, as messages name it.
+type Format string
+
+// The formats that Parse reads. All but Plain hold whole paths.
+const (
+	Plain        Format = "a plain document"
+	Dump         Format = "a dump"
+	ConsulExport Format = "an export of Consul"
+	EtcdV3Export Format = "the output of etcdctl get -w json"
+	EtcdV2Answer Format = "an answer of GET /v2/keys"
+	EtcdV2Node   Format = "a node of the v2 API"
+	EtcdV2List   Format = "a list of keys as etcddump writes it"
+
+	etcdSnapshot Format = "a snapshot of etcd 0.4" // see ParseEtcdSnapshot
+)
+
+// HasRoot reports whether a file of the format says which directory was read.
+func (f Format) HasRoot() bool { return f == Dump || f == EtcdV2Answer || f == EtcdV2Node }
+
+// The names that the formats have at their top level, and in the items of those that are lists.
+const (
+	topNames  = " format root nodes index header kvs more count action node prevnode errorcode message cause " + nodeNames
+	nodeNames = " key value dir ttl expiration encoding nodes index createdindex modifiedindex "
+	itemNames = " flags namespace partition session lockindex createindex modifyindex " + nodeNames
+)
+
+// errDecided ends the reading once the format is known.
+var errDecided = errors.New("the format is known")
+
+// detector reads as little of a document as it takes to tell its format. A format is chosen by
+// names and values that a configuration does not have by chance.
+type detector struct {
+	format Format
+	seen   map[string]value // at the top level, or in the first item
+}
+
+func detect(read syntax) (Format, error) {
+	d := detector{format: Plain, seen: map[string]value{}}
+	err := read(func(root value) error {
+		switch root.kind {
+		case mapping:
+			return root.each(d.topField)
+		case list:
+			return root.items(d.firstItem)
+		}
+		return nil
+	})
+	switch {
+	case d.format == etcdSnapshot:
+		return "", fmt.Errorf("it is %s; use 'witanctl import'", d.format)
+	case errors.Is(err, errDecided):
+		return d.format, nil
+	case err != nil:
+		return "", err
+	case d.has("errorcode") && d.has("message"):
+		return "", fmt.Errorf("it is an error of the v2 API, and has no keys: %s", d.seen["message"].text)
+	case d.hasPath() && d.has("modifiedindex"):
+		return EtcdV2Node, nil
+	}
+	return Plain, nil
+}
+
+func (d *detector) decide(format Format) error {
+	d.format = format
+	return errDecided
+}
+
+func (d *detector) has(name string) bool {
+	_, found := d.seen[name]
+	return found
+}
+
+func (d *detector) hasPath() bool { return strings.HasPrefix(d.seen["key"].text, "/") }
+
+func (d *detector) topField(name string, v value) error {
+	if name == "Root" && v.kind == mapping {
+		return d.decideBy(v, etcdSnapshot, "Children")
+	}
+	name = strings.ToLower(name)
+	d.seen[name] = v
+	switch {
+	case !slices.Contains(strings.Fields(topNames), name):
+		return errDecided
+	case name == "format" && strings.HasPrefix(v.text, dumpFormatPrefix):
+		return d.decide(Dump)
+	case name == "header" && v.kind == mapping:
+		return d.decideBy(v, EtcdV3Export, "raft_term")
+	case name == "kvs" && v.kind == list:
+		return v.items(func(kv value) error { return d.decideBy(kv, EtcdV3Export, "create_revision") })
+	case name == "node" && v.kind == mapping && d.seen["action"].text == "get":
+		return d.decide(EtcdV2Answer)
+	case name == "node" && v.kind == mapping:
+		return d.decideBy(v, EtcdV2Answer, "modifiedIndex")
+	case name == "nodes" && v.kind == list && d.seen["dir"].text == "true":
+		return v.items(func(n value) error { return d.decideBy(n, EtcdV2Node, "modifiedIndex") })
+	}
+	return v.skip()
+}
+
+// decideBy chooses format if there is an entry called telling at any depth of v.
+func (d *detector) decideBy(v value, format Format, telling string) error {
+	if v.each == nil {
+		return nil
+	}
+	return v.each(func(name string, entry value) error {
+		if name == telling {
+			return d.decide(format)
+		}
+		return d.decideBy(entry, format, telling)
+	})
+}
+
+func (d *detector) firstItem(item value) error {
+	if item.kind != mapping {
+		return errDecided
+	}
+	err := item.each(func(name string, v value) error {
+		name = strings.ToLower(name)
+		if d.seen[name] = v; !slices.Contains(strings.Fields(itemNames), name) {
+			return errDecided
+		}
+		return v.skip()
+	})
+	switch {
+	case err != nil:
+		return err
+	case d.has("key") && d.has("value") && d.has("flags"):
+		return d.decide(ConsulExport)
+	case d.hasPath() && (d.has("value") || d.has("dir")), d.has("key") && d.has("dir") && d.has("ttl"):
+		return d.decide(EtcdV2List)
+	case d.has("key") && isBase64Text(d.seen["value"]):
+		return errors.New(`it is a list of keys and values, but may or may not be in base64: Consul's has "flags", and etcd's keys begin with /; ` +
+			"add --plain to store the list as it is")
+	}
+	return errDecided
+}
+
+func isBase64Text(v value) bool {
+	data, err := base64.StdEncoding.DecodeString(v.text)
+	return err == nil && len(data) > 0 && utf8.Valid(data)
+}

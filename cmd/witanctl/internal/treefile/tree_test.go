@@ -1,0 +1,49 @@
+package treefile
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestMovedAndNarrowed(t *testing.T) {
+	file, err := parseCase("a: {b: {c: 1, d: 2}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree := file.Tree
+	for _, step := range []struct{ root, want string }{
+		{"/x", "/x/ /x/a/ /x/a/b/ /x/a/b/c=1 /x/a/b/d=2"},
+		{"narrow", "/x/a/b/ /x/a/b/c=1 /x/a/b/d=2"},
+		{"/", "/c=1 /d=2"},
+		{"/y/z", "/y/z/ /y/z/c=1 /y/z/d=2"},
+	} {
+		if step.root == "narrow" {
+			tree = tree.Narrowed()
+		} else if tree, err = tree.Moved(step.root); err != nil {
+			t.Fatal(err)
+		}
+		if got := outline(tree); got != step.want {
+			t.Fatalf("%s: %s, want %s", step.root, got, step.want)
+		}
+		for i := range tree.Len() {
+			if at, found := tree.Find(tree.At(i).Key); at != i || !found {
+				t.Errorf("%s: Find(%s) = %d, %t", step.root, tree.At(i).Key, at, found)
+			}
+		}
+	}
+}
+
+func TestListOrder(t *testing.T) {
+	var got []string
+	o := ListOrder[string]{Visit: func(key string) error {
+		got = append(got, key)
+		return nil
+	}}
+	for key := range strings.FieldsSeq("/l /l/0 /l/1 /l/10 /l/10/a /l/2 /l/2/a /ports /ports/443 /ports/80 /z /z/0 /z/10 /z/9") {
+		_ = o.Add(key, "", key)
+	}
+	_ = o.Flush()
+	if want := "/l /l/0 /l/1 /l/2 /l/2/a /l/10 /l/10/a /ports /ports/443 /ports/80 /z /z/0 /z/9 /z/10"; strings.Join(got, " ") != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}

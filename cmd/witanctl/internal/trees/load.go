@@ -1,0 +1,158 @@
+package trees
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime/debug"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+const (
+	// treeGCPercent replaces Go's 100, with which the heap grows to twice a tree. A tree has few
+	// pointers, so collecting more often costs little.
+	treeGCPercent = 15
+	maxListDigits = 20
+)
+
+// readFile is cli.ParseInput for a file with a tree. verb says what was to be done with it.
+func readFile[T any](ctx context.Context, app *cli.App, verb, name string, parse func(io.Reader) (T, error)) (T, error) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(treeGCPercent)
+	}
+	return cli.ParseInput(ctx, app, name, func(in io.Reader) (T, error) {
+		result, err := parse(in)
+		if err != nil {
+			err = fmt.Errorf("cannot %s %s: %w", verb, name, err)
+		}
+		return result, err
+	})
+}
+
+// loader is the command load.
+type loader struct {
+	review
+	treefile.Options
+}
+
+func loadCommand(app *cli.App) *cobra.Command {
+	l := &loader{review: review{app: app}}
+	cmd := &cobra.Command{
+		Use:   "load FILE [DIR]",
+		Short: "Merge a dump, an export of etcd or Consul, or a JSON or YAML document into a tree",
+		Long: `Merge a file into the tree at DIR; "-" is standard input. The file is one of:
+
+  a dump, or the body of GET /v2/keys/...?recursive=true
+      DIR replaces the directory that was read, and is optional.
+  the output of consul kv export, etcddump or etcdctl get -w json
+      DIR is put before each key, and is optional.
+  any other JSON or YAML document
+      It needs a DIR. Maps become directories, and lists directories with the
+      keys 0, 1, 2 and so on. ls, tree and dump show those in order. The API sorts
+      10 before 2; for its clients, --list-digits pads the names with zeros.
+
+A file with a syntax error, a duplicate key or a second document is refused. So
+is, before anything is written, one that the server's limits or your roles do
+not allow.
+
+The changes are shown first, and on a terminal you are asked. A key that is
+modified after that is not overwritten: load stops. After a stop or an
+interruption the same command makes the remaining changes. TTLs restart.`,
+		Example: `  witanctl load --dry-run app.yaml
+  witanctl load --prune settings.json /app/settings
+  consul kv export app/ | witanctl load -
+  witanctl dump /app | witanctl --endpoints http://staging:2379 load -`,
+		Args: cobra.RangeArgs(1, 2),
+		RunE: withClient(app, l.load),
+	}
+	l.bind(cmd)
+	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
+	cmd.Flags().BoolVar(&l.ifUnchanged, "if-unchanged", false, "fail rather than lose a value written since the dump was made")
+	cmd.Flags().StringVar(&l.Syntax, "syntax", "", "`json` or yaml (default: by the extension, or else by the first characters)")
+	cmd.Flags().BoolVar(&l.Plain, "plain", false, "store the document as it is, even if it looks like a dump or an export")
+	cmd.Flags().IntVar(&l.ListDigits, "list-digits", 0, "pad the names of list items to this `number` of digits, as in 00, 01")
+	return cmd
+}
+
+func (l *loader) load(ctx context.Context, c *client.Client, args []string) error {
+	if l.Syntax != "" && l.Syntax != "json" && l.Syntax != "yaml" {
+		return cli.Usagef("--syntax must be json or yaml")
+	}
+	if l.ListDigits < 0 || l.ListDigits > maxListDigits {
+		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
+	}
+	l.Name = args[0]
+	file, err := readFile(ctx, l.app, "load", l.Name, func(in io.Reader) (*treefile.File, error) { return treefile.Parse(in, l.Options) })
+	if err != nil {
+		return err
+	}
+	wanted := file.Tree
+	switch dir := cli.Arg(args, 1, ""); {
+	case dir != "":
+		wanted, err = wanted.Moved(dir)
+	case file.Format == treefile.Plain:
+		err = fmt.Errorf("%s is not a dump, so say where it goes: witanctl load %s DIR", l.Name, cli.ShellQuote(l.Name))
+	case l.prune && !file.Format.HasRoot():
+		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR; / removes all other keys of the cluster")
+	}
+	if err != nil {
+		return err
+	}
+	if file.Format != treefile.Plain && file.Format != treefile.Dump {
+		l.app.Warnf("Reading %s as %s.", l.Name, file.Format)
+	}
+	warn(l.app, file)
+	return l.run(ctx, c, wanted)
+}
+
+func warn(app *cli.App, file *treefile.File) {
+	for _, warning := range file.Warnings {
+		app.Warnf("Warning: %s.", warning)
+	}
+}
+
+func importCommand(app *cli.App) *cobra.Command {
+	var file string
+	var hidden []string
+	var clients int
+	cmd := &cobra.Command{
+		Use:     "import --snap FILE",
+		Short:   "Import a snapshot of etcd 0.4",
+		Long:    "Import a JSON snapshot of etcd 0.4, as etcdctl 2.3 does. TTLs become at least 300 seconds.",
+		Example: "  witanctl import --snap snapshot.json --hidden /_coreos.com",
+		Args:    cobra.NoArgs,
+		RunE: withClient(app, func(ctx context.Context, c *client.Client, _ []string) error {
+			snapshot, err := readFile(ctx, app, "import", file, func(in io.Reader) (*treefile.File, error) {
+				return treefile.ParseEtcdSnapshot(in, hidden, time.Now())
+			})
+			if err != nil {
+				return err
+			}
+			warn(app, snapshot)
+			changes, err := (&review{}).compare(ctx, c, snapshot.Tree)
+			if err != nil {
+				return err
+			}
+			if !app.JSON() {
+				fmt.Fprintf(app.Stdout, "starting to import snapshot %s with %d clients\n", app.Name(file), clients)
+			}
+			if err := apply(ctx, app, c, changes.InOrder()); err != nil {
+				return err
+			}
+			return app.Result(map[string]int{"nodes": snapshot.Tree.Len()}, "finished importing %d keys", snapshot.Tree.Len())
+		}),
+	}
+	cmd.Flags().StringVar(&file, "snap", "", "the snapshot `file`")
+	cmd.Flags().StringArrayVar(&hidden, "hidden", nil, "also import this hidden `directory`; may be repeated")
+	cmd.Flags().IntVarP(&clients, "clients", "c", 10, "ignored, for compatibility with etcdctl; keys are written in batches")
+	_ = cmd.MarkFlagRequired("snap")
+	return cmd
+}
