@@ -88,7 +88,11 @@ func reportHealth(ctx context.Context, app *cli.App, c *cli.Cluster, members []c
 // describeHealth writes etcdctl's lines about a member and reports whether it is healthy.
 func describeHealth(ctx context.Context, out *strings.Builder, c *cli.Cluster, m client.Member) bool {
 	for _, u := range m.ClientURLs {
-		switch err := checkHealth(ctx, c, u); {
+		err := checkHealth(ctx, c, u)
+		if len(m.ClientURLs) > 1 && (err == nil || errors.Is(err, errUnhealthy)) && isOtherMember(ctx, c, u, m.ID) {
+			err = errors.New("another member answers there")
+		}
+		switch {
 		case err == nil:
 			fmt.Fprintf(out, "member %s is healthy: got healthy result from %s\n", m.ID, u)
 			return true
@@ -105,4 +109,12 @@ func describeHealth(ctx context.Context, out *strings.Builder, c *cli.Cluster, m
 		fmt.Fprintf(out, "member %s is unreachable: %v are all unreachable\n", m.ID, m.ClientURLs)
 	}
 	return false
+}
+
+// isOtherMember reports whether endpoint is known to lead to another member than id. In a container,
+// a URL that a member advertises for the host, such as 127.0.0.1:2379, leads to the local member.
+func isOtherMember(ctx context.Context, c *cli.Cluster, endpoint, id string) bool {
+	answer, err := c.Probe(ctx, endpoint, "/v2/stats/self")
+	var self struct{ ID string }
+	return err == nil && json.Unmarshal(answer.Body, &self) == nil && self.ID != "" && self.ID != id
 }
