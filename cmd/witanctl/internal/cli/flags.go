@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -70,12 +71,14 @@ func applyEnvironment(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// lookupEnv returns the first variable that is set for one of the flag names.
+// lookupEnv returns the first variable that is set for one of the flag names. An environment
+// file from Windows leaves a byte order mark before the first name, and a carriage return after
+// each value.
 func lookupEnv(names ...string) (variable, value string) {
 	for _, prefix := range []string{"WITANCTL_", "ETCDCTL_"} {
 		for _, name := range names {
 			variable = prefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
-			if value = os.Getenv(variable); value != "" {
+			if value = strings.TrimRight(cmp.Or(os.Getenv(variable), os.Getenv("\ufeff"+variable)), "\r"); value != "" {
 				return variable, value
 			}
 		}
