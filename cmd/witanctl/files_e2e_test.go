@@ -69,7 +69,7 @@ func TestE2ELoadMemory(t *testing.T) {
 			return fileBytes, int64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) << 10 //nolint:unconvert // it has 32 bits on some platforms
 		}
 		_, base := load(1)
-		if size, memory := load(200_000); memory-base > 3*size {
+		if size, memory := load(100_000); memory-base > 3*size {
 			t.Errorf("%s has %d bytes and takes %d", name, size, memory-base)
 		}
 	}

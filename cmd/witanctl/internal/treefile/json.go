@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -27,7 +28,7 @@ func jsonSyntax(in io.Reader) syntax {
 		r.dec.UseNumber()
 		if !r.dec.More() && len(bytes.TrimSpace(r.ahead.Bytes())) == 0 {
 			if _, err := r.dec.Token(); errors.Is(err, io.EOF) {
-				return errEmpty
+				return fmt.Errorf("not JSON: %w", errEmpty)
 			}
 		}
 		root, err := r.value(0)
