@@ -33,7 +33,7 @@ type JoinMode string
 const (
 	JoinNew      JoinMode = "new"      // found the cluster of InitialCluster with the others
 	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
-	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, else found one with them
+	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or found one when all of them are empty
 )
 
 // Config is everything a Node needs to know to start. Open copies it.
@@ -48,8 +48,6 @@ type Config struct {
 	// ReplaceLostSelf applies to JoinAuto. If the cluster knows this member but its data is gone,
 	// the member removes its old id and joins under a new one.
 	ReplaceLostSelf bool
-
-	clusterExists bool // set by Open when the cluster has refused this member as a founder
 
 	// StrictReconfig refuses membership changes after which the started
 	// members would not be a quorum.
