@@ -5,12 +5,14 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+
+	"github.com/witan-kv/witan/openapi/client"
 )
 
 var passwordField = regexp.MustCompile(`"password":"(\\.|[^"\\])*"`)
 
 // curlTransport prints each request as a command that can be pasted into a
-// shell. It never prints a password.
+// shell. It never prints a password, and leaves out the client's probes.
 type curlTransport struct {
 	next http.RoundTripper
 	out  io.Writer
@@ -18,6 +20,9 @@ type curlTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t curlTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.UserAgent() == client.ProbeUserAgent {
+		return t.next.RoundTrip(r)
+	}
 	line := "cURL Command: curl -X " + r.Method + " " + ShellQuote(r.URL.Redacted())
 	if user, _, ok := r.BasicAuth(); ok {
 		line += " -u " + ShellQuote(user)

@@ -40,7 +40,7 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 	flags.StringVarP(&c.Username, "username", "u", "", "`user[:password]`; a missing password is asked for")
 	flags.StringVar(&c.PasswordFile, "password-file", "", "read the user's password from this `file`")
 	flags.DurationVar(&c.Timeout, "timeout", 2*time.Second, "time for one endpoint to respond before the next is tried")
-	flags.DurationVar(&a.TotalTimeout, "total-timeout", 5*time.Second, "time for a command over all endpoints, unless it waits or works on a tree")
+	flags.DurationVar(&a.TotalTimeout, "total-timeout", 5*time.Second, "time for a command over all endpoints, unless it waits or works on a tree; the default does not apply to changes of members, users and roles")
 	flags.BoolVar(&c.Debug, "debug", false, "print each request as a curl command on standard error")
 
 	var aliases []*pflag.Flag
@@ -69,6 +69,13 @@ func applyEnvironment(flags *pflag.FlagSet) (err error) {
 		}
 	})
 	return err
+}
+
+// Given reports whether a global flag is set on the command line or by its variable.
+func Given(flags *pflag.FlagSet, name string) bool {
+	names := append([]string{name}, flagAliases(name)...)
+	_, value := lookupEnv(names...)
+	return value != "" || slices.ContainsFunc(names, flags.Changed)
 }
 
 // lookupEnv returns the first variable that is set for one of the flag names. An environment

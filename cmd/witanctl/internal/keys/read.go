@@ -32,6 +32,9 @@ func getCommand(app *cli.App) *cobra.Command {
   witanctl get --raw /app/logo > logo.png`,
 		PreRunE: requireKey,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if opts.MinIndex > 0 {
+				app.WaitForServer(cmd)
+			}
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				r, err := c.Get(ctx, args[0], &opts)
 				switch {

@@ -77,7 +77,7 @@ func addCommand(app *cli.App) *cobra.Command {
 		Short:   "Add a member and print the settings to start it with",
 		Example: "  witanctl member add infra4 http://10.0.0.4:2380",
 		PreRunE: cli.PlainArgs(2, "Provide a name and a single member peerURL"),
-		RunE: app.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			added, err := c.AddMember(ctx, args[1:])
 			if err != nil {
 				return err
@@ -109,7 +109,7 @@ func updateCommand(app *cli.App) *cobra.Command {
 		Short:   "Change the peer URLs of a member",
 		Example: "  witanctl member update 8e9e05c52164694d http://10.0.1.4:2380",
 		PreRunE: cli.PlainArgs(2, "Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)"),
-		RunE: app.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.UpdateMember(ctx, args[0], strings.Split(args[1], ",")); err != nil {
 				return err
 			}
@@ -124,7 +124,7 @@ func removeCommand(app *cli.App) *cobra.Command {
 		Short:   "Remove a member for good",
 		Example: "  witanctl member remove 8e9e05c52164694d",
 		PreRunE: cli.PlainArgs(1, "Provide a single member ID"),
-		RunE: app.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: app.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			if err := requireMember(ctx, c, args[0]); err != nil {
 				return err
 			}

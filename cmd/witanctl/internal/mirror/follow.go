@@ -12,7 +12,9 @@ import (
 
 const (
 	tick       = 100 * time.Millisecond
-	retryPause = time.Second
+	retryPause = time.Second // the least time between two attempts
+	// idleTime is how long the destination is trusted to be awake after a write.
+	idleTime = 250 * time.Millisecond
 
 	// defaultQuiet is how long the source must be without a change before migrate
 	// compares both sides.
@@ -25,6 +27,7 @@ const (
 // keepFollowing follows the source through all failures that can pass.
 func (m *mirror) keepFollowing(ctx context.Context) error {
 	for {
+		start := time.Now()
 		switch err := m.startFollowing(ctx); {
 		case ctx.Err() != nil:
 			return m.stopped()
@@ -37,7 +40,7 @@ func (m *mirror) keepFollowing(ctx context.Context) error {
 			return err
 		}
 		m.safe = false
-		cli.Sleep(ctx, retryPause)
+		cli.Sleep(ctx, retryPause-time.Since(start))
 	}
 }
 
@@ -133,6 +136,12 @@ func (f *follower) apply(ctx context.Context, changes []change) error {
 		f.safe = false
 		if err := f.report("changed", "The source has changed at index %d; do not switch yet.", changes[0].index); err != nil {
 			return err
+		}
+	}
+	// A read leaves a member that has frozen meanwhile. A write would have to wait for it.
+	if time.Since(f.changed) > idleTime {
+		if _, err := f.destination.client.IsWitan(ctx); err != nil {
+			return f.destination.wrap(err)
 		}
 	}
 	if err := f.write(ctx, changes); err != nil {
