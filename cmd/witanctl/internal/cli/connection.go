@@ -17,6 +17,8 @@ import (
 const (
 	// bulkTimeout is the least time that a member gets for a page, a batch or the start of a backup.
 	bulkTimeout = 30 * time.Second
+	// writeTimeout is longer than a member waits for a quorum, so that a write outlasts an election.
+	writeTimeout = 10 * time.Second
 	// idleTimeout is shorter than a member's, so that a write never meets a closing connection.
 	idleTimeout  = 90 * time.Second
 	maxIdleConns = 1024
@@ -87,6 +89,7 @@ func (c Connection) Dial(ctx context.Context, app *App) (*client.Client, error) 
 	if err != nil {
 		return nil, err
 	}
+	config.WriteTimeout = writeTimeout
 	return client.New(config)
 }
 
