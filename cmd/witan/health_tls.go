@@ -41,7 +41,7 @@ func (o *healthOptions) client() (_ *http.Client, err error) {
 // explain adds the certificate to an error of TLS, and what to do if ours was refused.
 func (o *healthOptions) explain(err error) error {
 	err = tlserror.AtClient(err, o.own)
-	if refusal, ok := errors.AsType[*tlserror.Refusal](err); ok && refusal.Remote {
+	if refusal, ok := errors.AsType[*tlserror.RefusedError](err); ok && refusal.Remote {
 		return fmt.Errorf("%w; set --cert-file and --key-file, or give the member --client-cert-file or an http URL in --listen-metrics-urls", refusal)
 	}
 	return err

@@ -103,3 +103,47 @@ func TestE2EMovePeersToTLS(t *testing.T) {
 	}
 	restartAll("https://ADDR", "https://", certs...)
 }
+
+// TestE2ERenewalsKeepTheQuorum gives one of two members a certificate that the other would refuse,
+// and then changes the CA as docs/security.md says. Each restart makes both connect anew.
+func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
+	t.Parallel()
+	old, next, dir := tlstest.NewCA(t), tlstest.NewCA(t), t.TempDir()
+	install := func(name string, from ...string) string {
+		path := filepath.Join(dir, name)
+		if out, err := exec.Command("sh", append([]string{"-c", `cat "$@" >"$0.new" && mv "$0.new" "$0"`, path}, from...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return path
+	}
+	show := func(name string, cert tlstest.Cert) string { return install(name+".pem", cert.File, cert.KeyFile) }
+	peers := map[string]string{"a": freeHTTPS(t), "b": freeHTTPS(t)}
+	start := func(name string, ca *tlstest.CA) *process {
+		pem := show(name, ca.Issue(name))
+		return launch(t, filepath.Join(dir, name), "--name", name, "--initial-cluster", "a="+peers["a"]+",b="+peers["b"],
+			"--listen-peer-urls", peers[name], "--initial-advertise-peer-urls", peers[name],
+			"--peer-cert-file", pem, "--peer-key-file", pem, "--peer-trusted-ca-file", filepath.Join(dir, "ca.pem"))
+	}
+	install("ca.pem", old.File)
+	a, b := start("a", old), start("b", old)
+	ready(t, []*process{a, b})
+	c := newCertClient(t, old, tlstest.Cert{})
+	restartB := func(ca *tlstest.CA) {
+		b.stop(t, syscall.SIGTERM)
+		b = start("b", ca)
+		b.await(t)
+		c.await("PUT", b.url+"/v2/keys/k?value=v", `"set"`)
+	}
+
+	show("a", next.Issue("a"))
+	c.await("GET", a.url+"/metrics", `witan_tls_reload_failed{side="peer"} 1`)
+	restartB(old)
+
+	install("ca.pem", old.File, next.File)
+	c.await("GET", a.url+"/metrics", `witan_tls_reload_failed{side="peer"} 0`)
+	install("ca.pem", next.File)
+	eventually(t, "the old CA is removed", func() bool {
+		return !strings.Contains(c.try("GET", a.url+"/metrics", ""), old.Leaf.Subject.CommonName)
+	})
+	restartB(next)
+}

@@ -55,7 +55,7 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 // certificateError returns err with advice if a certificate was refused on the way to a client
 // port, and otherwise nil.
 func certificateError(err error) error {
-	refusal, ok := errors.AsType[*tlserror.Refusal](err)
+	refusal, ok := errors.AsType[*tlserror.RefusedError](err)
 	if !ok {
 		return nil
 	}

@@ -35,7 +35,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	}
 	if n > 0 {
 		c.explain = nil
-	} else if refusal, ok := errors.AsType[*tlserror.Refusal](c.explain(err)); ok {
+	} else if refusal, ok := errors.AsType[*tlserror.RefusedError](c.explain(err)); ok {
 		c.owner.logFailure(refusal, c.RemoteAddr())
 		return 0, refusal
 	}

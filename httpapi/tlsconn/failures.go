@@ -29,7 +29,7 @@ type failureFilter struct {
 func (f *failureFilter) admits(err error, remote net.Addr, now time.Time) bool {
 	cause := causeOf(err)
 	who, _, _ := net.SplitHostPort(remote.String())
-	if refusal, ok := errors.AsType[*tlserror.Refusal](err); ok && refusal.Cert != nil {
+	if refusal, ok := errors.AsType[*tlserror.RefusedError](err); ok && refusal.Cert != nil {
 		who += tlserror.Describe(refusal.Cert)
 	}
 	f.mu.Lock()

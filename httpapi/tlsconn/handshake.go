@@ -67,7 +67,7 @@ func refusal(state tls.ConnectionState, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &tlserror.Refusal{Err: err, Cert: state.PeerCertificates[0]}
+	return &tlserror.RefusedError{Err: err, Cert: state.PeerCertificates[0]}
 }
 
 // isDisconnect reports whether a connection only ended, which says nothing about certificates.

@@ -188,7 +188,7 @@ func (c *Config) tryHandshake(cert *tls.Certificate) error {
 	defer cancel()
 	server, client := c.baseConfig(), c.baseConfig()
 	server.Certificates, server.SessionTicketsDisabled = []tls.Certificate{*cert}, true
-	client.InsecureSkipVerify = true // the chain is checked separately
+	client.InsecureSkipVerify = true //nolint:gosec // the chain is checked separately
 	near, far := net.Pipe()
 	served := make(chan error, 1)
 	go func() {

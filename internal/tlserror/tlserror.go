@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// Refusal is a connection that one side has ended over a certificate. It has carried no request.
-type Refusal struct {
+// RefusedError is a connection that one side has ended over a certificate. It has carried no request.
+type RefusedError struct {
 	Err    error
 	Cert   *x509.Certificate // nil if none was shown
 	Remote bool              // the other side has refused ours
@@ -21,7 +21,7 @@ type Refusal struct {
 	noClient bool // ours was shown by a client and is not for clients
 }
 
-func (r *Refusal) Error() string {
+func (r *RefusedError) Error() string {
 	switch {
 	case r.Remote && r.Cert == nil:
 		return r.Err.Error() + ": the other side requires a certificate, and none is configured"
@@ -35,7 +35,7 @@ func (r *Refusal) Error() string {
 	return r.Err.Error() + " (" + Describe(r.Cert) + ")"
 }
 
-func (r *Refusal) Unwrap() error { return r.Err }
+func (r *RefusedError) Unwrap() error { return r.Err }
 
 // Describe names a certificate in a message.
 func Describe(cert *x509.Certificate) string {
@@ -45,11 +45,11 @@ func Describe(cert *x509.Certificate) string {
 // badRecordMAC is what a server of TLS 1.3 makes of an alert that OpenSSL sends unencrypted.
 const badRecordMAC = "local error: tls: bad record MAC"
 
-// AtServer returns the error of a server's handshake as a *Refusal if it is one, and otherwise
+// AtServer returns the error of a server's handshake as a *RefusedError if it is one, and otherwise
 // unchanged. own is the server's certificate.
 func AtServer(err error, own *x509.Certificate) error {
 	if err.Error() == badRecordMAC && own != nil {
-		return &Refusal{Err: err, Cert: own, Remote: true}
+		return &RefusedError{Err: err, Cert: own, Remote: true}
 	}
 	return explain(err, own)
 }
@@ -58,7 +58,7 @@ func AtServer(err error, own *x509.Certificate) error {
 // refusal only after its handshake, from the first read.
 func AtClient(err error, own *x509.Certificate) error {
 	err = explain(err, own)
-	if refusal, ok := errors.AsType[*Refusal](err); ok && own != nil {
+	if refusal, ok := errors.AsType[*RefusedError](err); ok && own != nil {
 		refusal.noClient = !Permits(own, x509.ExtKeyUsageClientAuth)
 	}
 	return err
@@ -71,11 +71,11 @@ func Permits(cert *x509.Certificate, usage x509.ExtKeyUsage) bool {
 
 func explain(err error, own *x509.Certificate) error {
 	if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(failed.UnverifiedCertificates) > 0 {
-		return &Refusal{Err: err, Cert: failed.UnverifiedCertificates[0]}
+		return &RefusedError{Err: err, Cert: failed.UnverifiedCertificates[0]}
 	}
 	// crypto/tls does not export the type of the alerts that it receives.
 	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate") {
-		return &Refusal{Err: err, Cert: own, Remote: true}
+		return &RefusedError{Err: err, Cert: own, Remote: true}
 	}
 	return err
 }

@@ -75,8 +75,8 @@ func TestRemovalIsAdvisedOnlyForALostMember(t *testing.T) {
 		{silent, stateUnreachable, "", "Start it if"},
 		{silent, stateReady, hears, "a has heard from it"},
 		{answerError{silent}, stateReady, misses, "A server answers"},
-		{&tlserror.Refusal{Err: silent}, stateReady, misses, "--ca-file"},
-		{&tlserror.Refusal{Err: silent, Remote: true}, stateReady, misses, "--key-file"},
+		{&tlserror.RefusedError{Err: silent}, stateReady, misses, "--ca-file"},
+		{&tlserror.RefusedError{Err: silent, Remote: true}, stateReady, misses, "--key-file"},
 	} {
 		a, b := &member{State: tt.state, metricsText: tt.metrics}, &member{State: stateUnreachable, err: tt.err}
 		a.Name, b.ID = "a", "b0"

@@ -16,7 +16,7 @@ type answerError struct{ error }
 // adviceFor says what to do about a member that cannot be asked. Removing it is suggested only if
 // the other members miss it too: most errors are between this machine and its client port.
 func adviceFor(m *member, members []*member) string {
-	refusal, refused := errors.AsType[*tlserror.Refusal](m.err)
+	refusal, refused := errors.AsType[*tlserror.RefusedError](m.err)
 	heard, missed := peersOn(m, members)
 	switch {
 	case refused && refusal.Remote:

@@ -1,0 +1,31 @@
+//go:build e2e
+
+package main
+
+import (
+	"os/exec"
+	"regexp"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// TestE2EDoctorTellsWhyAMemberIsMissing expects the advice to remove a member only when it is gone.
+func TestE2EDoctorTellsWhyAMemberIsMissing(t *testing.T) {
+	t.Parallel()
+	cluster := witantest.StartCluster(t, 3)
+	await := func(pattern string) {
+		t.Helper()
+		witantest.Eventually(t, pattern, func() bool {
+			out, _ := exec.Command("witanctl", "-C", cluster[0].URL, "doctor").Output() // a problem gives exit code 5
+			return regexp.MustCompile(pattern).Match(out)
+		})
+	}
+	last := cluster[2]
+	last.Restart("--listen-client-urls", "http://"+witantest.FreeAddr(t))
+	await(`m2 cannot be reached: .*has heard from it`)
+	last.Kill()
+	await(`m2 cannot be reached: .*member remove`)
+	last.Restart("--listen-client-urls", last.URL, "--listen-peer-urls", "http://"+witantest.FreeAddr(t))
+	await(`m2 is not ready: the member has not started yet`)
+}
