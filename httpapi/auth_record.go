@@ -24,16 +24,17 @@ func certificateName(r *http.Request) string {
 	return clip(r.TLS.VerifiedChains[0][0].Subject.String(), maxAuditText)
 }
 
-// withSender adds to a log line where r came from.
-func withSender(line *zerolog.Event, r *http.Request) *zerolog.Event {
-	line = line.Str("client", r.RemoteAddr)
-	if from := forwardedFor(r); from != "" {
-		line = line.Str("forwardedFor", clip(from, maxAuditText))
+// sender returns a function that adds to a log line where r came from.
+func sender(r *http.Request) func(*zerolog.Event) {
+	return func(line *zerolog.Event) {
+		line.Str("client", r.RemoteAddr)
+		if from := forwardedFor(r); from != "" {
+			line.Str("forwardedFor", clip(from, maxAuditText))
+		}
+		if name := certificateName(r); name != "" {
+			line.Str("certificate", name)
+		}
 	}
-	if name := certificateName(r); name != "" {
-		line = line.Str("certificate", name)
-	}
-	return line
 }
 
 // logRefusedLogin logs a wrong password or a throttled attempt. Lines are limited per cause, address
@@ -48,15 +49,11 @@ func (s *Server) logRefusedLogin(w http.ResponseWriter, r *http.Request, err err
 		name = "" // an unknown name may be a password that was typed in the wrong place
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // "" for a Unix socket
-	n, log := s.refusedLogins.Add(strings.Join([]string{err.Error(), host, name}, "\n"))
-	if !log {
-		return
-	}
-	line := withSender(s.log.Warn(), r).Str("user", name).Uint("attempts", n)
-	if throttled {
-		line.Msg("too many wrong passwords; further attempts are refused for a few seconds")
-	} else {
-		line.Msg("wrong user or password")
+	switch n, log := s.refusedLogins.Add(strings.Join([]string{err.Error(), host, name}, "\n")); {
+	case log && throttled:
+		s.log.Warn().Func(sender(r)).Str("user", name).Uint("attempts", n).Msg("too many wrong passwords; further attempts are refused for a few seconds")
+	case log:
+		s.log.Warn().Func(sender(r)).Str("user", name).Uint("attempts", n).Msg("wrong user or password")
 	}
 }
 
@@ -72,7 +69,7 @@ func describeAuthChange(cmd *auth.Command) *audit.Change {
 // logAuthChange logs a change that was made, and warns if it cannot do what its author meant. etcd
 // accepts those changes, so they are not refused.
 func (s *Server) logAuthChange(r *http.Request, change *audit.Change) {
-	withSender(s.log.Info(), r).Str("change", change.Op).Str("name", change.Name).Str("by", userOf(r.Context())).
+	s.log.Info().Func(sender(r)).Str("change", change.Op).Str("name", change.Name).Str("by", userOf(r.Context())).
 		Interface("details", change).Msg("users and roles were changed")
 	if change.NewPassword && strings.Contains(change.Name, ":") {
 		s.log.Warn().Str("name", change.Name).Msg("a user whose name has a colon cannot log in with a password")

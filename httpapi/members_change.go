@@ -114,7 +114,7 @@ func (s *Server) logChange(r *http.Request, err error) {
 	switch {
 	case errors.Is(err, context.Canceled): // the client is gone
 	case errors.As(err, new(*cluster.UnfinishedError)):
-		log.Warn().Msg("a membership change takes long; it goes on by itself")
+		log.Warn().Msg("a membership change takes long; it continues in the background")
 	case errors.Is(err, cluster.ErrTimeout), errors.Is(err, cluster.ErrTimeoutLeader), errors.Is(err, cluster.ErrStopped):
 		log.Warn().Msg("a membership change failed")
 	default:
