@@ -53,6 +53,7 @@ type listing struct {
 
 	options   readOptions
 	entered   []*store.Node // the subdirectories in which a page starts
+	repeated  int           // bytes of buf up to the end of those subdirectories
 	charged   int           // bytes of buf that share holds for a page
 	slotStart int           // work() when next last acquired a slot
 	matchWork int           // a search's cost of matching, in the units of store.Tree.Work

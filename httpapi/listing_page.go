@@ -25,6 +25,14 @@ const headerAfter = "X-Witan-After"
 // pageBytes returns the size of the body at which a page ends.
 func (o *readOptions) pageBytes() int { return min(cmp.Or(o.maxBytes, maxPageBytes), maxPageBytes) }
 
+// isPageFull reports whether the body has reached the client's maxBytes or maxPageBytes. The
+// directories that the page repeats do not count for the latter: above a deep key they can exceed
+// it, and every page would have one node.
+func (l *listing) isPageFull() bool {
+	size, asked := len(l.buf.b), l.options.maxBytes
+	return asked > 0 && size >= asked || size-l.repeated >= maxPageBytes
+}
+
 // fillPage passes entries to add, which reports whether it wrote the entry, until
 // the page is complete. It returns the key after which the next page starts, the
 // root if there is none. Every page moves on by at least one entry.
@@ -35,7 +43,7 @@ func (l *listing) fillPage(limit int, add func(*store.Entry) (bool, error)) (aft
 		if err != nil || e == nil {
 			return store.Key{}, err
 		}
-		full := nodes == limit || nodes > 0 && len(l.buf.b) >= l.options.pageBytes()
+		full := nodes == limit || nodes > 0 && l.isPageFull()
 		spent := l.work() > maxPageWork || time.Since(start) > maxPageTime
 		if full && !e.Skipped || spent && !after.IsRoot() {
 			return after, nil
@@ -60,6 +68,7 @@ func (l *listing) page() error {
 			if err := l.add(&store.Entry{Node: *dir, Level: i + 1}); err != nil {
 				return false, err
 			}
+			l.repeated = len(l.buf.b)
 		}
 		l.entered = nil
 		return true, l.add(e)

@@ -207,3 +207,17 @@ func TestRawRead(t *testing.T) {
 		return after.TotalAlloc-before.TotalAlloc < 3<<19
 	})
 }
+
+// The directories that a page repeats must leave room for its nodes, however long their keys are.
+func TestPagesBelowLongDirectories(t *testing.T) {
+	m := newMember(t)
+	dir := strings.Repeat("/"+strings.Repeat("d", 99), 300) // with its ancestors, more than maxPageBytes
+	for _, name := range []string{"/a", "/b", "/c"} {
+		m.apply(store.Command{Old: true, Op: store.OpSet, Key: store.ParseKey(dir + name)})
+	}
+	w := httptest.NewRecorder()
+	httpapi.NewServer(m, httpapi.Config{}).Handler().ServeHTTP(w, httptest.NewRequest("GET", "/v2/keys?recursive=true&after="+dir+"/a", nil))
+	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `d/c"`) || w.Header().Get("Link") != "" {
+		t.Errorf("status %d, %d bytes, a Link of %d", w.Code, w.Body.Len(), len(w.Header().Get("Link")))
+	}
+}
