@@ -139,7 +139,10 @@ func amendUnread(x *exchange) (amendment, bool) {
 			separator = "&"
 		}
 		req.target += separator + "value="
-	case (req.method == "DELETE" || req.method == "PUT") && strings.Contains(refusal, " is not read: send"):
+		if strings.Contains(refusal, "Content-Type") { // not a form, so nothing in it counts
+			req.body = ""
+		}
+	case isWrite(req.method) && strings.Contains(refusal, " is not read: send"):
 		req.body = ""
 	default:
 		return amendment{}, false
