@@ -1,10 +1,20 @@
-# The image has two static binaries and nothing else. `make image` prepares the
-# build context and builds it.
+# Builds witan from source. The image has two static binaries and nothing else.
+# From the root of the repository: docker build --file deployments/Dockerfile .
+ARG GO_IMAGE=golang:1.26
+
+FROM ${GO_IMAGE} AS build
+ARG GOPROXY
+ENV CGO_ENABLED=0
+WORKDIR /volume
+WORKDIR /src
+COPY . .
+RUN ["go", "build", "-trimpath", "-ldflags=-s -w", "-o", "/out/", "./cmd/witan", "./cmd/witanctl"]
+
 FROM scratch
 
 # An empty directory: a new volume takes its owner from it.
-COPY --chown=65532:65532 volume /var/lib/witan
-COPY witan witanctl /usr/local/bin/
+COPY --from=build --chown=65532:65532 /volume /var/lib/witan
+COPY --from=build /out/ /usr/local/bin/
 
 # ETCD_* variables, so that flags and both kinds of variables can replace them.
 ENV ETCD_DATA_DIR=/var/lib/witan/data \

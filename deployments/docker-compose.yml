@@ -1,9 +1,15 @@
 # Three members with three key groups, for docker-compose 1.29 and docker compose.
-# `make demo` builds the image and starts them; `make demo-down` removes everything.
-# DEMO_PORT1, DEMO_PORT2 and DEMO_PORT3 choose other ports on the host.
+# `docker-compose up` builds and starts them; docs/containers.md shows what else to do.
+# DEMO_PORT1 to DEMO_PORT5 choose other ports on the host, GO_IMAGE another image to compile in.
 
 x-member: &member
-  image: ${COMPOSE_PROJECT_NAME:-witan-demo}:latest
+  build:
+    context: ..
+    dockerfile: deployments/Dockerfile
+    args:
+      GO_IMAGE: ${GO_IMAGE:-golang:1.26}
+      GOPROXY: ${GOPROXY:-}
+    labels: ["witan.image=${COMPOSE_PROJECT_NAME:-witan-demo}:latest"] # for `make demo-down`
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s
@@ -12,6 +18,11 @@ x-member: &member
   security_opt: ["no-new-privileges:true"]
   mem_limit: 512m
   networks: [cluster]
+
+# Members that join with `--profile five`.
+x-extra: &extra
+  <<: *member
+  profiles: [five]
 
 x-settings: &settings
   WITAN_GROUPS: "3"
@@ -22,39 +33,68 @@ x-settings: &settings
   WITAN_REPLACE_LOST_SELF: "true"
   # The peer port is not published, so the demo does without TLS.
   WITAN_PEER_INSECURE: "true"
-  # The advertised client URLs are for the host. In a container, witanctl stays with the local member.
-  WITANCTL_NO_SYNC: "true"
+  # For the dry run of `witan recover`; nothing else is writable.
+  TMPDIR: /var/lib/witan
 
+# Each member advertises two client URLs: one for the host, one for containers on the network.
+# Each has its own tag, because Compose builds services at the same time.
 services:
   witan1:
     <<: *member
+    image: ${COMPOSE_PROJECT_NAME:-witan-demo}:witan1
     environment:
       <<: *settings
       WITAN_NAME: witan1
       WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan1:2380
-      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT1:-2379}
+      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT1:-2379},http://witan1:2379
     ports: ["127.0.0.1:${DEMO_PORT1:-2379}:2379"]
     volumes: ["witan1:/var/lib/witan"]
 
   witan2:
     <<: *member
+    image: ${COMPOSE_PROJECT_NAME:-witan-demo}:witan2
     environment:
       <<: *settings
       WITAN_NAME: witan2
       WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan2:2380
-      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT2:-22379}
+      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT2:-22379},http://witan2:2379
     ports: ["127.0.0.1:${DEMO_PORT2:-22379}:2379"]
     volumes: ["witan2:/var/lib/witan"]
 
   witan3:
     <<: *member
+    image: ${COMPOSE_PROJECT_NAME:-witan-demo}:witan3
     environment:
       <<: *settings
       WITAN_NAME: witan3
       WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan3:2380
-      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT3:-32379}
+      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT3:-32379},http://witan3:2379
     ports: ["127.0.0.1:${DEMO_PORT3:-32379}:2379"]
     volumes: ["witan3:/var/lib/witan"]
+
+  witan4:
+    <<: *extra
+    image: ${COMPOSE_PROJECT_NAME:-witan-demo}:witan4
+    environment:
+      <<: *settings
+      WITAN_NAME: witan4
+      WITAN_INITIAL_CLUSTER: witan1=http://witan1:2380,witan2=http://witan2:2380,witan3=http://witan3:2380,witan4=http://witan4:2380
+      WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan4:2380
+      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT4:-14379},http://witan4:2379
+    ports: ["127.0.0.1:${DEMO_PORT4:-14379}:2379"]
+    volumes: ["witan4:/var/lib/witan"]
+
+  witan5:
+    <<: *extra
+    image: ${COMPOSE_PROJECT_NAME:-witan-demo}:witan5
+    environment:
+      <<: *settings
+      WITAN_NAME: witan5
+      WITAN_INITIAL_CLUSTER: witan1=http://witan1:2380,witan2=http://witan2:2380,witan3=http://witan3:2380,witan5=http://witan5:2380
+      WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan5:2380
+      WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT5:-15379},http://witan5:2379
+    ports: ["127.0.0.1:${DEMO_PORT5:-15379}:2379"]
+    volumes: ["witan5:/var/lib/witan"]
 
 networks:
   cluster:
@@ -63,3 +103,5 @@ volumes:
   witan1:
   witan2:
   witan3:
+  witan4:
+  witan5:

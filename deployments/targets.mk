@@ -18,7 +18,7 @@ demo-down: ## remove the containers, volumes, network and image of make demo
 image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	mkdir -p $</volume
 	chmod 0755 $</*
-	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile $<
+	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 
 .PHONY: packages
 packages: bin/linux-$(ARCH) bin/share bin/tools/nfpm ## build deb and rpm packages into bin/packages (ARCH=arm64)

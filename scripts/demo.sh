@@ -45,10 +45,17 @@ await_health() {
   show "bin/witan health --wait 2m --endpoints $1" || fail "see why with: $compose logs"
 }
 
+# leader_at prints the name of the leader, as the member at a URL knows it.
+leader_at() {
+  curl -fsS "$1/v2/members/leader" | sed -E 's/.*"name":"([^"]*)".*/\1/'
+}
+
 start() {
   type -P curl >/dev/null || fail "the tour needs curl"
   step "Build the image"
+  # With the machine's Go and its cache. Compose then finds its images and builds nothing.
   make --silent --no-print-directory image IMAGE="$image"
+  for n in 1 2 3 4 5; do docker tag "$image" "$COMPOSE_PROJECT_NAME:witan$n"; done
   step "Start three members with three key groups"
   show "$compose up -d" ||
     fail "if a port is in use, run 'make demo-down' and choose others: make demo DEMO_PORT1=4001 DEMO_PORT2=4002 DEMO_PORT3=4003"
@@ -56,7 +63,7 @@ start() {
 }
 
 tour() {
-  local index poll
+  local index poll leader lost others
   step "Write on witan1, read on witan2"
   show "curl -fsS $url1$key -XPUT -d value=hello"
   show "curl -fsS '$url2$key?quorum=true'"
@@ -71,21 +78,30 @@ tour() {
   step "Each group elects its own leader"
   show "bin/witanctl --endpoints $all status" || true # it fails during an election, which need not end the tour
 
-  step "Kill witan1; the other two go on"
-  show "$compose kill witan1"
-  await_health "$url2,$url3"
-  show "curl -fsS $url2$key -XPUT -d value=still-here"
+  leader=$(leader_at "$url1")
+  case $leader in
+  witan1) lost=$url1 others=$url2,$url3 ;;
+  witan2) lost=$url2 others=$url1,$url3 ;;
+  witan3) lost=$url3 others=$url1,$url2 ;;
+  *) fail "the leader is $leader, which is not one of the first three members" ;;
+  esac
+  step "Kill the leader, $leader; the other two elect a new one and go on"
+  show "$compose kill $leader"
+  show "curl -fsS ${others%,*}$key -XPUT -d value=still-here"
+  await_health "$others"
+  echo "the leader is now $(leader_at "${others%,*}")"
 
-  step "Start witan1 again; it catches up"
-  show "$compose start witan1"
+  step "Start $leader again; it catches up"
+  show "$compose start $leader"
   await_health "$all"
-  show "curl -fsS '$url1$key?quorum=true'"
+  show "curl -fsS '$lost$key?quorum=true'"
 
   step "The cluster keeps running. Try next:"
   cat <<EOF
   read the API     $url1/docs/
   list all keys    bin/witanctl --endpoints $url1 ls --recursive
   follow changes   bin/witanctl --endpoints $url2 watch --forever --recursive /
+  look from inside $compose exec witan1 witanctl status
   read the logs    $compose logs -f
   lose a disk      $compose rm -sf witan3
                    docker volume rm ${COMPOSE_PROJECT_NAME}_witan3
@@ -95,7 +111,7 @@ EOF
 }
 
 remove() {
-  $compose down --volumes --remove-orphans
+  $compose --profile five down --volumes --remove-orphans
   # By label, to include the images of earlier runs, which have lost their tag.
   docker image prune --all --force --filter "label=witan.image=$image" >/dev/null
 }

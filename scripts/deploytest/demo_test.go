@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,9 +21,11 @@ import (
 // not touch a demo that the user runs.
 type demo struct {
 	project string
+	dir     string   // that has docker-compose.yml
 	env     []string // env(1) with the variables that select the project
 	program []string // docker compose or docker-compose
-	urls    []string
+	urls    []string // of the three members
+	extra   []string // of the two that can be added
 	ids     []string
 	writes  writes
 }
@@ -61,18 +64,19 @@ func TestE2EDemo(t *testing.T) {
 
 func newDemo(t *testing.T) *demo {
 	need(t, "a Docker engine", "docker", "info")
-	d := &demo{project: fmt.Sprintf("witan-test-%08x", rand.Uint32()), program: []string{"docker", "compose"}}
+	d := &demo{project: fmt.Sprintf("witan-test-%08x", rand.Uint32()), dir: "deployments", program: []string{"docker", "compose"}}
 	if _, err := try("docker", "compose", "version"); err != nil {
 		need(t, "Docker Compose", "docker-compose", "version")
 		d.program = []string{"docker-compose"}
 	}
 	d.env = []string{"env", "COMPOSE_PROJECT_NAME=" + d.project}
-	for i := range 3 {
+	for i := range 5 {
 		address := freeport.Address(t)
 		_, port, _ := strings.Cut(address, ":")
 		d.urls = append(d.urls, "http://"+address)
 		d.env = append(d.env, fmt.Sprintf("DEMO_PORT%d=%s", i+1, port))
 	}
+	d.urls, d.extra = d.urls[:3], d.urls[3:]
 	t.Cleanup(func() { run(t, append(d.env, "make", "demo-down")...) })
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -84,7 +88,7 @@ func newDemo(t *testing.T) *demo {
 
 func (d *demo) compose(t *testing.T, args ...string) string {
 	t.Helper()
-	return run(t, slices.Concat(d.env, d.program, []string{"-f", "deployments/docker-compose.yml"}, args)...)
+	return run(t, slices.Concat([]string{"env", "-C", d.dir}, d.env, d.program, args)...)
 }
 
 func (d *demo) container(t *testing.T, service string) string {
@@ -103,7 +107,12 @@ func (d *demo) verify(t *testing.T, replaced ...int) {
 }
 
 func (d *demo) tour(t *testing.T) {
-	wantText(t, run(t, append(d.env, "make", "demo")...),
+	out := run(t, append(d.env, "make", "demo")...)
+	leaders := regexp.MustCompile(`(?s)Kill the leader, (witan\d).* kill (witan\d).*the leader is now (witan\d)`).FindStringSubmatch(out)
+	if leaders == nil || leaders[1] != leaders[2] || leaders[2] == leaders[3] {
+		t.Errorf("the tour has not replaced the leader:\n%s", out)
+	}
+	wantText(t, out,
 		`{"action":"get","node":{"key":"/demo/message","value":"hello"`,
 		`{"action":"set","node":{"key":"/demo/message","value":"wake-up"`,
 		`{"action":"get","node":{"key":"/demo/message","value":"still-here"`,
@@ -157,5 +166,12 @@ func (d *demo) inspect(t *testing.T) {
 		}
 		return nil
 	})
-	wantText(t, run(t, "docker", "exec", container, "witanctl", "--timeout=1m", "--total-timeout=1m", "get", "/demo/message"), "still-here")
+	// status succeeds only if it reaches every member. The second container is an application's.
+	image := d.project + ":witan1"
+	for _, inside := range [][]string{
+		{"docker", "exec", container, "witanctl", "status"},
+		{"docker", "run", "--rm", "--network", d.project + "_cluster", "--entrypoint", "witanctl", image, "--endpoints", "http://witan2:2379", "status"},
+	} {
+		eventually(t, func() error { _, err := try(inside...); return err })
+	}
 }

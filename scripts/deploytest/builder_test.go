@@ -1,0 +1,55 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// importGoImage makes an image that stands in for golang:VERSION where no registry is in reach. It
+// has this machine's Go, the modules that the binaries need, and their entries of the build cache.
+func importGoImage(t *testing.T, name string) {
+	goEnv := func(name string) string { return run(t, "go", "env", name) }
+	goroot, modules, cache := goEnv("GOROOT"), goEnv("GOMODCACHE"), goEnv("GOCACHE")
+	files := []string{goroot + "/VERSION", goroot + "/go.env", goroot + "/bin/go", goroot + "/lib", goroot + "/pkg", goroot + "/src"}
+	list := func(format string) []string {
+		return strings.Fields(run(t, "env", "CGO_ENABLED=0", "go", "list", "-trimpath", "-deps", "-export", "-f", format, "./cmd/witan", "./cmd/witanctl"))
+	}
+	files = append(files, list("{{with .Module}}{{if not .Main}}{{.Dir}}{{end}}{{end}}")...)
+	files = append(files, cacheEntries(t, cache, list("{{.Export}}"))...)
+	files = append(files, modules+"/cache/download")
+	slices.Sort(files)
+	files = slices.Compact(files)
+
+	dir := t.TempDir()
+	must(t, os.WriteFile(dir+"/files", []byte(strings.Join(files, "\n")), 0o600))
+	run(t, "install", "-d", "-m", "1777", dir+"/tmp")
+	t.Cleanup(func() { run(t, "docker", "rmi", "--force", name) })
+	run(t, "bash", "-o", "pipefail", "-c", `tar -c --exclude=testdata --exclude='*_test.go' --exclude='*.zip' --exclude=sumdb -T "$0/files" -C "$0" tmp |
+		docker import "${@:2}" - "$1"`, dir, name,
+		"--change", "ENV PATH="+goroot+"/bin GOMODCACHE="+modules+" GOCACHE="+cache,
+		"--change", "LABEL witan.builder="+name,
+		"--change", `ENV GOFLAGS="`+goEnv("GOFLAGS")+`"`)
+}
+
+// cacheEntries returns compiled packages in Go's build cache, and the index files that point to them.
+// An index file is the line "v1 ACTION OUTPUT SIZE TIME". Whatever is missed is compiled again.
+func cacheEntries(t *testing.T, cache string, compiled []string) []string {
+	wanted := map[string]bool{}
+	for _, file := range compiled {
+		wanted[filepath.Base(file)] = true
+	}
+	indexes, err := filepath.Glob(cache + "/*/*-a")
+	must(t, err)
+	for _, index := range indexes {
+		text, _ := os.ReadFile(index) // the go command may have removed it
+		if fields := strings.Fields(string(text)); len(fields) > 2 && wanted[fields[2]+"-d"] {
+			compiled = append(compiled, index)
+		}
+	}
+	return compiled
+}

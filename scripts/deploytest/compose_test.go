@@ -1,0 +1,51 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestE2EComposeUp runs `docker-compose up` in a copy of the files that git knows, with no image of
+// witan on the machine. Only the image with the compiler is a stand-in.
+func TestE2EComposeUp(t *testing.T) {
+	if os.Getenv("DEPLOYTEST_BUILD") == "" {
+		t.Skip("SKIPPED, NOT TESTED: this test copies Go into an image, which takes minutes; set DEPLOYTEST_BUILD=1")
+	}
+	need(t, "a Docker engine", "docker", "info")
+	checkout := t.TempDir()
+	run(t, "bash", "-o", "pipefail", "-c", `git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$0"`, checkout)
+	d := newDemo(t)
+	d.dir = checkout + "/deployments"
+	builder := d.project + "-go"
+	importGoImage(t, builder)
+	t.Cleanup(func() { // the stage that was built on top of it
+		if stages := strings.Fields(run(t, "docker", "images", "-q", "-f", "dangling=true", "-f", "label=witan.builder="+builder)); len(stages) > 0 {
+			run(t, append([]string{"docker", "rmi", "--force"}, stages...)...)
+		}
+	})
+	d.env = append(d.env, "GO_IMAGE="+builder, "GOPROXY=off")
+	t.Log(d.compose(t, "up", "-d"))
+	d.verify(t)
+	d.inspect(t)
+}
+
+func TestE2EDockerfilesAgree(t *testing.T) {
+	read := func(name string) string {
+		text, err := os.ReadFile(repository + "/" + name)
+		must(t, err)
+		return string(text)
+	}
+	settings := func(name string) string {
+		text := read("deployments/" + name)
+		return text[strings.LastIndex(text, "/usr/local/bin/\n"):]
+	}
+	if source, prebuilt := settings("Dockerfile"), settings("Dockerfile.prebuilt"); source != prebuilt {
+		t.Errorf("the images differ:\n%s\n%s", source, prebuilt)
+	}
+	release := strings.Join(strings.Split(run(t, "go", "list", "-m", "-f", "{{.GoVersion}}"), ".")[:2], ".")
+	wantText(t, read("deployments/Dockerfile"), "GO_IMAGE=golang:"+release+"\n")
+	wantText(t, read("deployments/docker-compose.yml"), "${GO_IMAGE:-golang:"+release+"}")
+}
