@@ -7,10 +7,15 @@ metadata:
 spec:
   serviceName: witan-peers
   replicas: 3
-  # A member is ready only with a quorum, so OrderedReady would never get past
-  # the first pod. Updates still replace one pod at a time.
+  # A cluster is founded only when all members run, and a member is ready only with a
+  # quorum, so OrderedReady would never get past the first pod.
   podManagementPolicy: Parallel
-  # Time for DNS caches to learn a pod's new address before the next pod stops.
+  # With Parallel, a RollingUpdate may delete witan-2 while witan-0 is down, and it ignores
+  # the disruption budget. That loses the quorum. roll.sh replaces the pods instead.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null # makes `kubectl apply` remove the defaults of a RollingUpdate
+  # Time for DNS caches to learn a pod's new address before roll.sh stops the next pod.
   minReadySeconds: 30
   selector:
     matchLabels:
@@ -42,7 +47,7 @@ spec:
                     app.kubernetes.io/name: witan
       containers:
         - name: witan
-          image: witan:latest # from `make image`; push it to your registry and name it here
+          image: witan:latest # from `make image`; push it to your registry and name it here and in offline/
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/witan]
           args:
