@@ -30,11 +30,9 @@ archives:
   - wrap_in_directory: true
     builds_info: {owner: root, group: root}
     files:
-      - src: LICENSE
+      - src: bin/doc/archive # from `make packages`
+        dst: .
         info: &file {owner: root, group: root, mode: 0644, mtime: "{{ .CommitDate }}"}
-      - {src: README.md, info: *file}
-      - {src: CHANGELOG.md, info: *file}
-      - {src: docs/*.md, info: *file}
       - {src: bin/share, dst: share, info: *file}
 
 sboms:

@@ -21,7 +21,7 @@ image: bin/linux-$(ARCH) ## build the container image (IMAGE=witan:latest)
 	docker build --quiet --force-rm --platform linux/$(ARCH) --label witan.image=$(IMAGE) --tag $(IMAGE) --file deployments/Dockerfile.prebuilt $<
 
 .PHONY: packages
-packages: bin/linux-$(ARCH) bin/share bin/tools/nfpm ## build deb and rpm packages into bin/packages (ARCH=arm64)
+packages: bin/linux-$(ARCH) bin/share bin/doc bin/tools/nfpm ## build deb and rpm packages into bin/packages (ARCH=arm64)
 	scripts/packages.sh $(VERSION) $(ARCH) $(PACKAGES)
 
 .PHONY: cross
@@ -60,6 +60,12 @@ bin/share: build
 	  bin/$$name completion zsh > $@/zsh/site-functions/_$$name; \
 	  bin/$$name completion fish > $@/fish/vendor_completions.d/$$name.fish; \
 	done
+
+# The pages with links that work where they are installed, in bin/doc/package and bin/doc/archive.
+.PHONY: bin/doc
+bin/doc:
+	rm -rf $@
+	umask 022; go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT)) $@
 
 # Dates in packages and manual pages are those of the commit, so that builds are reproducible.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date +%s)

@@ -26,8 +26,7 @@ contents:
   - {src: bin/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/, file_info: *text}
   - {src: bin/share/zsh/site-functions/*, dst: /usr/share/zsh/vendor-completions/, file_info: *text, packager: deb}
   - {src: bin/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, file_info: *text, packager: rpm}
-  - {dst: /usr/share/doc/witan, type: dir, file_info: {mode: 0755}}
-  - {src: docs/*.md, dst: /usr/share/doc/witan/, file_info: *text}
+  - {src: bin/doc/package, dst: /usr/share/doc/witan, type: tree}
   - {src: LICENSE, dst: /usr/share/doc/witan/copyright, file_info: *text}
 
 scripts:

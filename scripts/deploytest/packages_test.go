@@ -119,6 +119,8 @@ func (s *system) checkFiles(t *testing.T) {
 		ls doc/witan/operations.md man/man1/$p.1.gz zsh/vendor-completions/_$p fish/vendor_completions.d/$p.fish
 		bash -ec ". bash-completion/completions/$p; complete -p $p"
 	done`)
+	// scripts/packdocs tests the links; the package must have all that it copied.
+	run(t, "diff", "--recursive", "--exclude=copyright", "bin/doc/package", s.root+"/usr/share/doc/witan")
 	// The settings that are commented out must exist, too.
 	out := s.sh(t, `set -a; eval "$(sed -E 's/^#(ETCD|WITAN)/\1/' /etc/witan/witan.conf)"
 		ETCD_NAME=infra1 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.1:2380 witan --print-config`)

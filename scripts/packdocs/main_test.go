@@ -1,0 +1,56 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func TestRelink(t *testing.T) {
+	source := fstest.MapFS{"docs/a.md": {}, "docs/internals/b.md": {}, "README.md": {}, "store/DESIGN.md": {}, "deployments/grafana/witan.json": {}}
+	for _, tt := range []struct{ page, text, want string }{
+		{"README.md", "[`a`](docs/a.md#top)", "[`a`](a.md#top)"},
+		{"docs/a.md", "[b](internals/b.md) [r](../README.md)", "[b](internals/b.md) [r](README.md)"},
+		{"docs/internals/b.md", "[g](../../deployments/grafana)", "[g](../deployments/grafana)"},
+		{"docs/a.md", "[s](../store/DESIGN.md#keys)", "[s](" + repository + "/blob/abc/store/DESIGN.md#keys)"},
+		{"docs/a.md", "[w](https://example.com) [t](#top) `f[T](x)`\n```\ng[T](y)\n```", "[w](https://example.com) [t](#top) `f[T](x)`\n```\ng[T](y)\n```"},
+	} {
+		if got, err := relink(source, layouts["package"], "abc", tt.page, []byte(tt.text)); err != nil || string(got) != tt.want {
+			t.Errorf("%s: got %s, %v; want %s", tt.page, got, err, tt.want)
+		}
+	}
+	if _, err := relink(source, layouts["package"], "abc", "docs/a.md", []byte("[x](gone.md)")); err == nil {
+		t.Error("a link that leads nowhere was accepted")
+	}
+}
+
+func TestPackagedLinksLeadSomewhere(t *testing.T) {
+	for name, place := range layouts {
+		dir := t.TempDir()
+		if err := pack(os.DirFS("../.."), place, "abc", dir); err != nil {
+			t.Fatal(err)
+		}
+		packed, links := os.DirFS(dir), 0
+		err := fs.WalkDir(packed, ".", func(page string, _ fs.DirEntry, err error) error {
+			if err != nil || path.Ext(page) != ".md" {
+				return err
+			}
+			text, err := fs.ReadFile(packed, page)
+			for _, m := range codeOrLink.FindAllStringSubmatch(string(text), -1) {
+				if strings.HasPrefix(m[0], "](") {
+					links++
+					if _, err := fs.Stat(packed, path.Join(path.Dir(page), m[1])); err != nil {
+						t.Errorf("%s: %s: %v", name, page, err)
+					}
+				}
+			}
+			return err
+		})
+		if err != nil || links == 0 {
+			t.Errorf("%s: %d links, %v", name, links, err)
+		}
+	}
+}
