@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -52,6 +53,9 @@ func TestE2EDemo(t *testing.T) {
 	step(t, "cut off the network", d.disconnect)
 	step(t, "kill -9 of one, restarted by the engine", d.crash)
 	step(t, "container", d.inspect)
+	step(t, "scale", d.scale)
+	step(t, "recover", d.recover)
+	step(t, "restore", d.restore)
 	step(t, "make demo-down", func(t *testing.T) {
 		run(t, append(d.env, "make", "demo-down")...)
 		for _, list := range []string{"docker ps -a", "docker volume ls", "docker network ls", "docker images"} {
@@ -130,6 +134,37 @@ func (d *demo) loseVolume(t *testing.T) {
 	d.writes.add(t, d.urls[0])
 	d.compose(t, "up", "-d")
 	d.verify(t, 2)
+}
+
+// shell runs commands of docs/containers.md in an empty directory, on the test's project.
+func (d *demo) shell(t *testing.T, script string) string {
+	t.Helper()
+	file, err := filepath.Abs(repository + "/deployments/docker-compose.yml")
+	must(t, err)
+	program := strings.Join(d.program, " ") + " "
+	script = strings.NewReplacer("witan-demo", d.project, "docker-compose exec witan", program+"exec -T witan", "docker-compose ", program).Replace(script)
+	return run(t, slices.Concat([]string{"env", "-C", t.TempDir(), "COMPOSE_FILE=" + file}, d.env, []string{"sh", "-ec", script})...)
+}
+
+func (d *demo) scale(t *testing.T) {
+	blocks := codeBlocks(t, "containers.md", "Scale under Compose")
+	d.shell(t, blocks[0])
+	d.writes.verify(t, slices.Concat(d.urls, d.extra)...)
+	d.shell(t, blocks[1]+strings.ReplaceAll(blocks[1], "witan5", "witan4"))
+	d.verify(t)
+}
+
+func (d *demo) recover(t *testing.T) {
+	d.compose(t, "rm", "-sf", "witan2", "witan3")
+	run(t, "docker", "volume", "rm", d.project+"_witan2", d.project+"_witan3")
+	d.compose(t, "up", "-d")
+	wantText(t, d.shell(t, codeBlocks(t, "containers.md", "Recover under Compose")[0]), "This was a dry run", "now holds the only member")
+	d.verify(t, 1, 2)
+}
+
+func (d *demo) restore(t *testing.T) {
+	d.shell(t, "curl -fsS --noproxy '*' -o backup.wbk "+d.urls[0]+"/v2/backup\n"+codeBlocks(t, "containers.md", "Restore under Compose")[0])
+	d.verify(t, 0, 1, 2)
 }
 
 func (d *demo) disconnect(t *testing.T) {

@@ -110,6 +110,12 @@ func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 func stop(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	must(t, cmd.Process.Signal(syscall.SIGTERM))
+	awaitExit(t, cmd)
+}
+
+// awaitExit is the second half of stop.
+func awaitExit(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
 	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
 	if err := cmd.Wait(); cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
 		t.Fatalf("after SIGTERM: %v", err)

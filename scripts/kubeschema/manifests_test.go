@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +33,8 @@ func find[T interface{ GetName() string }](t *testing.T, name string) T {
 	t.Helper()
 	var found []T
 	files, _ := filepath.Glob("../../deployments/kubernetes/*.yaml")
-	for _, file := range files {
+	offline, _ := filepath.Glob("../../deployments/kubernetes/offline/*.yaml")
+	for _, file := range append(files, offline...) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -82,10 +84,33 @@ func TestManifestsFitTogether(t *testing.T) {
 	if peers.ClusterIP != core.ClusterIPNone || !peers.PublishNotReadyAddresses || set.PodManagementPolicy != apps.ParallelPodManagement {
 		t.Error("pods must be started and have names before any is ready, or there is never a quorum")
 	}
+	if set.UpdateStrategy.Type != apps.OnDeleteStatefulSetStrategyType {
+		t.Error("a rolling update of parallel pods may delete one while another is down")
+	}
 	if left := *set.Replicas - budget.MaxUnavailable.IntVal; left <= *set.Replicas/2 {
 		t.Errorf("the disruption budget leaves %d of %d members, which is no quorum", left, *set.Replicas)
 	}
 	if container.VolumeMounts[0].Name != set.VolumeClaimTemplates[0].Name {
 		t.Error("the container does not mount the persistent volume")
+	}
+}
+
+func TestOfflinePodsFitTheStatefulSet(t *testing.T) {
+	set := find[*apps.StatefulSet](t, "witan").Spec
+	member, template := set.Template.Spec, set.VolumeClaimTemplates[0]
+	claim := find[*core.PersistentVolumeClaim](t, template.Name+"-witan-0")
+	if !reflect.DeepEqual(claim.Spec, template.Spec) || !labels.Equals(claim.Labels, set.Selector.MatchLabels) {
+		t.Error("the claim of the restore is not one that the StatefulSet would make")
+	}
+	for _, name := range []string{"witan-restore", "witan-recover"} {
+		pod := find[*core.Pod](t, name)
+		c := pod.Spec.Containers[0]
+		if !reflect.DeepEqual(pod.Spec.SecurityContext, member.SecurityContext) || c.Image != member.Containers[0].Image ||
+			!reflect.DeepEqual(c.VolumeMounts, member.Containers[0].VolumeMounts) || pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName != claim.Name {
+			t.Errorf("%s has another user, image or volume than witan-0", name)
+		}
+		if labels.Set(set.Selector.MatchLabels).AsSelector().Matches(labels.Set(pod.Labels)) {
+			t.Errorf("the services and the disruption budget take %s for a member", name)
+		}
 	}
 }

@@ -1,0 +1,124 @@
+//go:build e2e && linux
+
+package deploytest
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// discovery is what kubectl reads to find the paths of pods and StatefulSets.
+var discovery = map[string]string{
+	"/api":          `{"kind":"APIVersions","versions":["v1"]}`,
+	"/api/v1":       `{"groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"}]}`,
+	"/apis":         `{"groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}]}]}`,
+	"/apis/apps/v1": `{"groupVersion":"apps/v1","resources":[{"name":"statefulsets","namespaced":true,"kind":"StatefulSet"}]}`,
+}
+
+// rollout is the API server's side of an update. It grants every eviction, so that nothing but
+// roll.sh protects the quorum.
+type rollout struct {
+	*kubelet
+	writes  *writes
+	evicted []string
+	polls   int // since the last eviction
+}
+
+// roll runs roll.sh with the real kubectl. witan-0 is down at first, and each pod that is
+// evicted stays down until the script has looked twice.
+func (k *kubelet) roll(t *testing.T, w *writes) {
+	need(t, "kubectl", "sh", "-c", "command -v kubectl")
+	r := &rollout{kubelet: k, writes: w}
+	k.delete(t, k.pods[0])
+
+	calls := make(chan func()) // run by the test's goroutine, which alone may fail the test
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		answer := make(chan string, 1)
+		select {
+		case calls <- func() { defer close(answer); answer <- r.answer(t, req) }:
+		case <-req.Context().Done():
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, <-answer)
+	}))
+	t.Cleanup(api.Close)
+
+	var out strings.Builder
+	cmd := exec.CommandContext(t.Context(), repository+"/deployments/kubernetes/roll.sh", "--server", api.URL, "--namespace", namespace)
+	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}, &out, &out
+	done := make(chan error, 1)
+	go func() { done <- cmd.Run() }()
+	for timeout := time.After(2 * patience); ; {
+		select {
+		case call := <-calls:
+			call()
+		case <-timeout:
+			t.Fatalf("roll.sh has not ended; it has evicted %v", r.evicted)
+		case err := <-done:
+			t.Log(out.String())
+			if want := []string{"witan-0", "witan-2", "witan-1"}; err != nil || !slices.Equal(r.evicted, want) {
+				t.Fatalf("roll.sh has evicted %v, want %v; error %v", r.evicted, want, err)
+			}
+			return
+		}
+	}
+}
+
+func (r *rollout) answer(t *testing.T, req *http.Request) string {
+	pods := "/api/v1/namespaces/" + namespace + "/pods"
+	switch url := req.URL.Path; {
+	case url == pods:
+		return r.listPods(t)
+	case url == "/apis/apps/v1/namespaces/"+namespace+"/statefulsets/witan":
+		// The count is always full, as a status that lags behind the pods can be.
+		return fmt.Sprintf(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"witan","namespace":%q,"generation":2},
+			"spec":{"replicas":3},"status":{"observedGeneration":2,"updateRevision":"new","availableReplicas":3}}`, namespace)
+	case req.Method == http.MethodPost && path.Dir(path.Dir(url)) == pods && path.Base(url) == "eviction":
+		r.evict(t, path.Base(path.Dir(url)))
+		return `{"apiVersion":"v1","kind":"Status","status":"Success"}`
+	default:
+		return discovery[url]
+	}
+}
+
+func (r *rollout) listPods(t *testing.T) string {
+	r.polls++
+	var items []string
+	for _, p := range r.pods {
+		revision, ready := "old", "False"
+		if slices.Contains(r.evicted, p.name) {
+			if revision = "new"; p.address == "" && r.polls > 2 {
+				r.start(t, p)
+			}
+		}
+		if r.ready(p) {
+			ready = "True"
+		}
+		items = append(items, fmt.Sprintf(`{"metadata":{"name":%q,"labels":{"controller-revision-hash":%q}},
+			"status":{"conditions":[{"type":"PodScheduled","status":"True"},{"type":"Ready","status":%q}]}}`, p.name, revision, ready))
+	}
+	return `{"apiVersion":"v1","kind":"PodList","items":[` + strings.Join(items, ",") + `]}`
+}
+
+func (r *rollout) evict(t *testing.T, name string) {
+	r.evicted, r.polls = append(r.evicted, name), 0
+	for i, p := range r.pods {
+		switch {
+		case p.name != name && p.address == "":
+			t.Fatalf("%s was evicted while %s is down", name, p.name)
+		case p.name == name && p.address != "":
+			r.delete(t, p)
+			r.writes.add(t, r.urls()[(i+1)%len(r.pods)])
+		}
+	}
+}
