@@ -1,10 +1,8 @@
 package treefile
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"unicode/utf8"
 )
 
@@ -25,7 +23,11 @@ func (b *Builder) Add(n Node) { b.refs = append(b.refs, b.records.add(record{Nod
 
 // Tree returns exactly the nodes that were added.
 func (b *Builder) Tree(root string) *Tree {
-	slices.SortFunc(b.refs, func(x, y ref) int { return CompareKeys(b.records.key(x), b.records.key(y)) })
+	var xKey, yKey []byte
+	slices.SortFunc(b.refs, func(x, y ref) int {
+		xKey, yKey = b.records.key(x, xKey), b.records.key(y, yKey)
+		return CompareKeys(xKey, yKey)
+	})
 	return &Tree{Root: Clean(root), records: b.records, refs: b.refs}
 }
 
@@ -80,40 +82,4 @@ func (b *Builder) complete(root string) (*Tree, error) {
 
 func errBothKinds(key string) error {
 	return fmt.Errorf("%q is a directory and cannot also have a value", key)
-}
-
-func commonPrefix(a, b string) (length int) {
-	for length < len(a) && length < len(b) && a[length] == b[length] {
-		length++
-	}
-	return length
-}
-
-// CompareKeys orders clean keys depth first, with names in byte order, except that the numbers
-// which name the items of a list are compared as numbers.
-func CompareKeys(a, b string) int {
-	start := strings.LastIndexByte(a[:commonPrefix(a, b)], '/') + 1
-	x, _, _ := strings.Cut(a[start:], "/")
-	y, _, _ := strings.Cut(b[start:], "/")
-	switch xNumber, yNumber := isNumber(x), isNumber(y); {
-	case x == y: // one is the directory of the other
-		return cmp.Compare(len(a), len(b))
-	case xNumber && yNumber:
-		return cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(x, y))
-	case xNumber: // all numbers stand where 0 does, which keeps the order transitive
-		x = "0"
-	case yNumber:
-		y = "0"
-	}
-	return strings.Compare(x, y)
-}
-
-// isNumber reports whether name is decimal digits without a leading zero.
-func isNumber(name string) bool {
-	for i := range len(name) {
-		if name[i] < '0' || name[i] > '9' {
-			return false
-		}
-	}
-	return name == "0" || name != "" && name[0] != '0'
 }

@@ -75,7 +75,11 @@ func (t *Tree) Find(key string) (position int, found bool) {
 		}
 		key = t.from + key[len(t.to):]
 	}
-	return slices.BinarySearchFunc(t.refs, key, func(r ref, key string) int { return CompareKeys(t.records.key(r), key) })
+	var stored []byte
+	return slices.BinarySearchFunc(t.refs, []byte(key), func(r ref, key []byte) int {
+		stored = t.records.key(r, stored)
+		return CompareKeys(stored, key)
+	})
 }
 
 // Moved returns the tree with another root. It shares the memory of t.

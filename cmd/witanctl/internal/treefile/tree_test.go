@@ -3,6 +3,8 @@ package treefile
 import (
 	"strings"
 	"testing"
+
+	"pgregory.net/rapid"
 )
 
 func TestMovedAndNarrowed(t *testing.T) {
@@ -46,4 +48,28 @@ func TestListOrder(t *testing.T) {
 	if want := "/l /l/0 /l/1 /l/2 /l/2/a /l/10 /l/10/a /ports /ports/443 /ports/80 /z /z/0 /z/9 /z/10"; strings.Join(got, " ") != want {
 		t.Errorf("got %v, want %s", got, want)
 	}
+}
+
+func TestBuilderKeepsEveryNode(t *testing.T) {
+	names := rapid.SampledFrom([]string{"0", "2", "10", "01", "1a", "-", "a", "a-", "a-longer-name", strings.Repeat("k", 200)})
+	rapid.Check(t, func(t *rapid.T) {
+		node := rapid.Custom(func(t *rapid.T) Node {
+			return Node{
+				Key:   "/" + strings.Join(rapid.SliceOfN(names, 1, 4).Draw(t, "key"), "/"),
+				Value: strings.Repeat("v", rapid.SampledFrom([]int{0, 1, 15_000, 15_000, 20_000}).Draw(t, "size")),
+				Dir:   rapid.Bool().Draw(t, "dir"), TTL: rapid.Int64Range(0, 300).Draw(t, "ttl"), Index: rapid.Uint64().Draw(t, "index"),
+			}
+		})
+		want := rapid.SliceOfNDistinct(node, 0, 80, func(n Node) string { return n.Key }).Draw(t, "nodes")
+		var b Builder
+		for _, n := range want {
+			b.Add(n)
+		}
+		tree := b.Tree("/")
+		for _, n := range want {
+			if at, found := tree.Find(n.Key); !found || tree.At(at) != n {
+				t.Fatalf("%s is not found, or has changed", n.Key)
+			}
+		}
+	})
 }
