@@ -70,7 +70,7 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	flags.StringVar(&from.KeyFile, "from-key-file", "", "`file` with the private key of that certificate")
 	flags.StringSliceVar(&toEndpoints, "to", nil, "client `URLs` of the destination (default --endpoints)")
 	flags.StringVar(&toPrefix, "to-prefix", "", "the `key` that PREFIX becomes at the destination (default PREFIX)")
-	flags.BoolVarP(&o.follow, "follow", "f", false, "go on copying changes until interrupted")
+	flags.BoolVarP(&o.follow, "follow", "f", false, "keep copying changes until interrupted")
 	flags.BoolVar(&o.verifyOnly, "verify", false, "only list the differences; exit with 1 if there are any")
 	flags.BoolVar(&o.overwrite, "overwrite", false, "allow changing and removing what the destination already has")
 	flags.StringVar(&o.stateFile, "state-file", "", "keep the position in this `file`, and resume from it")
