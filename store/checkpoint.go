@@ -91,7 +91,9 @@ func decodeCheckpoint(s string) (checkpoint, error) {
 	h.clock, h.withTTL, h.nextDue = int64(in.Uvarint()), int(in.Uvarint()), int64(in.Uvarint())
 	h.Oldest, h.Newest, h.Events = in.Uvarint(), in.Uvarint(), int(in.Uvarint())
 	c.trimmed = in.Uvarint()
-	h.Truncated = in.Byte() == 1
+	if h.Truncated = in.Byte() == 1; h.Truncated && h.Events == 0 {
+		h.Start = h.Oldest // see Store.dropHistory
+	}
 	if format >= checkpointFormatLineage {
 		h.LoadedAt, h.lineage = in.Uvarint(), in.Text()
 	}

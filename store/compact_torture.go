@@ -12,7 +12,7 @@ func (s *Store) Compact() error {
 		return err
 	}
 	defer v.Release()
-	if err := v.DB().Guard.Badger.Flatten(1); err != nil {
+	if err := v.DB().Guard.Flatten(); err != nil {
 		return fmt.Errorf("store: compact: %w", err)
 	}
 	return nil

@@ -174,7 +174,7 @@ func (s *Store) trimHistory(v *view, h *head, staged []mvcc.Mutation) error {
 		if err != nil {
 			return err
 		}
-		h.Oldest, h.Truncated = next, true
+		h.Start, h.Oldest, h.Truncated = 0, next, true
 		h.Events--
 	}
 	h.removals = h.removals.needed(h.Base())

@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -40,6 +41,9 @@ type Options struct {
 	// Room, if not nil, is called before writes to the disk and may free space. It must be safe for
 	// concurrent use.
 	Room func()
+	// Headroom returns how many bytes compactions may write to the disk now, before they free their
+	// input. It must be safe for concurrent use. nil means no limit.
+	Headroom func() int64
 }
 
 // The defaults of Options.
@@ -52,6 +56,9 @@ const (
 func (o *Options) setDefaults() {
 	if o.limits == (limits{}) {
 		o.limits = limits{removed: defaultRemoved, expired: defaultExpired, swept: defaultSwept}
+	}
+	if o.Headroom == nil {
+		o.Headroom = func() int64 { return math.MaxInt64 }
 	}
 	if o.History == 0 {
 		o.History = DefaultHistory

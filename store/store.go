@@ -16,8 +16,8 @@ var ErrClosed = mvcc.ErrClosed
 // Store is one replica of one group's key tree. Only one goroutine at a time may apply commands.
 // All other methods are safe for concurrent use, also after Close, unless they say otherwise.
 //
-// Lock order: restoreMu, the engine's flush lock, applyMu, the engine's other locks. So the holder
-// of applyMu must not wait for a flush. Snapshot.mu is taken before mu.
+// Lock order: restoreMu or reclaimMu, the engine's flush lock, applyMu, the engine's other locks. So
+// the holder of applyMu must not wait for a flush. Snapshot.mu is taken before mu.
 type Store struct {
 	opt    Options
 	engine *mvcc.Engine[head]
@@ -32,11 +32,14 @@ type Store struct {
 	staged   []mvcc.Mutation // buffer that transactions reuse
 
 	lock        *os.File       // lock on the directory, held until Close
-	background  sync.WaitGroup // the sweeper and the monitor
+	background  sync.WaitGroup // the sweeper, the compactor and the monitor
 	sweeperWake chan struct{}
 	closing     chan struct{}
 	closeOnce   sync.Once
 	closeErr    error
+
+	reclaimMu sync.Mutex   // serializes Reclaim
+	reclaimed reclaimState // of the last call that left nothing undone
 
 	restoreMu sync.Mutex // serializes Restore
 	seq       uint64     // number of the database in use
@@ -101,6 +104,7 @@ func Open(o Options) (_ *Store, err error) {
 	s.engine.Start()
 	s.background.Go(s.runMonitor)
 	s.background.Go(s.runSweeper)
+	s.background.Go(s.runCompactor)
 	return s, nil
 }
 

@@ -112,9 +112,8 @@ func (p openDir) checkMoved(path string) error {
 }
 
 const (
-	// memtableStep exceeds the log space of one request. memtableBlocks exceeds the size of any
-	// memtable log, because a memtable accepts no request after it has reached 8 MB.
-	memtableStep   = 2 << 20
+	// memtableBlocks exceeds the size of any memtable log, because a memtable accepts no request
+	// after it has reached 8 MB.
 	memtableBlocks = 10 << 20
 	// valueLogBlocks covers the header. Most value logs stay empty.
 	valueLogBlocks = 4096
@@ -166,7 +165,16 @@ func (d *DB) allocateMemtable(size int) error {
 		}
 		m.allocated = want
 	}
-	if m.spare || m.written < int64(d.scaled(memtableBlocks/2)) {
+	if m.written < int64(d.scaled(memtableBlocks/2)) {
+		return nil
+	}
+	return d.allocateSpare()
+}
+
+// allocateSpare creates the log of the next memtable, unless it exists.
+func (d *DB) allocateSpare() error {
+	m := &d.active
+	if m.spare {
 		return nil
 	}
 	spare := memtablePath(d.dir, m.file+1)
@@ -185,11 +193,11 @@ func (d *DB) allocateFile(path string, flag int, length int64) error {
 	return errors.Join(allocate(int(f.Fd()), length, d.room), f.Close())
 }
 
-// allocateValueLog allocates space in the active value log for a value of size bytes.
+// allocateValueLog allocates space in the active value log for size more bytes.
 func (d *DB) allocateValueLog(size int) error {
 	logs, err := dirglob.Glob(d.dir, "*.vlog")
 	if err != nil || len(logs) == 0 {
 		return err
 	}
-	return d.allocateFile(logs[len(logs)-1], 0, valueLogSize+int64(size)+largestKey)
+	return d.allocateFile(logs[len(logs)-1], 0, d.valueLogEnd()+int64(size)+largestKey)
 }

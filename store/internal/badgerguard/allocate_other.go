@@ -10,3 +10,5 @@ func registerDir(string, func()) (unregister func(), err error) { return func() 
 func (*DB) allocateValueLog(int) error { return nil }
 
 func (*DB) allocateMemtable(int) error { return nil }
+
+func (*DB) allocateSpare() error { return nil }

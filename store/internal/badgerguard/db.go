@@ -3,6 +3,7 @@ package badgerguard
 import (
 	"errors"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,10 +16,12 @@ var ErrDamaged = errors.New("store: the database is damaged")
 
 // DB is an open Badger database and its guards.
 //
-// Only one goroutine at a time may write, that is, use a Writer, Commit or CollectValueLog. The
-// other methods are safe for concurrent use until Close or Destroy is called.
+// Only one goroutine at a time may write, that is, use a Writer, Commit, Rotate or a method that
+// collects the value log. The other methods are safe for concurrent use until Close or Destroy is
+// called.
 //
-// Lock order: poll.mu, then highWater.mu. compactions.mu is never held together with either.
+// Lock order: poll.mu, then highWater.mu. compacting, then compactions.mu. Neither of the last two
+// is held together with one of the first.
 type DB struct {
 	// Badger is for reading; check ReadErr after each read. Writes to it bypass the guards.
 	Badger *badger.DB
@@ -36,6 +39,10 @@ type DB struct {
 	compactions *compactionGuard
 	highWater   *highWater
 	poll        pollState
+	rewrites    atomic.Int64 // value logs rewritten since the last Rotate
+
+	compacting sync.Mutex // held during the compactions that this package starts
+	takenOver  bool       // Badger's compactors are stopped; guarded by compacting
 
 	// Used only by the goroutine that writes.
 	active      activeMemtable

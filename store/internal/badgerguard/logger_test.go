@@ -3,26 +3,17 @@ package badgerguard
 import (
 	"bytes"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 )
 
 // The guards stop working, without any error, if Badger rewords a message or logs it at another
 // level. So each message must appear in the source of the version that go.mod selects.
 func TestLogFormatsInBadgerSource(t *testing.T) {
-	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/dgraph-io/badger/v4").Output()
-	must(t, err)
-	files, err := filepath.Glob(filepath.Join(strings.TrimSpace(string(dir)), "*.go"))
-	must(t, err)
 	var source []byte
-	for _, file := range files {
-		if !strings.HasSuffix(file, "_test.go") {
-			b, err := os.ReadFile(file)
-			must(t, err)
-			source = append(source, b...)
-		}
+	for _, file := range badgerSourceFiles(t) {
+		b, err := os.ReadFile(file)
+		must(t, err)
+		source = append(source, b...)
 	}
 	find := func(format string, methods ...string) {
 		for _, method := range methods {

@@ -100,6 +100,10 @@ func (d *DB) markMemtable() error {
 	if d.active.marked {
 		return nil
 	}
+	return d.writeMark()
+}
+
+func (d *DB) writeMark() error {
 	next := d.active.lastMark + 1
 	batch := d.Badger.NewManagedWriteBatch()
 	defer batch.Cancel()

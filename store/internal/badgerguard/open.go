@@ -33,9 +33,8 @@ const (
 // BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, but
 // must not enlarge the memtables or change the compression: the guards depend on them.
 //
-// Tables are small because a compaction holds about twenty of them in memory, uncompressed. After
-// a million compressible values of 1 KB the process used 1,180 MiB with Badger's default of 2 MB,
-// and 540 MiB with 512 KB, at the same speed.
+// Tables are small because a compaction holds about twenty of them in memory, uncompressed.
+// Badger's default size doubles the memory of the process, and is no faster.
 func BadgerOptions(dir string) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithDetectConflicts(false).

@@ -1,8 +1,6 @@
 package badgerguard
 
 import (
-	"errors"
-	"fmt"
 	"math"
 
 	"github.com/dgraph-io/badger/v4"
@@ -45,6 +43,9 @@ const (
 	entryOverhead  = 128
 )
 
+// memtableStep exceeds the space of one request in the log of a memtable.
+const memtableStep = 2 << 20
+
 // scaled converts a limit for maxMemtableSize to the memtable size of this database.
 func (d *DB) scaled(n int) int { return int(int64(n) * d.memtableSize / maxMemtableSize) }
 
@@ -58,7 +59,7 @@ func (w *Writer) Add(e Entry) error {
 		}
 	}
 	if len(e.Value) >= w.d.threshold {
-		if err := w.d.allocateValueLog(len(e.Value)); err != nil {
+		if err := w.d.allocateValueLog(w.size + size); err != nil {
 			return err
 		}
 	}
@@ -109,33 +110,4 @@ func (d *DB) Commit(key string, value []byte, version uint64) error {
 	}
 	d.recordProgress(progress{commit: version})
 	return nil
-}
-
-// ValueThreshold returns the size in bytes of the smallest value that goes to the value log.
-func (d *DB) ValueThreshold() int { return d.threshold }
-
-// collectEvery is the number of bytes written to the value log between garbage collections.
-const collectEvery = 64 << 20
-
-// CollectValueLog counts bytes that were written to the value log. After every 64 MiB it makes
-// Badger rewrite the log files that are more than half garbage. Badger knows about garbage only
-// after it has compacted the tables that pointed to it.
-func (d *DB) CollectValueLog(written int64) error {
-	d.uncollected += written
-	if d.uncollected < collectEvery {
-		return nil
-	}
-	d.uncollected = 0
-	for {
-		if err := d.allocateValueLog(valueLogSize); err != nil {
-			return fmt.Errorf("store: collect value log: %w", err)
-		}
-		err := d.Badger.RunValueLogGC(0.5)
-		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("store: collect value log: %w", err)
-		}
-	}
 }

@@ -15,10 +15,16 @@ type Bounds struct {
 	Frontier  uint64 // highest visible index; every later event is above it
 
 	// Invariant: the history holds exactly the events in [Oldest, Newest], and Events is their
-	// number. All three are 0 before the first event.
+	// number. All three are 0 before the first event. If all events have been dropped, Oldest is above
+	// Newest.
 	Oldest, Newest uint64
 	Events         int
 	Truncated      bool // events before Oldest have been dropped
+
+	// Start is 0, or the index after the one up to which the history was last cut. The group has no
+	// event in [Start, Oldest), but with several groups, readers of the root may still be there. It is
+	// not stored.
+	Start uint64
 
 	// LoadedAt is the first frontier of a store that was loaded from a backup, and otherwise 0. No
 	// event up to this index is known.
@@ -30,6 +36,8 @@ func (b Bounds) bounds() Bounds { return b }
 // HistoryStart returns the lowest index from which the history is complete.
 func (b Bounds) HistoryStart() uint64 {
 	switch {
+	case b.Start > 0:
+		return b.Start
 	case b.Truncated:
 		return b.Oldest
 	case b.LoadedAt > 0:
@@ -40,7 +48,10 @@ func (b Bounds) HistoryStart() uint64 {
 
 // Base returns the lowest index whose versions must be kept: the index before the oldest event.
 func (b Bounds) Base() uint64 {
-	if b.Events == 0 {
+	switch {
+	case b.Start > 0:
+		return b.Start - 1
+	case b.Events == 0:
 		return b.Frontier
 	}
 	return b.Oldest - 1

@@ -20,11 +20,12 @@ type Checkpoint[H Head] struct {
 }
 
 // layout is the version of the whole on-disk format. It is stored in the byte before the checkpoint
-// record. The earliest databases have no such byte; their record begins with 1 or 2.
+// record. A database without that byte begins with 1 or 2, and is refused as too old.
 const layout = 7
 
-// oldestLayout is the oldest layout that this release reads. Layout 6 added lazy removals, and 7
-// the times, users and batches of the history.
+// oldestLayout is the oldest layout that this release reads. The layouts up to the current one
+// differ only in what they may contain: lazy removals from 6 on, and the times, users and batches of
+// the history from 7 on.
 const oldestLayout = 5
 
 // errLayout means that a database is intact but has a layout that this release cannot read.

@@ -12,5 +12,5 @@
 //
 // The package defines the keys of the database (keys.go), but does not interpret values or the
 // checkpoint record. Its memtables are not Badger's: Badger has its own, one level further down.
-// store/DESIGN.md has the reasons for this design, and the measurements.
+// store/DESIGN.md has the reasons for this design.
 package mvcc

@@ -84,10 +84,8 @@ func (e *Engine[H]) flushLocked(t *Memtable, c Checkpoint[H]) {
 		e.layers.dropImmutable(bounds.Newest)
 		return
 	}
-	if err := e.writeLocked(t, c.Record); err != nil {
-		// The memtable is kept, so that reads stay correct.
-		e.Fail(err)
-		e.cfg.Logger.Error().Err(err).Msg("the store cannot be written; it takes no more changes")
+	if err := e.writeLocked(t, e.obsoleteSegmentsLocked(minTrimEvents), c.Record); err != nil {
+		e.failWrite(err) // the memtable is kept, so that reads stay correct
 		return
 	}
 	e.layers.dropImmutable(bounds.Newest)
@@ -98,10 +96,15 @@ func (e *Engine[H]) flushLocked(t *Memtable, c Checkpoint[H]) {
 	db.discardBelow(db.lowestPinned(bounds.Base()))
 }
 
-// writeLocked writes the versions and deletes obsolete history segments. When both are durable, it
-// writes the checkpoint.
-func (e *Engine[H]) writeLocked(t *Memtable, record []byte) error {
-	db, trim := e.layers.db, e.obsoleteSegmentsLocked()
+func (e *Engine[H]) failWrite(err error) {
+	e.Fail(err)
+	e.cfg.Logger.Error().Err(err).Msg("the store cannot be written; it takes no more changes")
+}
+
+// writeLocked writes the versions and deletes the history segments that end at the indexes in trim.
+// When both are durable, it writes the checkpoint.
+func (e *Engine[H]) writeLocked(t *Memtable, trim []uint64, record []byte) error {
+	db := e.layers.db
 	if t.bytes > 0 || len(trim) > 0 {
 		if err := db.write(t, trim); err != nil {
 			return err
@@ -124,14 +127,14 @@ const (
 )
 
 // obsoleteSegmentsLocked returns the last indexes of the segments that neither the durable
-// checkpoint nor a view needs.
-func (e *Engine[H]) obsoleteSegmentsLocked() []uint64 {
+// checkpoint nor a view needs, or nothing if they have room for fewer than minEvents events.
+func (e *Engine[H]) obsoleteSegmentsLocked(minEvents uint64) []uint64 {
 	db, bounds := e.layers.db, e.Checkpoint().Head.bounds()
 	if !bounds.Truncated {
 		return nil
 	}
 	end := db.lowestPinned(bounds.Oldest)
-	if end < e.trimmed+minTrimEvents*e.cfg.IndexStride {
+	if end < e.trimmed+minEvents*e.cfg.IndexStride {
 		return nil
 	}
 	return db.segmentEnds(e.trimmed, end, maxTrimSegments)
@@ -148,7 +151,7 @@ func (e *Engine[H]) SimulatePowerCut(keep func() bool) error {
 	defer e.Fail(errors.New("power cut"))
 	w := e.layers.db.Guard.NewWriter()
 	defer w.Cancel()
-	err := e.layers.db.entries(t, e.obsoleteSegmentsLocked(), func(entry badgerguard.Entry) error {
+	err := e.layers.db.entries(t, e.obsoleteSegmentsLocked(minTrimEvents), func(entry badgerguard.Entry) error {
 		if !keep() {
 			return nil
 		}

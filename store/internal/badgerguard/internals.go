@@ -1,0 +1,157 @@
+package badgerguard
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"unsafe"
+
+	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/table"
+)
+
+// Badger has no API to flush its memtable, or to compact chosen tables. Flatten never rewrites the
+// last level, and does not ask whether its output fits the disk. This file is the only access to the
+// private parts that do both. TestInternalsMatchBadgerSource compares the declarations below with
+// Badger's; reclaim_test.go uses every field that is found by name.
+
+//go:linkname stopCompactions github.com/dgraph-io/badger/v4.(*DB).stopCompactions
+func stopCompactions(*badger.DB)
+
+//go:linkname startCompactions github.com/dgraph-io/badger/v4.(*DB).startCompactions
+func startCompactions(*badger.DB)
+
+//go:linkname levelTargets github.com/dgraph-io/badger/v4.(*levelsController).levelTargets
+func levelTargets(*levelsController) targets
+
+//go:linkname runCompactDef github.com/dgraph-io/badger/v4.(*levelsController).runCompactDef
+func runCompactDef(s *levelsController, id, l int, cd compactDef) error
+
+// These types are only pointed to.
+type (
+	levelsController struct{}
+	levelHandler     struct{}
+)
+
+// These types have the memory layout of Badger's types with the same names.
+//
+//nolint:unused // Badger uses the fields
+type (
+	targets struct {
+		baseLevel int
+		targetSz  []int64
+		fileSz    []int64
+	}
+	compactionPriority struct {
+		level        int
+		score        float64
+		adjusted     float64
+		dropPrefixes [][]byte
+		t            targets
+	}
+	keyRange struct {
+		left  []byte
+		right []byte
+		inf   bool
+		size  int64
+	}
+	compactDef struct {
+		compactorId  int //nolint:staticcheck,revive // Badger's name
+		t            targets
+		p            compactionPriority
+		thisLevel    *levelHandler
+		nextLevel    *levelHandler
+		top          []*table.Table
+		bot          []*table.Table
+		thisRange    keyRange
+		nextRange    keyRange
+		splits       []keyRange
+		thisSize     int64
+		dropPrefixes [][]byte
+	}
+)
+
+// Bits of y.ValueStruct.Meta.
+const (
+	bitDelete       byte = 1 << 0
+	bitValuePointer byte = 1 << 1
+)
+
+// private follows a path of field names from a pointer to a struct. The result may be read and
+// written. It panics if a field is missing.
+func private(owner any, path ...string) reflect.Value {
+	v := reflect.ValueOf(owner)
+	for _, name := range path {
+		f := reflect.Indirect(v).FieldByName(name)
+		v = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem()
+	}
+	return v
+}
+
+// field is private for a field whose type can be named. It panics if the type is another.
+func field[T any](owner any, path ...string) *T {
+	return private(owner, path...).Addr().Interface().(*T)
+}
+
+func (d *DB) levelsController() *levelsController {
+	return (*levelsController)(private(d.Badger, "lc").UnsafePointer())
+}
+
+func (d *DB) levelHandler(level int) *levelHandler {
+	return (*levelHandler)(private(d.Badger, "lc", "levels").Index(level).UnsafePointer())
+}
+
+// withTables calls f with the tables of a level: on level 0 the oldest first, on the others in the
+// order of their keys. They stay open during the call, and afterwards while compactions are stopped.
+func (d *DB) withTables(level int, f func([]*table.Table)) {
+	handler := private(d.Badger, "lc", "levels").Index(level).Interface()
+	lock := field[sync.RWMutex](handler, "RWMutex")
+	lock.RLock()
+	defer lock.RUnlock()
+	f(*field[[]*table.Table](handler, "tables"))
+}
+
+// tablesOf returns the tables of a level. Compactions must be stopped.
+func (d *DB) tablesOf(level int) (tables []*table.Table) {
+	d.withTables(level, func(t []*table.Table) { tables = slices.Clone(t) })
+	return tables
+}
+
+// declareLogsFull makes the next request start a new memtable, and a new value log if the active one
+// has a value. Only the goroutine that writes may call it.
+func (d *DB) declareLogsFull() {
+	lock := field[sync.RWMutex](d.Badger, "lock")
+	lock.Lock()
+	defer lock.Unlock()
+	*field[int64](d.Badger, "mt", "opt", "MemTableSize") = 0
+	if d.valueLogEnd() > logHeader {
+		*field[uint32](d.Badger, "vlog", "numEntriesWritten") = d.Badger.Opts().ValueLogMaxEntries + 1
+	}
+}
+
+// flushing reports whether a full memtable has not become a table yet.
+func (d *DB) flushing() bool {
+	lock := field[sync.RWMutex](d.Badger, "lock")
+	lock.RLock()
+	defer lock.RUnlock()
+	return private(d.Badger, "imm").Len() > 0
+}
+
+// valueLogEnd returns the offset at which the active value log is written next.
+func (d *DB) valueLogEnd() int64 {
+	return int64(field[atomic.Uint32](d.Badger, "vlog", "writableLogOffset").Load())
+}
+
+// worstValueLog returns the number of the value log with the most known garbage, and its bytes.
+func (d *DB) worstValueLog() (file uint32, garbage int64) {
+	return private(d.Badger, "vlog", "discardStats").Interface().(interface{ MaxDiscard() (uint32, int64) }).MaxDiscard()
+}
+
+// discardTs returns the argument of the last call of SetDiscardTs.
+func (d *DB) discardTs() uint64 {
+	lock := field[sync.Mutex](d.Badger, "orc", "Mutex")
+	lock.Lock()
+	defer lock.Unlock()
+	return *field[uint64](d.Badger, "orc", "discardTs")
+}
