@@ -32,8 +32,8 @@ var (
 	ErrIndexTooHigh = keyspace.ErrIndexTooHigh
 	// ErrIndexNotReached means that WaitIndex has timed out.
 	ErrIndexNotReached = errors.New("this member has not reached the requested index in time; try again, or ask another member")
-	// ErrReadOnly refuses writes because the disk is nearly full.
-	ErrReadOnly = errors.New("etcdserver: the member is read-only: its disk is nearly full; free some space")
+	// ErrReadOnly refuses writes other than deletes, because the disk is nearly full.
+	ErrReadOnly = errors.New("etcdserver: the member is read-only: its disk is nearly full; delete keys or free some space")
 )
 
 // refuse returns the result for an invalid request, which reaches neither the log nor a store.

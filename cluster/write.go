@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 
 	"github.com/witan-kv/witan/store"
 )
@@ -18,7 +19,7 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if err := n.keys.WaitSeen(ctx, seen); err != nil {
 		return Answer{}, err
 	}
-	if n.space.Low() {
+	if n.space.Low() && !onlyDeletes(&cmd) {
 		return Answer{}, ErrReadOnly
 	}
 	g, refused := n.keys.RouteCommand(&cmd)
@@ -42,5 +43,14 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	return a, nil
 }
 
-// ReadOnly reports whether writes are refused with ErrReadOnly.
+// onlyDeletes reports whether cmd stores no value. Such a command is accepted on a disk that is nearly
+// full, because it is the way to make room.
+func onlyDeletes(cmd *store.Command) bool {
+	if cmd.Op == store.OpBatch {
+		return !slices.ContainsFunc(cmd.Batch, func(c store.Command) bool { return !onlyDeletes(&c) })
+	}
+	return cmd.Op == store.OpDelete || cmd.Op == store.OpCompareAndDelete || cmd.Op == store.OpCheck
+}
+
+// ReadOnly reports whether writes other than deletes are refused with ErrReadOnly.
 func (n *Node) ReadOnly() bool { return n.space.Low() }

@@ -23,6 +23,11 @@ const (
 
 	reserveDivisor  = 2 // the reserve is the low-water mark divided by this
 	criticalDivisor = 4 // and so is the free space below which the member stops
+
+	// Compactions make the free space swing. Writes resume when it has stayed above the mark for
+	// settleTime, or at once when it exceeds the mark by the mark divided by ampleDivisor.
+	settleTime   = time.Second
+	ampleDivisor = 4
 )
 
 // LowWater returns the free bytes below which writes are refused, on a disk of size bytes. On a
@@ -34,11 +39,11 @@ func LowWater(groups int, size uint64) uint64 {
 // Space monitors the free space of a data directory. It is safe for concurrent use.
 //
 // A store or a raft log that runs out of space crashes the process (docs/internals/libraries.md §0.3). Space prevents
-// that in three stages. Below the low-water mark the member refuses writes. Below a quarter of the
-// mark it deletes a reserve file. If that is not enough, it stops.
+// that in three stages. Below the low-water mark the member refuses writes, except deletes. Below a
+// quarter of the mark it deletes a reserve file. If that is not enough, it stops.
 //
-// The check runs periodically and before every write to the log or a store, where it costs 2 µs of
-// 300. Caching its result for only 2 ms let a member crash on a disk that was filled suddenly.
+// The check runs periodically and before every write to the log or a store. Its result is not
+// cached: it costs under a hundredth of a write, and one allocation can fill the disk.
 type Space struct {
 	lock   *Lock
 	groups int
@@ -48,6 +53,7 @@ type Space struct {
 
 	mu       sync.Mutex // taken under locks of the raft log and the stores; takes no other lock
 	reserved bool       // the reserve file exists, or the file system cannot allocate it
+	lastLow  time.Time  // when a check last found the free space below the mark
 }
 
 // NewSpace returns a monitor for a locked directory with the given number of key groups.
@@ -59,7 +65,7 @@ func NewSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *Spa
 	return &Space{lock: lock, groups: groups, halt: halt, log: log, reserved: reserved}
 }
 
-// Low reports whether the last check found the free space below the low-water mark.
+// Low reports whether the free space is below the low-water mark, or has just been.
 func (s *Space) Low() bool { return s.low.Load() }
 
 // Run calls Check periodically. It returns the first error, or nil when ctx ends.
@@ -106,13 +112,37 @@ func (s *Space) Check() error {
 	if free < low/criticalDivisor {
 		return fmt.Errorf("cluster: %d bytes are free on the disk of %s: stopping before it is full; free at least %d and start again", free, s.lock.dir, low)
 	}
-	if !s.reserved && free >= low+low/reserveDivisor {
+	if !s.reserved && free >= low+low/reserveDivisor+low/ampleDivisor {
 		s.reserveLocked(low / reserveDivisor)
 	}
-	if full := free < low; s.low.Swap(full) != full {
+	if free < low {
+		s.lastLow = time.Now()
+	}
+	full := free < low || s.Low() && free < low+low/ampleDivisor && time.Since(s.lastLow) < settleTime
+	if s.low.Swap(full) != full {
 		s.log.Warn().Bool("readOnly", full).Uint64("free", free).Uint64("needed", low).Msg("free disk space crossed the mark below which writes are refused")
 	}
 	return nil
+}
+
+// Free returns the free bytes, and the low-water mark. Both are 0 if the disk cannot be examined,
+// which Check reports.
+func (s *Space) Free() (free, lowWater int64) {
+	available, size, _ := FreeSpace(s.lock.dir)
+	return int64(available), int64(LowWater(s.groups, size))
+}
+
+// Room returns how many bytes may be written without stopping the member. A part of them comes from
+// the reserve.
+func (s *Space) Room() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	free, low := s.Free()
+	critical := low / criticalDivisor
+	if s.reserved {
+		return free - critical/2
+	}
+	return free - critical - critical/8
 }
 
 // FreeSpace returns the available and the total bytes of the file system that holds dir.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
@@ -81,6 +82,13 @@ func TestSpace(t *testing.T) {
 	}
 	s = NewSpace(lock, 1, nil, zerolog.Nop())
 	check("full after a restart", true, false)
+	fillDisk(t, dir, 4<<20+512<<10)
+	s.lastLow = time.Now().Add(time.Hour)
+	check("just above the mark", true, false)
+	s.lastLow = time.Now().Add(-settleTime)
+	check("above the mark for a while", false, false)
+	fillDisk(t, dir, 3<<20)
+	check("below the mark again", true, false)
 	fillDisk(t, dir, 5<<20)
 	check("enough, but not for a reserve", false, false)
 	fillDisk(t, dir, 10<<20)
@@ -89,6 +97,9 @@ func TestSpace(t *testing.T) {
 	check("enough after a restart", false, true)
 	fillDisk(t, dir, 0)
 	check("full again", true, false)
+	if room := s.Room(); room <= 0 || room >= 1<<20 {
+		t.Errorf("%d bytes may be written, though the member stops after 1 MiB", room)
+	}
 	fillDisk(t, dir, 0)
 	if err := s.Check(); err == nil || !strings.Contains(err.Error(), "stopping before it is full") {
 		t.Errorf("without space and reserve: %v", err)

@@ -16,9 +16,10 @@ import (
 type Config struct {
 	DataDir      string
 	Identity     *datadir.Identity
-	EventHistory int    // events kept per group
-	MemoryLimit  int64  // bytes for the whole process; 0 means no limit
-	BeforeWrite  func() // see datadir.Space; may be nil
+	EventHistory int          // events kept per group
+	MemoryLimit  int64        // bytes for the whole process; 0 means no limit
+	BeforeWrite  func()       // see datadir.Space; may be nil
+	Headroom     func() int64 // see datadir.Space.Room; may be nil
 	Logger       zerolog.Logger
 }
 
@@ -32,6 +33,7 @@ func (c *Config) Options(group int) store.Options {
 		History:     c.EventHistory,
 		MemoryBytes: c.MemoryLimit / int64(c.Identity.Groups),
 		Room:        c.BeforeWrite,
+		Headroom:    c.Headroom,
 		Logger:      c.Logger.With().Str("component", "store").Int("group", group).Logger(),
 	}
 }

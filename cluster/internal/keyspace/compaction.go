@@ -6,15 +6,18 @@ import (
 	"time"
 
 	"github.com/lni/dragonboat/v4"
+
+	"github.com/witan-kv/witan/store"
 )
 
-// Dragonboat compacts a raft log by the number of its entries only. With values of 1 MB the log
-// grew to 15 GB, so a group also compacts it by size.
+// Dragonboat compacts a raft log by the number of its entries only. With large values that is
+// many gigabytes, so a group also compacts it by size.
 
 const (
 	maxLogBytes     = 512 << 20
 	minLogBytes     = 16 << 20
 	snapshotTimeout = 10 * time.Second
+	cutPoll         = 10 * time.Millisecond
 )
 
 // LogBytes returns the size limit for one group's raft log on a disk of size bytes. All groups
@@ -62,13 +65,56 @@ func (g *Group) runCompaction(ctx context.Context) {
 }
 
 // compactLog takes a snapshot and deletes the log before index. The snapshot is cheap: it only
-// records that the store is flushed.
+// records that the store is flushed. The error is dragonboat.ErrRejected if no entry was applied since
+// the last snapshot.
 func (g *Group) compactLog(ctx context.Context, index uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
 	_, err := g.Host.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionIndex: index})
-	if errors.Is(err, dragonboat.ErrRejected) { // a snapshot at this index exists
-		return nil
+	return err
+}
+
+// logCut is the result of cutLog.
+type logCut struct {
+	first     uint64 // index of the first entry that is left
+	keptBytes int64  // of the applied entries from there on
+	dropped   int    // entries
+}
+
+// cutLog deletes the entries up to index limit that are followed by at least keep bytes.
+func (g *Group) cutLog(ctx context.Context, limit uint64, keep int64) (logCut, error) {
+	first, err := g.Host.FirstIndex(g.Shard)
+	if err != nil {
+		return logCut{}, err
 	}
+	_, applied := g.Store.Position()
+	index, kept, err := g.Host.Tail(g.Shard, applied, limit, keep)
+	if err != nil || index < first {
+		return logCut{first: first, keptBytes: kept}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
+	defer cancel()
+	if err = g.compactLog(ctx, index); errors.Is(err, dragonboat.ErrRejected) {
+		if err = g.appendTick(ctx); err == nil {
+			err = g.compactLog(ctx, index)
+		}
+	}
+	// Dragonboat cuts the log in its next step.
+	for err == nil {
+		var now uint64
+		if now, err = g.Host.FirstIndex(g.Shard); now > index {
+			return logCut{first: now, keptBytes: kept, dropped: int(now - first)}, nil
+		}
+		time.Sleep(cutPoll)
+		err = errors.Join(err, ctx.Err())
+	}
+	return logCut{}, err
+}
+
+// appendTick adds an entry that changes no key, so that Dragonboat takes another snapshot.
+func (g *Group) appendTick(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
+	defer cancel()
+	_, err := g.Proposer.Do(ctx, &store.Command{Op: store.OpTick})
 	return err
 }

@@ -40,6 +40,13 @@ type Config struct {
 // MaxMemtableBytes is the largest value of Config.MemtableBytes.
 const MaxMemtableBytes = 8 << 20
 
+// On a small disk the memtables shrink, because Pebble keeps up to five write-ahead logs of their
+// size, and eight tables before it compacts.
+const (
+	memtablesPerDisk = 100
+	minMemtableBytes = 1 << 20
+)
+
 // Timing is the heartbeat interval and the election timeout in Dragonboat's ticks.
 type Timing struct {
 	Tick      time.Duration // a whole number of milliseconds
@@ -102,8 +109,8 @@ func (c *Config) replicaConfig(shard uint64) config.Config {
 		CompactionOverhead:  max(min(c.SnapshotCount/2, 5_000), 1),
 		MaxInMemLogSize:     c.QueueBytes,
 		// Pebble compacts by itself. A forced compaction after each snapshot creates a file in a
-		// goroutine of Dragonboat, which panics if the disk has just filled up. Without them, 318
-		// MB of entries take at most 121 MB on disk instead of 102 MB.
+		// goroutine of Dragonboat, which panics if the disk has just filled up. Host.Purge forces
+		// one only when space is short, and after a check for room.
 		DisableAutoCompactions: true,
 		IsNonVoting:            c.Identity.Joined, // a later promotion is in the log
 	}

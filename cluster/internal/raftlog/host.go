@@ -48,7 +48,7 @@ func (h *Host) Close() (err error) {
 
 // unregister removes the host from the global hooks.
 func (h *Host) unregister() {
-	writeHooks.Delete(h.dir)
+	openLogs.Delete(h.dir)
 	panicHandler.CompareAndSwap(&h.onPanic, nil)
 	openHosts.Add(-1)
 }

@@ -30,8 +30,11 @@ func Open(c Config) (*Host, error) {
 	if err := adoptHostName(dir); err != nil {
 		return nil, err
 	}
+	if _, size, err := datadir.FreeSpace(c.DataDir); err == nil {
+		c.MemtableBytes = min(c.MemtableBytes, max(size/memtablesPerDisk, minMemtableBytes))
+	}
 	h := &Host{cfg: c, dir: dir}
-	writeHooks.Store(dir, c.BeforeWrite)
+	openLogs.Store(dir, &h.cfg)
 	openHosts.Add(1)
 	h.NodeHost, err = dragonboat.NewNodeHost(c.nodeHostConfig(logFactory{h}))
 	if err == nil && h.NodeHost == nil { // after a panic inside (docs/internals/libraries.md §0.11)

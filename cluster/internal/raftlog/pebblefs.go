@@ -19,33 +19,30 @@ import (
 // the zeros as the end of the WAL.
 type pebbleFS struct{ vfs.FS }
 
-// walBytes is a little more than the WAL of the largest memtable needs.
-const walBytes = MaxMemtableBytes + MaxMemtableBytes/8
+// walBytes returns a little more than the WAL of a memtable needs.
+func walBytes(memtable uint64) int64 { return int64(memtable + memtable/8) }
 
 // installPebbleFS replaces Pebble's default file system, because Dragonboat accepts no other.
 var installPebbleFS = sync.OnceFunc(func() { vfs.Default = pebbleFS{vfs.Default} })
 
-// writeHooks maps the absolute path of each open raft directory to its Config.BeforeWrite. All
-// members in a process share one pebbleFS.
-var writeHooks sync.Map
+// openLogs maps the absolute path of each open raft directory to its *Config. All members in a
+// process share one pebbleFS.
+var openLogs sync.Map
 
-// writeHookOf returns the hook for a file, or a no-op if the file is in no open raft directory.
-func writeHookOf(name string) (beforeWrite func()) {
-	beforeWrite = func() {}
-	writeHooks.Range(func(dir, f any) bool {
-		found := strings.HasPrefix(name, dir.(string)+string(filepath.Separator))
-		if found {
-			beforeWrite = f.(func())
+// configOf returns the Config of the log that a file belongs to, or defaults if there is none.
+func configOf(name string) *Config {
+	for dir, c := range openLogs.Range {
+		if strings.HasPrefix(name, dir.(string)+string(filepath.Separator)) {
+			return c.(*Config)
 		}
-		return !found
-	})
-	return beforeWrite
+	}
+	return &Config{BeforeWrite: func() {}, MemtableBytes: MaxMemtableBytes}
 }
 
 // Create implements vfs.FS.
 func (fs pebbleFS) Create(name string) (vfs.File, error) {
-	beforeWrite := writeHookOf(name)
-	beforeWrite()
+	c := configOf(name)
+	c.BeforeWrite()
 	f, err := fs.FS.Create(name)
 	if err != nil {
 		return nil, err
@@ -55,20 +52,20 @@ func (fs pebbleFS) Create(name string) (vfs.File, error) {
 		return f, nil
 	}
 	if strings.HasSuffix(name, ".log") {
-		_ = allocateLength(file.Fd(), walBytes) // if unsupported, the file grows as usual
+		_ = allocateLength(file.Fd(), walBytes(c.MemtableBytes)) // if unsupported, the file grows as usual
 	}
-	return retryingFile{file, beforeWrite}, nil
+	return retryingFile{file, c.BeforeWrite}, nil
 }
 
 // ReuseForWrite implements vfs.FS.
 func (fs pebbleFS) ReuseForWrite(oldname, newname string) (vfs.File, error) {
-	writeHookOf(newname)()
+	configOf(newname).BeforeWrite()
 	return fs.FS.ReuseForWrite(oldname, newname)
 }
 
 // Rename implements vfs.FS.
 func (fs pebbleFS) Rename(oldname, newname string) error {
-	writeHookOf(newname)()
+	configOf(newname).BeforeWrite()
 	return fs.FS.Rename(oldname, newname)
 }
 
