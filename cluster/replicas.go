@@ -76,7 +76,7 @@ func (n *Node) startKeyGroup(g *keyspace.Group) error {
 func (n *Node) storeConfig() *groupstore.Config {
 	return &groupstore.Config{
 		DataDir: n.cfg.DataDir, Identity: n.id, EventHistory: n.cfg.EventHistory,
-		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Logger: n.cfg.Logger,
+		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Headroom: n.space.Room, Logger: n.cfg.Logger,
 	}
 }
 
