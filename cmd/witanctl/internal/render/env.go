@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -24,6 +25,7 @@ type envRun struct {
 
 	dir, namePrefix string
 	once, pristine  bool
+	allowMissing    bool
 	signal          syscall.Signal // 0 to restart
 	delay           time.Duration
 }
@@ -35,8 +37,9 @@ func envCommand(app *cli.App) *cobra.Command {
 		Use:   "env PREFIX [-- COMMAND [ARG...]]",
 		Short: "Run a command with keys as environment variables",
 		Long: `Run a command with a variable for each key below PREFIX: PREFIX/db/host becomes
-DB_HOST. Restart it when the variables change, and exit as it does. Without a
-command, print the variables for a shell.`,
+DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
+removed, the command keeps running. Without a command, print the variables for a
+shell.`,
 		Example: `  witanctl env /app -- ./server
   eval "$(witanctl env /app --name-prefix APP_)"`,
 		Args: cobra.ExactArgs(1),
@@ -52,6 +55,7 @@ command, print the variables for a shell.`,
 	f := cmd.Flags()
 	f.StringVar(&e.namePrefix, "name-prefix", "", "text before each name, so that no key can set PATH or LD_PRELOAD")
 	f.BoolVar(&e.pristine, "pristine", false, "pass on none of witanctl's own variables")
+	f.BoolVar(&e.allowMissing, "allow-missing", false, "restart without variables when PREFIX is removed")
 	f.BoolVar(&e.once, "once", false, "ignore changes")
 	f.StringVar(&signal, "signal", "", "send this signal instead of restarting; the command keeps its old variables")
 	f.DurationVar(&e.delay, "delay", defaultDelay, "time to collect further changes before restarting")
@@ -76,7 +80,7 @@ func (e *envRun) run(ctx context.Context) error {
 		e.app.Warnf("there are no keys below %s", e.dir)
 	}
 	if !e.command.Given() {
-		return e.app.Result(vars, "%s", vars.script())
+		return e.app.Result(vars, "%s", vars.script(cli.IsTerminal(e.app.Stdout)))
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -95,6 +99,9 @@ func (e *envRun) follow(ctx context.Context, c *client.Client, last variables, c
 			vars, err := newVariables(e.namePrefix, s.values)
 			if err != nil || maps.Equal(vars, last) {
 				return err
+			}
+			if !s.found && !e.allowMissing {
+				return errors.New("it does not exist any more")
 			}
 			select {
 			case changes <- vars:

@@ -37,15 +37,15 @@ func generalFuncs() template.FuncMap {
 		"atoi":           strconv.Atoi,
 		"parseBool":      strconv.ParseBool,
 		"parseInt":       func(s string) (int, error) { return strconv.Atoi(cmp.Or(s, "0")) },
-		"parseFloat":     func(s string) (float64, error) { return strconv.ParseFloat(cmp.Or(s, "0"), 64) },
+		"parseFloat":     parseFloat,
 		"base64":         base64Encode,
 		"base64Encode":   base64Encode,
 		"base64Decode":   func(s string) (string, error) { return text(base64.StdEncoding.DecodeString(s)) },
-		"json":           parser[map[string]any](json.Unmarshal),
-		"jsonArray":      parser[[]any](json.Unmarshal),
-		"parseJSON":      parser[any](json.Unmarshal),
-		"parseYAML":      parser[any](yaml.Unmarshal),
-		"parseYAMLArray": parser[[]any](yaml.Unmarshal),
+		"json":           parseJSON[map[string]any],
+		"jsonArray":      parseJSON[[]any],
+		"parseJSON":      parseJSON[any],
+		"parseYAML":      parseYAML[any],
+		"parseYAMLArray": parseYAML[[]any],
 		"toJSON":         func(v any) (string, error) { return text(json.Marshal(v)) },
 		"toPrettyJSON":   func(v any) (string, error) { return text(json.MarshalIndent(v, "", "    ")) },
 		"toYAML":         func(v any) (string, error) { return text(yaml.Marshal(v)) },
@@ -74,13 +74,6 @@ func generalFuncs() template.FuncMap {
 func text(data []byte, err error) (string, error) { return string(data), err }
 
 func base64Encode(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
-
-func parser[T any](unmarshal func([]byte, any) error) func(string) (T, error) {
-	return func(s string) (value T, err error) {
-		err = unmarshal([]byte(s), &value)
-		return value, err
-	}
-}
 
 func newMap(namesAndValues ...any) (map[string]any, error) {
 	if len(namesAndValues)%2 != 0 {

@@ -14,14 +14,20 @@ import (
 // pair is a key with its value, as templates see it.
 type pair struct{ Key, Value string }
 
-// keySet is the pairs of a snapshot, sorted by key.
-type keySet []pair
+// keySet is the keys of a snapshot.
+type keySet struct {
+	pairs []pair // sorted by key
+	lists lists  // whose items are returned in the order of their indexes
+}
 
-// keyFuncs returns the template functions that read keys.
-func keyFuncs(values map[string]string) template.FuncMap {
+// keyFuncs returns the template functions that read keys. Without orderLists all results are in the order of text.
+func keyFuncs(values map[string]string, orderLists bool) template.FuncMap {
 	var s keySet
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		s = append(s, pair{key, values[key]})
+		s.pairs = append(s.pairs, pair{key, values[key]})
+	}
+	if orderLists {
+		s.lists = findLists(s.pairs)
 	}
 	return template.FuncMap{
 		"exists":    s.exists,
@@ -29,24 +35,24 @@ func keyFuncs(values map[string]string) template.FuncMap {
 		"getv":      s.getv,
 		"gets":      s.gets,
 		"getvs":     s.getvs,
-		"getallkvs": func() []pair { return s },
+		"getallkvs": func() []pair { return s.lists.sort(slices.Clone(s.pairs)) },
 		"ls":        s.ls,
 		"lsdir":     s.lsdir,
 	}
 }
 
 func (s keySet) search(key string) (int, bool) {
-	return slices.BinarySearchFunc(s, key, func(p pair, key string) int { return strings.Compare(p.Key, key) })
+	return slices.BinarySearchFunc(s.pairs, key, func(p pair, key string) int { return strings.Compare(p.Key, key) })
 }
 
 // withPrefix keeps a lookup inside a loop from scanning all keys.
-func (s keySet) withPrefix(prefix string) keySet {
+func (s keySet) withPrefix(prefix string) []pair {
 	start, _ := s.search(prefix)
 	end := start
-	for end < len(s) && strings.HasPrefix(s[end].Key, prefix) {
+	for end < len(s.pairs) && strings.HasPrefix(s.pairs[end].Key, prefix) {
 		end++
 	}
-	return s[start:end]
+	return s.pairs[start:end]
 }
 
 func (s keySet) exists(key string) bool {
@@ -59,7 +65,7 @@ func (s keySet) get(key string) (pair, error) {
 	if !found {
 		return pair{}, fmt.Errorf("key %s does not exist, or is outside the template's prefix and keys", key)
 	}
-	return s[i], nil
+	return s.pairs[i], nil
 }
 
 func (s keySet) getv(key string, fallback ...string) (string, error) {
@@ -82,7 +88,7 @@ func (s keySet) gets(pattern string) ([]pair, error) {
 			matches = append(matches, p)
 		}
 	}
-	return matches, nil
+	return s.lists.sort(matches), nil
 }
 
 // getvs sorts by value, as confd does.
@@ -113,6 +119,6 @@ func (s keySet) children(dir string, onlyDirs bool) []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	slices.SortFunc(names, func(a, b string) int { return s.lists.compare(prefix+a, prefix+b) })
 	return slices.Compact(names)
 }

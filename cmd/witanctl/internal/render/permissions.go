@@ -1,12 +1,17 @@
 package render
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/user"
 	"strconv"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // permissions are the mode and the owner of a file. An id of -1 is left to the system.
@@ -34,20 +39,48 @@ func (r resource) permissions(existing fs.FileInfo) (p permissions, err error) {
 		}
 		p.mode = fs.FileMode(mode)
 	}
-	if r.UID != nil {
+	if r.UID != nil && *r.UID >= 0 { // -1 is confd's default
 		p.uid = *r.UID
 	} else if r.Owner != "" {
 		if p.uid, err = userID(r.Owner); err != nil {
 			return p, err
 		}
 	}
-	if r.GID != nil {
+	if r.GID != nil && *r.GID >= 0 {
 		p.gid = *r.GID
 	} else if r.Group != "" {
 		p.gid, err = groupID(r.Group)
 	}
 	return p, err
 }
+
+// chown gives a file the owner and the group. If that fails it still tries the group alone.
+func (p permissions) chown(f *os.File) error {
+	err := f.Chown(p.uid, p.gid)
+	if err != nil {
+		_ = f.Chown(-1, p.gid)
+	}
+	return err
+}
+
+// change gives a file that has p those of the wanted permissions that differ.
+func (p permissions) change(path string, want permissions) (err error) {
+	if p.uid != want.uid || p.gid != want.gid {
+		err = os.Chown(path, want.uid, want.gid)
+	}
+	if p.mode != want.mode {
+		err = cmp.Or(err, os.Chmod(path, want.mode))
+	}
+	return err
+}
+
+// isDenied reports whether the user or the file system does not allow a change.
+// EINVAL is the answer for an id that the user namespace does not have.
+func isDenied(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
+}
+
+func isWritable(path string) bool { return unix.Access(path, unix.W_OK) == nil }
 
 func userID(name string) (int, error) {
 	if u, err := user.Lookup(name); err == nil {

@@ -5,15 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"text/template"
-
-	"github.com/BurntSushi/toml"
-	"go.yaml.in/yaml/v4"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
@@ -31,6 +26,8 @@ type resource struct {
 	GID    *int     `toml:"gid" yaml:"gid"`
 	Check  string   `toml:"check_cmd" yaml:"check_cmd"`
 	Reload string   `toml:"reload_cmd" yaml:"reload_cmd"`
+
+	confd bool // it is from confd's directory, and gets confd's behavior where that differs
 }
 
 // pongoCall matches a call of a key function in remco's syntax, which a Go template would copy to the file or reject obscurely.
@@ -45,11 +42,18 @@ func (r resource) parse(ctx context.Context, values map[string]string) (*templat
 	if err != nil {
 		return nil, err
 	}
-	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keyFuncs(values)).Parse(source)
+	t, err := template.New(filepath.Base(r.Src)).Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Funcs(keyFuncs(values, !r.confd)).Parse(source)
 	if call := pongoCall.FindString(source); call != "" && (err != nil || !strings.Contains(source, "{{")) {
 		return nil, fmt.Errorf("%s: %q is remco's syntax; docs/templates.md says how to convert it", r.Src, call)
 	}
 	return t, err
+}
+
+// readsKeys reports whether a template that parses calls a function that reads keys.
+func (r resource) readsKeys(ctx context.Context) bool {
+	source, _ := cli.ReadTextFile(r.Src)
+	_, err := template.New("").Funcs(generalFuncs()).Funcs(dnsFuncs(ctx)).Parse(source)
+	return err != nil
 }
 
 func (r resource) render(ctx context.Context, values map[string]string) ([]byte, error) {
@@ -76,65 +80,4 @@ func (r *resource) resolve(srcDir, destDir string) error {
 		r.Dest = filepath.Join(destDir, r.Dest)
 	}
 	return nil
-}
-
-// loadConfig reads a TOML or YAML file with a list of templates.
-func loadConfig(name string) ([]resource, error) {
-	source, err := cli.ReadTextFile(name)
-	if err != nil {
-		return nil, err
-	}
-	var config struct {
-		Templates []resource `toml:"templates" yaml:"templates"`
-	}
-	if strings.EqualFold(filepath.Ext(name), ".toml") {
-		var meta toml.MetaData
-		if meta, err = toml.Decode(source, &config); err == nil && len(meta.Undecoded()) > 0 {
-			err = fmt.Errorf("unknown field %s; use [[templates]] with confd's fields, or --confdir for confd's files", meta.Undecoded()[0])
-		}
-	} else {
-		decoder := yaml.NewDecoder(strings.NewReader(source))
-		decoder.KnownFields(true)
-		if err = decoder.Decode(&config); errors.Is(err, io.EOF) {
-			return nil, nil
-		}
-	}
-	for i := 0; err == nil && i < len(config.Templates); i++ {
-		err = config.Templates[i].resolve(filepath.Dir(name), filepath.Dir(name))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return config.Templates, nil
-}
-
-// loadConfdir reads the resource files below dir/conf.d. Unknown fields are no error, as in confd.
-func loadConfdir(dir string, warnf func(string, ...any)) (all []resource, _ error) {
-	// The final slash follows a symbolic link.
-	err := filepath.WalkDir(filepath.Join(dir, "conf.d")+"/", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && entry.Name()[0] == '.' {
-			return fs.SkipDir // a Kubernetes volume has each file there a second time
-		}
-		if err != nil || filepath.Ext(name) != ".toml" {
-			return err
-		}
-		source, err := cli.ReadTextFile(name)
-		if err != nil {
-			return err
-		}
-		var file struct{ Template resource }
-		meta, err := toml.Decode(source, &file)
-		if err == nil {
-			err = file.Template.resolve(filepath.Join(dir, "templates"), ".")
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		for _, field := range meta.Undecoded() {
-			warnf("%s: the unknown field %s is ignored", name, field)
-		}
-		all = append(all, file.Template)
-		return nil
-	})
-	return all, err
 }

@@ -18,6 +18,7 @@ type snapshot struct {
 	client  *client.Client
 	values  map[string]string // by key, without the prefix
 	indexes map[string]uint64 // by root: every change up to this index is in values
+	found   bool              // at least one root exists; "/" does if it has a child
 }
 
 // readSnapshot reads keys, which are relative to prefix. On witan all are read
@@ -55,6 +56,7 @@ func readSnapshot(ctx context.Context, c *client.Client, prefix string, keys ...
 func (s *snapshot) read(ctx context.Context, prefix, root string, opts client.GetOptions) (index uint64, _ error) {
 	opts.Recursive, opts.Base64 = true, true
 	index, err := s.client.Walk(ctx, root, &opts, func(n *client.Node) error {
+		s.found = s.found || client.CleanKey(n.Key) != "/"
 		if !n.Dir {
 			s.values[client.CleanKey(strings.TrimPrefix(n.Key, prefix))] = n.Value
 		}
@@ -67,6 +69,18 @@ func (s *snapshot) read(ctx context.Context, prefix, root string, opts client.Ge
 		err = nil
 	}
 	return index, err
+}
+
+// missing describes a snapshot that has found none of its roots.
+func (s *snapshot) missing() error {
+	switch roots := slices.Sorted(maps.Keys(s.indexes)); {
+	case roots[0] == "/":
+		return errors.New("the cluster has no keys")
+	case len(roots) == 1:
+		return fmt.Errorf("%s does not exist", roots[0])
+	default:
+		return fmt.Errorf("none of %s exists", strings.Join(roots, ", "))
+	}
 }
 
 // awaitChange returns nil when the snapshot may be out of date, or after limit unless that is 0.

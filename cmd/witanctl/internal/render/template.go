@@ -1,14 +1,19 @@
 package render
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/openapi/client"
@@ -27,11 +32,12 @@ type templateRun struct {
 	given           resource // on the command line
 	config, confdir string
 	once, dryRun    bool
+	allowMissing    bool
 	delay, interval time.Duration
 }
 
 func templateCommand(app *cli.App) *cobra.Command {
-	t := &templateRun{app: app, installer: installer{output: app.Stderr}}
+	t := &templateRun{app: app, installer: installer{app: app, files: map[string]*installed{}}}
 	cmd := &cobra.Command{
 		Use:   "template {SOURCE [DEST] | --config FILE | --confdir DIR}",
 		Short: "Keep files rendered from keys",
@@ -44,11 +50,11 @@ docs/templates.md lists the functions and the fields of the files.`,
     --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
   witanctl template --confdir /etc/confd --once`,
 		Args: cobra.MaximumNArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd.Context(), args) },
+		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd.Context(), cmd.Flags(), args) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&t.config, "config", "", "TOML or YAML file with a list of templates")
-	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with conf.d and templates in it")
+	f.StringVar(&t.config, "config", "", "TOML, YAML or JSON file with a list of templates")
+	f.StringVar(&t.confdir, "confdir", "", "confd's directory, with confd.toml, conf.d and templates in it")
 	f.StringVar(&t.given.Prefix, "prefix", "", "directory that all keys are relative to")
 	f.StringSliceVar(&t.given.Keys, "keys", nil, "keys and directories to read and watch (default: all below the prefix)")
 	f.StringVar(&t.given.Mode, "mode", "", "mode of DEST (default: unchanged, or 0644)")
@@ -56,6 +62,7 @@ docs/templates.md lists the functions and the fields of the files.`,
 	f.StringVar(&t.given.Group, "group", "", "group of DEST, by name or number")
 	f.StringVar(&t.given.Check, "check", "", "shell command that must accept the new file, which is {{.src}}")
 	f.StringVar(&t.given.Reload, "reload", "", "shell command to run after DEST has changed")
+	f.BoolVar(&t.allowMissing, "allow-missing", false, "render also when none of the keys exists; by default the old file stays")
 	f.BoolVar(&t.once, "once", false, "render once and exit")
 	f.BoolVar(&t.dryRun, "dry-run", false, "print the results once; write and run nothing")
 	f.DurationVar(&t.delay, "delay", defaultDelay, "time to collect further changes before rendering")
@@ -67,8 +74,8 @@ docs/templates.md lists the functions and the fields of the files.`,
 	return cmd
 }
 
-func (t *templateRun) run(ctx context.Context, args []string) error {
-	resources, err := t.load(args)
+func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []string) error {
+	resources, err := t.load(ctx, flags, args)
 	if err == nil {
 		err = t.prepare(ctx, resources)
 	}
@@ -96,14 +103,14 @@ func (t *templateRun) run(ctx context.Context, args []string) error {
 	return nil
 }
 
-func (t *templateRun) load(args []string) ([]resource, error) {
+func (t *templateRun) load(ctx context.Context, flags *pflag.FlagSet, args []string) ([]resource, error) {
 	switch fromFiles := t.config != "" || t.confdir != ""; {
 	case fromFiles == (len(args) > 0):
 		return nil, cli.Usagef("give one of a template file, --config and --confdir")
 	case t.config != "":
 		return loadConfig(t.config)
 	case t.confdir != "":
-		return loadConfdir(t.confdir, t.app.Warnf)
+		return t.loadConfdir(ctx, flags)
 	case len(args) == 2:
 		t.given.Dest = args[1]
 	default:
@@ -111,6 +118,28 @@ func (t *templateRun) load(args []string) ([]resource, error) {
 	}
 	t.given.Src = args[0]
 	return []resource{t.given}, nil
+}
+
+// loadConfdir takes from confd.toml what the command line leaves open.
+func (t *templateRun) loadConfdir(ctx context.Context, flags *pflag.FlagSet) ([]resource, error) {
+	s, err := loadConfdSettings(t.confdir, t.app.Warnf)
+	if err != nil {
+		return nil, err
+	}
+	if s.Noop && !flags.Changed("dry-run") {
+		t.dryRun = true
+		t.app.Warnf("%s has noop = true, so nothing is written; --dry-run=false overrides that", s.file)
+	}
+	if !flags.Changed("once") {
+		t.once = s.OneTime
+	}
+	if !flags.Changed("interval") && !s.Watch {
+		t.interval = time.Duration(s.Interval) * time.Second
+	}
+	if err := s.connect(ctx, &t.app.Connection, net.DefaultResolver.LookupSRV, t.app.Warnf); err != nil {
+		return nil, err
+	}
+	return s.resources(t.app.Warnf)
 }
 
 // prepare fills in defaults, and reports the errors that do not depend on the keys.
@@ -125,10 +154,13 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 		if len(r.Keys) == 0 {
 			r.Keys = []string{"/"}
 		}
-		if taken[r.Dest] {
-			return cli.Usagef("%s is the dest of two templates", r.Dest)
+		if d, err := findDestination(r.Dest); err != nil || !d.stream {
+			dest, _ := filepath.Abs(cmp.Or(d.path, r.Dest))
+			if taken[dest] {
+				return cli.Usagef("%s is the dest of two templates", r.Dest)
+			}
+			taken[dest] = true
 		}
-		taken[r.Dest] = true
 		if _, err := r.parse(ctx, nil); err != nil {
 			return err
 		}
@@ -144,7 +176,7 @@ func (t *templateRun) renderOnce(ctx context.Context, c *client.Client, resource
 	var failures []error
 	for _, r := range resources {
 		if t.dryRun && len(resources) > 1 && !t.app.JSON() {
-			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", r.Dest)
+			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", t.app.Name(r.Dest))
 		}
 		s, err := readSnapshot(ctx, c, r.Prefix, r.Keys...)
 		if err == nil {
@@ -159,17 +191,39 @@ func (t *templateRun) renderOnce(ctx context.Context, c *client.Client, resource
 
 func (t *templateRun) update(ctx context.Context, r resource, s *snapshot) error {
 	content, err := r.render(ctx, s.values)
+	if !s.found && !t.allowMissing && r.readsKeys(ctx) {
+		err = t.checkMissing(r, s.missing(), content, err)
+	}
 	switch {
 	case err != nil:
 		return err
 	case t.dryRun && t.app.JSON():
 		return t.app.PrintJSON(map[string]string{"dest": r.Dest, "content": string(content)})
 	case t.dryRun:
-		_, err := t.app.Stdout.Write(content)
-		return err
+		return t.app.Printf("%s", content)
 	}
 	if changed, err := t.installer.install(ctx, r, content); err != nil || !changed {
 		return err
 	}
 	return t.app.Result(map[string]string{"updated": r.Dest}, "updated %s", r.Dest)
+}
+
+// checkMissing decides about a rendering without any of its keys. That is more often a
+// wrong prefix or cluster than a wish, so it replaces no file, and creates none for confd.
+func (t *templateRun) checkMissing(r resource, missing error, content []byte, renderErr error) error {
+	if renderErr != nil {
+		return fmt.Errorf("%w: %w", missing, renderErr)
+	}
+	protected := r.confd
+	if d, err := findDestination(r.Dest); err == nil && d.existing != nil {
+		old, err := os.ReadFile(d.path)
+		protected = err != nil || !bytes.Equal(old, content)
+	}
+	if protected && !t.dryRun {
+		return fmt.Errorf("left unchanged, because %w; check the prefix, create an empty directory with 'witanctl mkdir', or add --allow-missing", missing)
+	}
+	if t.once || t.dryRun || !fileExists(r.Dest) {
+		t.app.Warnf("%s: %v", cmp.Or(r.Dest, r.Src), missing)
+	}
+	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // maxVariableBytes is Linux's limit for "NAME=value" with its final NUL.
@@ -43,11 +45,16 @@ func newVariables(namePrefix string, values map[string]string) (variables, error
 
 func (v variables) names() []string { return slices.Sorted(maps.Keys(v)) }
 
-// script returns shell commands that set the variables.
-func (v variables) script() string {
+// script returns shell commands that set the variables. For a terminal it spells
+// control characters as $'\033', which not every shell reads.
+func (v variables) script(forTerminal bool) string {
 	var lines []string
 	for _, name := range v.names() {
-		lines = append(lines, "export "+name+"='"+strings.ReplaceAll(v[name], "'", `'\''`)+"'")
+		word := "'" + strings.ReplaceAll(v[name], "'", `'\''`) + "'"
+		if forTerminal && cli.Escape(word) != word {
+			word = cli.ShellQuote(v[name])
+		}
+		lines = append(lines, "export "+name+"="+word)
 	}
 	return strings.Join(lines, "\n")
 }
