@@ -62,7 +62,7 @@ func TestE2EEtcdctl(t *testing.T) {
 func recordOutcomes(t *testing.T, m *witantest.Member, program string) (outcomes []outcome) {
 	record := func(ts *testscript.TestScript, reason string, args []string) {
 		code := exitCode(ts, program, append([]string{"--timeout=1m", "--total-timeout=1m"}, args...)...)
-		result := fmt.Sprintf("exit %d, stdout %q, stderr %q", code, withoutClock(ts.ReadFile("stdout")), withoutClock(ts.ReadFile("stderr")))
+		result := fmt.Sprintf("exit %d, stdout %q, stderr %q", code, withoutClock(ts.ReadFile("stdout")), withoutClock(warnings.ReplaceAllString(ts.ReadFile("stderr"), "")))
 		outcomes = append(outcomes, outcome{strings.Join(args, " "), result, reason})
 	}
 	params := scriptParams()
@@ -78,6 +78,7 @@ func recordOutcomes(t *testing.T, m *witantest.Member, program string) (outcomes
 }
 
 var (
+	warnings     = regexp.MustCompile(`(?m)^Warning: .*\n`) // only witanctl has them
 	timeFields   = regexp.MustCompile(`("expiration":")[^"]+|("ttl":9|TTL: 9)\d{3}`)
 	addedID      = regexp.MustCompile(`(with ID |Removed member )\w+|\w+(\[unstarted]| is unreachable)`)
 	initialPeers = regexp.MustCompile(`\w+=http[^,"]+,\w+=http[^,"]+`)

@@ -51,7 +51,8 @@ func (c *Client) WhoAmI(ctx context.Context) (Identity, error) {
 }
 
 // SetAuthEnabled turns authentication on, which needs a user root, or off.
-// If it already is, [Error.Status] is 409.
+// If it already is, [Error.Status] is 409. So it is if authentication is on now
+// but a member has not confirmed it; the message names the member.
 func (c *Client) SetAuthEnabled(ctx context.Context, enabled bool) error {
 	method := http.MethodDelete
 	if enabled {

@@ -5,6 +5,8 @@ package users
 import (
 	"cmp"
 	"context"
+	"errors"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,7 +29,8 @@ func Commands(app *cli.App) []*cobra.Command {
 		Use:   "enable",
 		Short: "Turn authentication on",
 		Long: `Turn authentication on. The user root must exist. Requests without a user then
-have the role guest, which by default may still read and write every key.`,
+have the role guest, which by default may still read and write every key.
+With a member down this takes about 7 s, and a warning names the member.`,
 		Example: "  witanctl user add root\n  witanctl auth enable\n  witanctl -u root role revoke guest --path '/*' --readwrite",
 		PreRunE: cli.PlainArgs(0, needNothing),
 		RunE:    setAuth(app, true, "Authentication Enabled"),
@@ -42,12 +45,20 @@ have the role guest, which by default may still read and write every key.`,
 }
 
 func setAuth(app *cli.App, enabled bool, message string) func(*cobra.Command, []string) error {
-	return app.PlainRun(func(ctx context.Context, c *client.Client, _ []string) error {
-		if err := c.SetAuthEnabled(ctx, enabled); err != nil {
+	return app.ChangeRun(func(ctx context.Context, c *client.Client, _ []string) error {
+		if err := c.SetAuthEnabled(ctx, enabled); isUnconfirmed(err) {
+			warnf(app, "%v", err)
+		} else if err != nil {
 			return err
 		}
 		return app.Result(map[string]bool{"enabled": enabled}, "%s", message)
 	})
+}
+
+// isUnconfirmed reports whether err says that auth is enabled, though a member is down.
+func isUnconfirmed(err error) bool {
+	answer, ok := errors.AsType[*client.Error](err)
+	return ok && answer.Status == http.StatusConflict && strings.Contains(answer.Message, "enabled, but not confirmed")
 }
 
 func authStatusCommand(app *cli.App) *cobra.Command {

@@ -3,6 +3,7 @@ package users
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,7 +19,7 @@ func roleCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "role", Short: "Manage roles and their permissions"}
 	cmd.AddCommand(&cobra.Command{
 		Use: "add ROLE", Short: "Create a role without permissions", Example: "  witanctl -u root role add app",
-		PreRunE: one, RunE: app.PlainRun(r.add),
+		PreRunE: one, RunE: app.ChangeRun(r.add),
 	}, &cobra.Command{
 		Use: "list", Short: "List the roles", Example: "  witanctl -u root role list",
 		PreRunE: cli.PlainArgs(0, needNothing), RunE: app.PlainRun(r.list),
@@ -27,10 +28,10 @@ func roleCommand(app *cli.App) *cobra.Command {
 		PreRunE: one, RunE: app.PlainRun(r.get),
 	}, &cobra.Command{
 		Use: "remove ROLE", Short: "Remove a role", Example: "  witanctl -u root role remove app",
-		PreRunE: one, RunE: app.PlainRun(r.remove),
+		PreRunE: one, RunE: app.ChangeRun(r.remove),
 	},
-		r.changeCommand("grant", "Give a permission to a role", (*client.Client).GrantAccess),
-		r.changeCommand("revoke", "Take a permission from a role", (*client.Client).RevokeAccess))
+		r.changeCommand("grant", "Give a permission to a role", r.grant),
+		r.changeCommand("revoke", "Take a permission from a role", r.revoke))
 	return cmd
 }
 
@@ -41,6 +42,7 @@ func (r roleCommands) add(ctx context.Context, c *client.Client, args []string) 
 	if err := c.AddRole(ctx, args[0]); err != nil {
 		return err
 	}
+	adviseOnName(r.App, args[0])
 	return r.Result(map[string]string{"role": args[0]}, "Role %s created", args[0])
 }
 
@@ -50,7 +52,7 @@ func (r roleCommands) list(ctx context.Context, c *client.Client, _ []string) er
 		return r.PrintJSON(roles)
 	}
 	for _, role := range roles {
-		fmt.Fprintln(r.Stdout, role.Name)
+		fmt.Fprintln(r.Stdout, r.Name(role.Name))
 	}
 	return err
 }
@@ -71,25 +73,46 @@ func formatPermissions(p client.Permissions) string {
 }
 
 func (r roleCommands) remove(ctx context.Context, c *client.Client, args []string) error {
+	holders := holdersOf(ctx, c, args[0])
 	if err := c.RemoveRole(ctx, args[0]); err != nil {
 		return err
+	}
+	if len(holders) > 0 {
+		warnf(r.App, "a new role %s would apply to %s again; 'witanctl user revoke' prevents that", args[0], strings.Join(holders, ", "))
 	}
 	return r.Result(map[string]string{"role": args[0]}, "Role %s removed", args[0])
 }
 
-func (r roleCommands) changeCommand(verb, short string, change func(*client.Client, context.Context, string, client.Access) error) *cobra.Command {
+func (r roleCommands) grant(ctx context.Context, c *client.Client, role string, access client.Access) error {
+	err := c.GrantAccess(ctx, role, access)
+	if err == nil {
+		adviseOnPattern(r.App, slices.Concat(access.Read, access.Write)[0])
+	}
+	return err
+}
+
+func (r roleCommands) revoke(ctx context.Context, c *client.Client, role string, access client.Access) error {
+	before, unknown := c.Role(ctx, role)
+	err := c.RevokeAccess(ctx, role, access)
+	if unknown == nil && role != "root" {
+		adviseOnRevocation(r.App, before, access)
+	}
+	return err
+}
+
+func (r roleCommands) changeCommand(verb, short string, change func(context.Context, *client.Client, string, client.Access) error) *cobra.Command {
 	var f accessFlags
 	cmd := &cobra.Command{
 		Use:     verb + " ROLE --path PATTERN --read|--write|--readwrite",
 		Short:   short,
 		Example: "  witanctl -u root role " + verb + " app --path '/app/*' --readwrite",
 		PreRunE: cli.PlainArgs(1, needRole),
-		RunE: r.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: r.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			access, err := f.access()
 			if err != nil {
 				return err
 			}
-			if err := change(c, ctx, args[0], access); err != nil {
+			if err := change(ctx, c, args[0], access); err != nil {
 				return err
 			}
 			return r.Result(map[string]string{"role": args[0]}, "Role %s updated", args[0])

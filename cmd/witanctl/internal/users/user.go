@@ -1,10 +1,12 @@
 package users
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -19,13 +21,16 @@ func userCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "user", Short: "Manage users"}
 	cmd.AddCommand(&cobra.Command{
 		Use: "add USER[:PASSWORD]", Short: "Create a user; a missing password is asked for",
+		Long:    "Create a user; a missing password is asked for. The name ends at the first colon.\nIf the user exists, its password is replaced, with a warning.",
 		Example: "  witanctl user add alice\n  witanctl user add deploy < password.txt",
 		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
+			app.WaitForServer(cmd)
 			return cli.Plain(u.setPassword(cmd.Context(), args[0], true))
 		},
 	}, &cobra.Command{
 		Use: "passwd USER", Short: "Change the password of a user", Example: "  witanctl -u root user passwd alice",
 		PreRunE: one, RunE: func(cmd *cobra.Command, args []string) error {
+			app.WaitForServer(cmd)
 			return cli.Plain(u.setPassword(cmd.Context(), args[0], false))
 		},
 	}, &cobra.Command{
@@ -36,10 +41,10 @@ func userCommand(app *cli.App) *cobra.Command {
 		PreRunE: one, RunE: app.PlainRun(u.get),
 	}, &cobra.Command{
 		Use: "remove USER", Short: "Remove a user", Example: "  witanctl -u root user remove alice",
-		PreRunE: one, RunE: app.PlainRun(u.remove),
+		PreRunE: one, RunE: app.ChangeRun(u.remove),
 	},
-		u.changeCommand("grant", "Give roles to a user", (*client.Client).GrantRoles),
-		u.changeCommand("revoke", "Take roles from a user", (*client.Client).RevokeRoles))
+		u.changeCommand("grant", "Give roles to a user", u.grant),
+		u.changeCommand("revoke", "Take roles from a user", u.revoke))
 	return cmd
 }
 
@@ -48,21 +53,23 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	if err != nil {
 		return err
 	}
+	// The server would create a user whose name is mistyped, and change the password of one that exists.
+	users, err := c.Users(ctx)
+	if err != nil && !create {
+		return err
+	}
 	name, password, given := strings.Cut(arg, ":")
-	message := "User " + name + " created"
-	if !create {
-		// The server would create a user whose name is mistyped.
-		users, err := c.Users(ctx)
-		if err != nil {
-			return err
+	if given && hasUser(users, arg) {
+		if create {
+			return fmt.Errorf("the user %s exists, and this would set the password of the user %s; see 'witanctl user passwd'", arg, name)
 		}
-		if !slices.ContainsFunc(users, func(user client.User) bool { return user.Name == name }) {
-			return fmt.Errorf("there is no user %s; see 'witanctl user list'", name)
-		}
-		message = "Password updated"
+		name, given = arg, false
+	}
+	if !create && !hasUser(users, name) {
+		return fmt.Errorf("there is no user %s; see 'witanctl user list'", name)
 	}
 	if !given {
-		if password, err = u.AskPassword(ctx, "New password: "); err != nil {
+		if password, err = u.askPassword(ctx); err != nil {
 			return err
 		}
 	}
@@ -71,7 +78,32 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 	if err := c.SetUser(ctx, name, password); err != nil {
 		return err
 	}
-	return u.Result(map[string]string{"user": name}, "%s", message)
+	if given && strings.Contains(password, ":") {
+		warnf(u.App, "a name ends at the first colon, so the user is %q and the rest is the password", name)
+	}
+	if !create {
+		return u.Result(map[string]string{"user": name}, "Password updated")
+	}
+	adviseOnName(u.App, name)
+	if hasUser(users, name) {
+		warnf(u.App, "the user %s existed already; its password is replaced, and it keeps its roles", name)
+	}
+	return u.Result(map[string]string{"user": name}, "User %s created", name)
+}
+
+// askPassword reads a file on standard input as --password-file would.
+func (u userCommands) askPassword(ctx context.Context) (string, error) {
+	line, err := u.AskPassword(ctx, "New password: ")
+	if err != nil {
+		return "", err
+	}
+	if strings.HasPrefix(line, "\xfe\xff") && len(line)%2 == 1 {
+		line = line[:len(line)-1] // the first byte of the newline in big-endian UTF-16
+	}
+	if text, err := cli.DecodeText([]byte(line)); err == nil && !bytes.ContainsRune(text, utf8.RuneError) {
+		line = string(text) // otherwise it is damaged, and refused as it is
+	}
+	return strings.TrimSuffix(line, "\r"), nil
 }
 
 func (u userCommands) list(ctx context.Context, c *client.Client, _ []string) error {
@@ -80,7 +112,7 @@ func (u userCommands) list(ctx context.Context, c *client.Client, _ []string) er
 		return u.PrintJSON(append([]client.User{}, users...))
 	}
 	for _, user := range users {
-		fmt.Fprintln(u.Stdout, user.Name)
+		fmt.Fprintln(u.Stdout, u.Name(user.Name))
 	}
 	return err
 }
@@ -104,18 +136,33 @@ func (u userCommands) remove(ctx context.Context, c *client.Client, args []strin
 	return u.Result(map[string]string{"user": args[0]}, "User %s removed", args[0])
 }
 
-func (u userCommands) changeCommand(verb, short string, change func(*client.Client, context.Context, string, ...string) error) *cobra.Command {
+func (u userCommands) grant(ctx context.Context, c *client.Client, user string, roles []string) error {
+	if slices.Contains(roles, "") {
+		return cli.Plainf("--roles has an empty name")
+	}
+	err := c.GrantRoles(ctx, user, roles...)
+	if err == nil {
+		adviseOnRoles(ctx, u.App, c, roles)
+	}
+	return err
+}
+
+func (u userCommands) revoke(ctx context.Context, c *client.Client, user string, roles []string) error {
+	return c.RevokeRoles(ctx, user, roles...)
+}
+
+func (u userCommands) changeCommand(verb, short string, change func(context.Context, *client.Client, string, []string) error) *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
 		Use:     verb + " USER --roles ROLE[,ROLE...]",
 		Short:   short,
 		Example: "  witanctl -u root user " + verb + " alice --roles app,monitoring",
 		PreRunE: cli.PlainArgs(1, needUser),
-		RunE: u.PlainRun(func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: u.ChangeRun(func(ctx context.Context, c *client.Client, args []string) error {
 			if len(roles) == 0 {
 				return cli.Plainf("No roles specified; please use `--roles`")
 			}
-			if err := change(c, ctx, args[0], roles...); err != nil {
+			if err := change(ctx, c, args[0], roles); err != nil {
 				return err
 			}
 			return u.Result(map[string]string{"user": args[0]}, "User %s updated", args[0])

@@ -1,0 +1,76 @@
+package users
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client"
+)
+
+// The server accepts changes that do not do what they seem to, as etcd does, and scripts rely on
+// that. So these functions only warn, on standard error. One whose request fails says nothing.
+
+func warnf(app *cli.App, format string, args ...any) { app.Warnf("Warning: "+format, args...) }
+
+func hasUser(users []client.User, name string) bool {
+	return slices.ContainsFunc(users, func(user client.User) bool { return user.Name == name })
+}
+
+func adviseOnName(app *cli.App, name string) {
+	if strings.TrimSpace(name) != name {
+		warnf(app, "the name %q begins or ends with white space", name)
+	}
+}
+
+// adviseOnRoles warns of granted roles that do not exist.
+func adviseOnRoles(ctx context.Context, app *cli.App, c *client.Client, granted []string) {
+	roles, err := c.Roles(ctx)
+	for _, name := range granted {
+		if err == nil && !slices.ContainsFunc(roles, func(role client.Role) bool { return role.Name == name }) {
+			warnf(app, "the role %q does not exist, so it allows nothing until it is created", name)
+		}
+	}
+}
+
+// holdersOf returns the users that have a role.
+func holdersOf(ctx context.Context, c *client.Client, role string) (names []string) {
+	users, _ := c.Users(ctx)
+	for _, user := range users {
+		if slices.ContainsFunc(user.Roles, func(r client.Role) bool { return r.Name == role }) {
+			names = append(names, user.Name)
+		}
+	}
+	return names
+}
+
+// adviseOnPattern warns of a granted pattern that matches less than it seems to.
+func adviseOnPattern(app *cli.App, pattern string) {
+	switch prefix := strings.TrimSuffix(pattern, "*"); {
+	case strings.ContainsAny(prefix, "*?[{") || strings.HasSuffix(pattern, "/.*"):
+		warnf(app, "only a final * is a wildcard, so %q matches its other characters literally", pattern)
+	case strings.HasSuffix(pattern, "/"):
+		warnf(app, "%q matches only the directory itself; for the keys in it use --path %s", pattern, cli.ShellQuote(pattern+"*"))
+	case strings.TrimSpace(prefix) != prefix:
+		warnf(app, "the pattern %q has white space at its end", pattern)
+	}
+}
+
+// adviseOnRevocation warns of what a role did not have before, and of what it keeps by another pattern.
+func adviseOnRevocation(app *cli.App, before client.Role, revoked client.Access) {
+	advise := func(right string, had, revoked []string) {
+		for _, pattern := range revoked {
+			if !slices.Contains(had, pattern) {
+				warnf(app, "the role %s had no %s permission %q", before.Name, right, pattern)
+			}
+			for _, other := range had {
+				if prefix, wildcard := strings.CutSuffix(other, "*"); wildcard && other != pattern && strings.HasPrefix(pattern, prefix) {
+					warnf(app, "the role %s may still %s %q, by its pattern %q", before.Name, right, pattern, other)
+				}
+			}
+		}
+	}
+	advise("read", before.Permissions.KV.Read, revoked.Read)
+	advise("write", before.Permissions.KV.Write, revoked.Write)
+}
