@@ -31,6 +31,24 @@ func TestExtensions(t *testing.T) {
 		wantEqual(t, e.Op, new(2))
 		wantError(t, errorOf(c.Get(ctx, "t/never", nil)), client.ErrKeyNotFound)
 	})
+	t.Run("pages of a deep tree", func(t *testing.T) {
+		var want []string
+		for depth := 1; depth <= 140; depth++ {
+			dir := strings.Repeat("/deep", depth)
+			if want = append(want, dir+"="); depth >= 128 { // a deeper key needs its directory
+				must(c.Set(ctx, dir, "", &client.SetOptions{Dir: true}))
+				must(c.Set(ctx, dir+"/_v", binary, nil))
+				want = append(want, dir+"/_v="+binary)
+			}
+		}
+		var got []string
+		must(c.Walk(ctx, "deep", &client.GetOptions{Recursive: true, Hidden: true, Base64: true, Limit: 15}, func(n *client.Node) error {
+			got = append(got, n.Key+"="+n.Value)
+			return nil
+		}))
+		wantEqual(t, got, want)
+		must(c.Delete(ctx, "deep", &client.DeleteOptions{Recursive: true}))
+	})
 	t.Run("pages show one index", func(t *testing.T) {
 		for _, limit := range []int{1, 2, 3} {
 			var keys []string

@@ -13,7 +13,13 @@ import (
 	"github.com/witan-kv/witan/openapi/client/api"
 )
 
-const defaultPageSize = 1000
+const (
+	defaultPageSize = 1000
+
+	// maxNestedDepth is the depth from which Walk reads flat pages. A page of a listing repeats all
+	// directories above its first node, and encoding/json cannot nest more than 5,000 of them.
+	maxNestedDepth = 128
+)
 
 // Pages lists a directory in pages of opts.Limit nodes, 1,000 by default. All
 // pages show the state at one index. If the history no longer reaches back to
@@ -79,8 +85,30 @@ func (c *Client) Walk(ctx context.Context, dir string, opts *GetOptions, visit f
 			}
 		}
 		after = page.After
+		if o := orZero(opts); o.Recursive && strings.Count(after, "/") > maxNestedDepth {
+			o.After, o.AtIndex = after, index
+			return index, c.walkFlat(ctx, dir, o, visit)
+		}
 	}
 	return index, nil
+}
+
+// walkFlat continues a recursive Walk with a search that every key matches.
+func (c *Client) walkFlat(ctx context.Context, dir string, o GetOptions, visit func(*Node) error) error {
+	g := o.params()
+	for n, err := range c.search(ctx, api.SearchParams{
+		Q: "/", In: new(api.SearchParamsInKey), Prefix: new(CleanKey(dir)), Encoding: when(o.Base64, api.SearchParamsEncodingBase64),
+		After: g.After, AtIndex: g.AtIndex, MinIndex: g.AtIndex,
+		Limit: g.Limit, MaxBytes: g.MaxBytes, Depth: g.Depth, KeysOnly: g.KeysOnly, Hidden: g.Hidden,
+	}) {
+		if err == nil {
+			err = visit(n)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // List yields what [Client.Walk] visits. It leaves out dir itself, unless that is a key with a value.
@@ -126,18 +154,23 @@ type SearchOptions struct {
 // Search yields the nodes whose key or value contains text, in key order. An
 // error ends the sequence. Witan only.
 func (c *Client) Search(ctx context.Context, text string, opts *SearchOptions) iter.Seq2[*Node, error] {
+	o := orZero(opts)
+	return c.search(ctx, api.SearchParams{
+		Q:        text,
+		Prefix:   new(CleanKey(o.Prefix)),
+		In:       optional(api.SearchParamsIn(o.In)),
+		Match:    when(o.Glob, api.SearchParamsMatchGlob),
+		Case:     when(o.IgnoreCase, api.SearchParamsCaseIgnore),
+		Hidden:   optional(o.Hidden),
+		Limit:    optional(o.Limit),
+		Encoding: new(api.SearchParamsEncodingBase64),
+	})
+}
+
+// search yields the nodes of all pages of a search.
+func (c *Client) search(ctx context.Context, first api.SearchParams) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
-		o := orZero(opts)
-		p := &api.SearchParams{
-			Q:        text,
-			Prefix:   new(CleanKey(o.Prefix)),
-			In:       optional(api.SearchParamsIn(o.In)),
-			Match:    when(o.Glob, api.SearchParamsMatchGlob),
-			Case:     when(o.IgnoreCase, api.SearchParamsCaseIgnore),
-			Hidden:   optional(o.Hidden),
-			Limit:    optional(o.Limit),
-			Encoding: new(api.SearchParamsEncodingBase64),
-		}
+		p := new(first)
 		for {
 			var page struct{ Nodes []*Node }
 			h, err := c.call(ctx, generated(api.NewSearchRequest(anyEndpoint, p)), &page)
