@@ -89,3 +89,9 @@ func TestStoredDeepKeys(t *testing.T) {
 	}
 	clustertest.SameHashes(t, c)
 }
+
+// mustPosition returns the position of a member's first group.
+func mustPosition(n *cluster.Node) (index, raftIndex uint64) {
+	g := n.Status().Groups[0]
+	return g.Index, g.RaftIndex
+}

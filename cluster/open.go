@@ -170,6 +170,7 @@ func (n *Node) startBackground() {
 	ctx, stop := context.WithCancel(context.Background())
 	n.stop = stop
 	n.wg.Go(func() { n.keys.Run(ctx, n.cfg.Now) })
+	n.wg.Go(func() { n.keys.Reclaim(ctx, n.space, n.log) })
 	for _, g := range n.raftGroups() {
 		reconciler := membership.Reconciler{Manager: n.members, Group: g, ElectionTimeout: n.cfg.ElectionTimeout}
 		n.wg.Go(func() { reconciler.Run(ctx) })
