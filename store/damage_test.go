@@ -151,7 +151,7 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 }
 
 // A power cut loses the high-water mark, and then the manifest is lost too. Badger would continue
-// with only the content of its log (torture seed 9552).
+// with only the content of its log.
 func TestManifestGoneAfterPowerCut(t *testing.T) {
 	o, _, _ := populated(t, true)
 	for _, name := range []string{"WITNESS", "MANIFEST"} {
@@ -312,7 +312,7 @@ func TestLoggedFailureStopsTheStore(t *testing.T) {
 	l := s.engine.DB().Guard.Badger.Opts().Logger
 	l.Warningf("a table might be too small: %v", syscall.EIO)
 	if err := s.engine.DB().Guard.Err(); err != nil {
-		t.Errorf("a remark was taken for a failure: %v", err)
+		t.Errorf("a harmless log line was taken for a failure: %v", err)
 	}
 	l.Errorf("Error while curlf sync: %v\n", error(syscall.EIO))
 	select {

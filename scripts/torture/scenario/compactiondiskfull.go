@@ -24,8 +24,8 @@ const (
 	compactionFullTime  = 300 * time.Millisecond
 )
 
-// compactionDiskFull reproduces the bug that nemesis seed 9240 found: Badger drops a table that it
-// cannot create during a compaction.
+// compactionDiskFull checks that no key is lost when the disk fills during a compaction. Badger
+// drops a table that it cannot create then.
 type compactionDiskFull struct {
 	common
 	rounds int
