@@ -142,6 +142,12 @@ func amendUnread(x *exchange) (amendment, bool) {
 		if strings.Contains(refusal, "Content-Type") { // not a form, so nothing in it counts
 			req.body = ""
 		}
+	case strings.Contains(refusal, `the parameter \"`): // misspelled; etcd ignores it under any name
+		_, name, _ := strings.Cut(refusal, `the parameter \"`)
+		name, _, _ = strings.Cut(name, `\"`)
+		rename := strings.NewReplacer(name+"=", "ignored=")
+		req.target, req.body = rename.Replace(req.target), rename.Replace(req.body)
+		return amendment{side: right, req: req}, req.target+req.body != x.reqs[right].target+x.reqs[right].body
 	case isWrite(req.method) && strings.Contains(refusal, " is not read: send"):
 		req.body = ""
 	default:

@@ -74,6 +74,7 @@ func TestAmendUnread(t *testing.T) {
 		{"POST", "/v2/keys/a?ttl=5", unread, "/v2/keys/a?ttl=5&value="},
 		{"DELETE", "/v2/keys/a", condition, "/v2/keys/a"},
 		{"PUT", "/v2/keys/a?value=1", "a body that is not a form is not read: send", "/v2/keys/a?value=1"},
+		{"PUT", "/v2/keys/a?Value=1", `the parameter \"Value\" is not read: send`, "/v2/keys/a?ignored=1"},
 		{"DELETE", "/v2/keys/a", "invalid value", ""},
 		{"PUT", "/v2/keys/a", "invalid value", ""},
 	} {
