@@ -74,7 +74,7 @@ func (n *Node) recallFounding() error {
 	if err != nil {
 		return err
 	}
-	past := membership.NewState(n.id, n.log)
+	past := membership.NewState(n.id)
 	if _, err := past.Replay(log); err != nil {
 		return err
 	}

@@ -119,7 +119,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 // starts nothing.
 func (n *Node) setUpMembership() {
 	n.metaGroup = replica.New(raftlog.MetaShard, n.cfg.replicaConfig(n.id.MemberID, n.life))
-	n.meta = membership.NewState(n.id, n.log)
+	n.meta = membership.NewState(n.id)
 	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
 	n.refusals = bootstrap.NewRefusalHandler(n.cfg.bootstrap(), n.id, n.peers, n.life)
 	n.peerHandler = &peerHandler{self: n.id.MemberID, life: n.life, meta: n.meta, peers: n.peers, keys: n.keys, log: n.log}

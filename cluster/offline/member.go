@@ -39,7 +39,7 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 	if err := space.Check(); err != nil {
 		return nil, err
 	}
-	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id, c.log())}
+	m := &member{id: id, storeCfg: c.stores(id), meta: membership.NewState(id)}
 	m.storeCfg.BeforeWrite = space.BeforeWrite
 	defer func() {
 		if err != nil {

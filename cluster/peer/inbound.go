@@ -64,7 +64,7 @@ func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbou
 	if p := r.Header.Get("Upgrade"); p != raftProtocol {
 		if strings.HasPrefix(p, "witan-raft/") && t.AllowLog(0) {
 			t.cfg.Logger.Warn().Str("member", r.Header.Get(headerFrom)).Str("speaks", p).Str("expected", raftProtocol).
-				Msg("a member of another build cannot be talked to; upgrade all members")
+				Msg("a member speaks another peer protocol; upgrade all members")
 		}
 		return nil, fmt.Errorf("this is for raft connections with Upgrade: %s, not %q; members of different builds have to be upgraded together", raftProtocol, p)
 	}

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
@@ -36,7 +35,7 @@ var _ sm.IStateMachine = (*State)(nil)
 
 // NewState returns the state before the first log entry. It depends only on the parts of the
 // identity that are equal on all members.
-func NewState(id *datadir.Identity, _ zerolog.Logger) *State {
+func NewState(id *datadir.Identity) *State {
 	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed)}
 	var ids []uint64
 	for _, im := range id.Members {

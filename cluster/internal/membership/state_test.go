@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/internal/stored"
@@ -24,7 +23,7 @@ func TestEntriesThatAreNotUnderstood(t *testing.T) {
 		`{"op":"authChange","auth":{"op":"putUser","pass":"x"}}`:      `unknown field "pass"`,
 		`{"op":"authSeed","authSeed":{"roles":{"r":{"deny":["/"]}}}}`: `unknown field "deny"`,
 	} {
-		_, err := NewState(&datadir.Identity{}, zerolog.Nop()).Update(sm.Entry{Index: 7, Cmd: []byte(entry)})
+		_, err := NewState(&datadir.Identity{}).Update(sm.Entry{Index: 7, Cmd: []byte(entry)})
 		if !errors.Is(err, stored.ErrNotUnderstood) || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%s: got %v, want the cause %q", entry, err, cause)
 		}
@@ -42,7 +41,7 @@ func TestSnapshotFormats(t *testing.T) {
 		`{"members":{},"users":{"version":3,"enabled":true}}`:           `unknown field "users"`,
 		`{"members":{},"auth":{"version":3,"on":true}}`:                 `unknown field "on"`,
 	} {
-		s := NewState(&datadir.Identity{}, zerolog.Nop())
+		s := NewState(&datadir.Identity{})
 		var halted error
 		_ = s.HaltingStateMachine(func(err error) { halted = err })(0, 0).RecoverFromSnapshot(strings.NewReader(text), nil, nil)
 		if cause == "" && (halted != nil || !s.Auth().Enabled) {

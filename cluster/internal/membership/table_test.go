@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
@@ -19,7 +18,7 @@ func founded(t *testing.T, members, groups int) *State {
 	for i := range uint64(members) {
 		id.Members = append(id.Members, datadir.Member{ID: i + 1, PeerURLs: []string{fmt.Sprintf("http://m%d:2380", i+1)}})
 	}
-	m := NewState(id, zerolog.Nop())
+	m := NewState(id)
 	for i := range uint64(members) {
 		res := do(t, m, command{Op: opPublish, ID: i + 1, Name: fmt.Sprintf("m%d", i+1), Instance: i + 1, Boots: 1, Nonce: i + 1})
 		if res.status != done {
@@ -145,7 +144,7 @@ func TestTableSnapshot(t *testing.T) {
 	if err := m.SaveSnapshot(&saved, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	restored := NewState(&datadir.Identity{Groups: 2}, zerolog.Nop())
+	restored := NewState(&datadir.Identity{Groups: 2})
 	if err := restored.RecoverFromSnapshot(strings.NewReader(saved.String()), nil, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,112 @@
+//go:build e2e
+
+package main
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// smallDisk returns a data directory on a file system of 200 MiB.
+func smallDisk(t *testing.T) string {
+	t.Helper()
+	disk := t.TempDir()
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=200m"); err != nil {
+		t.Skipf("SKIPPED: cannot mount a small disk: %v", err)
+	}
+	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
+	return filepath.Join(disk, "data")
+}
+
+// incompressible returns a random value of 100 kB.
+func incompressible() string {
+	b := make([]byte, 75_000)
+	_, _ = rand.Read(b)
+	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+// putWhenAccepted repeats a write while the member is read-only.
+func putWhenAccepted(t *testing.T, m *process, key, value string) {
+	t.Helper()
+	eventually(t, "a write is accepted", func() bool {
+		status, body := put(t, m.url, key, value)
+		if status >= http.StatusMultipleChoices && !strings.Contains(body, "read-only") {
+			t.Fatalf("PUT %s: %d %.200s", key, status, body)
+		}
+		return status < http.StatusMultipleChoices
+	})
+}
+
+// TestE2EHistoryGivesWayOnASmallDisk writes one key until its versions would fill the disk.
+func TestE2EHistoryGivesWayOnASmallDisk(t *testing.T) {
+	dir := smallDisk(t)
+	m := startProcess(t, dir)
+	var last string
+	for range 2200 {
+		last = incompressible()
+		putWhenAccepted(t, m, "/k", last)
+	}
+	m.awaitLog(t, "disk space is short")
+	if _, body := get(t, m.url+"/v2/keys/k?wait=true&waitIndex=10"); !strings.Contains(body, `"errorCode":401`) {
+		t.Errorf("a watch from a dropped index: %.200s", body)
+	}
+	m.stop(t, syscall.SIGKILL)
+	if _, value := get(t, startProcess(t, dir).url+"/v2/keys/k?raw=true"); value != last {
+		t.Error("the last value is lost after a kill")
+	}
+}
+
+// TestE2EDeletesFreeAFullDisk fills the disk with live keys, and deletes half of them in every way.
+func TestE2EDeletesFreeAFullDisk(t *testing.T) {
+	for _, groups := range []string{"1", "4"} {
+		t.Run(groups, func(t *testing.T) {
+			dir := smallDisk(t)
+			m := startProcess(t, dir, "--groups", groups)
+			key := func(i int) string { return fmt.Sprintf("/d%d/%d", i%8, i) }
+			var values []string
+			for {
+				value := incompressible()
+				if len(values) < 500 { // a refusal before that ends when the raft log is cut
+					putWhenAccepted(t, m, key(len(values)), value)
+				} else if status, body := put(t, m.url, key(len(values)), value); status == http.StatusServiceUnavailable {
+					break
+				} else if status != http.StatusCreated {
+					t.Fatalf("write %d: %d %.200s", len(values), status, body)
+				}
+				values = append(values, value)
+			}
+
+			if status, body := post(t, m.url+"/v2/batch", `{"ops":[{"op":"delete","key":"/d0","recursive":true}]}`); status != http.StatusOK {
+				t.Fatalf("a batch of deletes: %d %s", status, body)
+			}
+			for _, target := range []string{key(1), "/d1?recursive=true", "/d2?recursive=true", "/d3?recursive=true"} {
+				if status, body := send(t, http.MethodDelete, m.url+"/v2/keys"+target); status != http.StatusOK {
+					t.Fatalf("DELETE %s: %d %.200s", target, status, body)
+				}
+			}
+			for i := range len(values) / 4 { // this needs the space of the deleted keys
+				putWhenAccepted(t, m, fmt.Sprint("/new/", i), incompressible())
+			}
+
+			m.stop(t, syscall.SIGKILL)
+			m = startProcess(t, dir, "--groups", groups)
+			for i, want := range values {
+				status, got := get(t, m.url+"/v2/keys"+key(i)+"?raw=true")
+				if deleted := i%8 < 4; deleted && status != http.StatusNotFound || !deleted && got != want {
+					t.Fatalf("after a kill, %s gives status %d and %d bytes", key(i), status, len(got))
+				}
+			}
+			m.stop(t, syscall.SIGTERM)
+			if out, err := exec.CommandContext(t.Context(), "witan", "verify", dir).CombinedOutput(); err != nil {
+				t.Errorf("verify: %v\n%s", err, out)
+			}
+		})
+	}
+}
