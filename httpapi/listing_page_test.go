@@ -216,7 +216,7 @@ func TestPagesBelowLongDirectories(t *testing.T) {
 		m.apply(store.Command{Old: true, Op: store.OpSet, Key: store.ParseKey(dir + name)})
 	}
 	w := httptest.NewRecorder()
-	httpapi.NewServer(m, httpapi.Config{}).Handler().ServeHTTP(w, httptest.NewRequest("GET", "/v2/keys?recursive=true&after="+dir+"/a", nil))
+	httpapi.NewServer(m, httpapi.Config{}).Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v2/keys?recursive=true&after="+dir+"/a", nil))
 	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `d/c"`) || w.Header().Get("Link") != "" {
 		t.Errorf("status %d, %d bytes, a Link of %d", w.Code, w.Body.Len(), len(w.Header().Get("Link")))
 	}

@@ -76,7 +76,7 @@ func TestRevocationListOfVersion1(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	stolen := ca.Issue("stolen")
 	algorithm := pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2}}
-	der, err := asn1.Marshal(pkix.CertificateList{ //nolint:staticcheck // nothing else writes version 1
+	der, err := asn1.Marshal(pkix.CertificateList{
 		SignatureAlgorithm: algorithm,
 		TBSCertList: pkix.TBSCertificateList{ //nolint:staticcheck // likewise
 			Signature: algorithm, Issuer: ca.Leaf.Subject.ToRDNSequence(), ThisUpdate: time.Now().Add(-2 * day), NextUpdate: time.Now().Add(-day),

@@ -38,7 +38,7 @@ func (c *Client) Call(ctx context.Context, method, target string, in, out any) e
 // headers. A read whose answer breaks off goes to the next endpoint.
 func (c *Client) exchange(req *http.Request, out any) (http.Header, error) {
 	for left := len(c.endpointURLs()) - 1; ; left-- {
-		resp, endpoint, err := c.failOver(req)
+		resp, endpoint, err := c.failOver(req) //nolint:bodyclose // readAnswer closes it
 		if err != nil {
 			return nil, err
 		}

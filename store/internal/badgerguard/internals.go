@@ -57,7 +57,7 @@ type (
 		size  int64
 	}
 	compactDef struct {
-		compactorId  int //nolint:staticcheck,revive // Badger's name
+		compactorId  int //nolint:revive // Badger's name
 		t            targets
 		p            compactionPriority
 		thisLevel    *levelHandler
@@ -84,7 +84,7 @@ func private(owner any, path ...string) reflect.Value {
 	v := reflect.ValueOf(owner)
 	for _, name := range path {
 		f := reflect.Indirect(v).FieldByName(name)
-		v = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem()
+		v = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem() //nolint:gosec // the purpose of this file
 	}
 	return v
 }

@@ -49,7 +49,7 @@ func newStore(t *testing.T, env ...string) *fakeStore {
 	must(t, backend.CreateBucket("bucket"))
 	s := &fakeStore{s3: gofakes3.New(backend).Server(), conns: make(chan net.Conn)}
 	server := &http.Server{Handler: s}
-	go server.Serve(&pipeListener{s.conns, t.Context()})
+	go func() { _ = server.Serve(&pipeListener{s.conns, t.Context()}) }()
 	t.Cleanup(func() { _ = server.Close() })
 	return s
 }

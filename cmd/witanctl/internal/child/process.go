@@ -61,7 +61,7 @@ func spawn(std streams) (*exec.Cmd, *os.File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	defer unix.Close(fds[1]) //nolint:errcheck // nothing was written to it
+	defer unix.Close(fds[1])
 	unix.CloseOnExec(fds[0])
 	socket := os.NewFile(uintptr(fds[0]), "socket")
 	cmd := exec.Command(self, superviseArg, strconv.Itoa(fds[1])) //nolint:gosec // this program
