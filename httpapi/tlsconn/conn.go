@@ -19,9 +19,9 @@ type Conn struct {
 	socket *socket
 	owner  *Credentials
 
-	// explain is set on an outgoing connection until its first read, which is where TLS 1.3
+	// dialed is set on an outgoing connection until its first read, which is where TLS 1.3
 	// reports that the server has refused the certificate. Owned by the reader.
-	explain func(error) error
+	dialed *material
 
 	mu   sync.Mutex // held while writing; taken before socket.mu
 	held int        // bytes that TryWrite has encrypted but reported as not written
@@ -30,12 +30,12 @@ type Conn struct {
 // Read implements net.Conn.
 func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if c.explain == nil {
+	if c.dialed == nil {
 		return n, err
 	}
 	if n > 0 {
-		c.explain = nil
-	} else if refusal, ok := errors.AsType[*tlserror.RefusedError](c.explain(err)); ok {
+		c.dialed = nil
+	} else if refusal, ok := errors.AsType[*tlserror.RefusedError](c.dialed.explainAtClient(err)); ok {
 		c.owner.logFailure(refusal, c.RemoteAddr())
 		return 0, refusal
 	}

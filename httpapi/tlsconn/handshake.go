@@ -25,8 +25,7 @@ func (c *Credentials) Client(ctx context.Context, conn net.Conn, host string) (n
 	config.ServerName = host
 	ctx, cancel := context.WithTimeout(ctx, c.config.HandshakeTimeout)
 	defer cancel()
-	explain := func(err error) error { return tlserror.AtClient(err, m.outgoing().leaf()) }
-	secure, err := c.handshake(ctx, tls.Client(s, config), s, explain)
+	secure, err := c.handshake(ctx, tls.Client(s, config), s, m.explainAtClient)
 	if err != nil {
 		if failed, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(failed.UnverifiedCertificates) > 0 {
 			c.lastServer.Store(&failed.UnverifiedCertificates)
@@ -35,8 +34,13 @@ func (c *Credentials) Client(ctx context.Context, conn net.Conn, host string) (n
 		return nil, err
 	}
 	c.lastServer.Store(new(secure.ConnectionState().PeerCertificates))
-	secure.explain = explain
+	secure.dialed = m
 	return secure, nil
+}
+
+// explainAtClient names the own certificate in the error of an outgoing connection.
+func (m *material) explainAtClient(err error) error {
+	return tlserror.AtClient(err, m.outgoing().leaf())
 }
 
 // server runs the handshake on an incoming connection. ctx limits only the lookup of names.
