@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 
 	"github.com/witan-kv/witan/internal/pemfile"
@@ -23,7 +24,9 @@ func (c Connection) loadTLS(app *App) (*tls.Config, error) {
 	}
 	if c.CAFile != "" {
 		cas, skipped, err := pemfile.Authorities(c.CAFile)
-		if err != nil {
+		if _, unread := errors.AsType[*fs.PathError](err); unread {
+			return nil, err // it names the file, in etcdctl's words
+		} else if err != nil {
 			return nil, fmt.Errorf("--ca-file: %s has no certificate: %w", c.CAFile, err)
 		}
 		for _, err := range skipped {
