@@ -173,7 +173,7 @@ func (m *member) Do(_ context.Context, c store.Command, _ uint64) (cluster.Answe
 }
 
 func (m *member) Get(_ context.Context, r cluster.Read) (cluster.Answer, error) {
-	if err := m.refuse(r.Key.Check()); err != nil {
+	if err := m.refuse(r.Key.CheckLength()); err != nil {
 		return cluster.Answer{}, err
 	}
 	if r.History != nil {
@@ -195,7 +195,7 @@ func (m *member) WaitIndex(_ context.Context, _ store.Key, index uint64, _ time.
 }
 
 func (m *member) Watch(_ context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
-	if err := m.refuse(req.Key.Check()); err != nil {
+	if err := m.refuse(req.Key.CheckLength()); err != nil {
 		return nil, cluster.Answer{}, err
 	}
 	w, err := m.hub.Watch(req)
