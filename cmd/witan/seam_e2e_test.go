@@ -12,7 +12,7 @@ import (
 
 // The fault-injection code must be in the torture build and absent from a release.
 func TestE2EReleaseHasNoSeam(t *testing.T) {
-	marks := [][]byte{[]byte("TORTURE_LISTEN"), []byte("main.newFakeClock"), []byte("cluster.(*Node).Snapshot"), []byte("store.(*Store).Compact")}
+	marks := [][]byte{[]byte("TORTURE_LISTEN"), []byte("main.newFakeClock"), []byte("cluster.(*Node).Snapshot"), []byte("store.(*Store).Compact\x00")}
 	for _, build := range []struct {
 		tags string
 		want bool
