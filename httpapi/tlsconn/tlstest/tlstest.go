@@ -49,12 +49,16 @@ func Expired(c *x509.Certificate) { c.NotAfter = c.NotBefore.Add(time.Minute) }
 // WrongHost is an option of Issue: the certificate is not for this machine.
 func WrongHost(c *x509.Certificate) { c.DNSNames, c.IPAddresses = nil, []net.IP{{192, 0, 2, 1}} }
 
+// defaultEnd is shared by all certificates. One that was issued a second after its CA would otherwise
+// outlast it, which a member warns of.
+var defaultEnd = time.Now().Add(24 * time.Hour)
+
 // Issue returns a certificate with a common name. Unless options change it, it is
 // valid for a day, for servers and clients, at localhost and 127.0.0.1.
 func (ca *CA) Issue(name string, options ...func(*x509.Certificate)) Cert {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: defaultEnd,
 		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
