@@ -1,6 +1,10 @@
 package store
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/witan-kv/witan/internal/envelope"
+)
 
 // Result is the outcome of one command.
 type Result struct {
@@ -27,14 +31,10 @@ type Result struct {
 // be replayed from the entry after Applied. An error means that the store has failed or is closed,
 // and the replica must stop.
 func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Result) ([]Result, error) {
-	if err := s.engine.WaitForRoom(); err != nil {
+	if err := s.base.BeginEntry(raftIndex); err != nil {
 		return results, err
 	}
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	if last := s.engine.Head().RaftIndex; raftIndex <= last {
-		return results, s.fail(fmt.Errorf("store: log entry %d comes after %d", raftIndex, last))
-	}
+	defer s.base.EndEntry()
 	for i := range commands {
 		tx := s.begin(commands[i].Floor)
 		before := tx.head.removals
@@ -42,7 +42,7 @@ func (s *Store) ApplyEntry(raftIndex uint64, commands []Command, results []Resul
 		tx.time, tx.user = commands[i].Time, commands[i].User
 		r := s.run(&tx, &commands[i])
 		if tx.err != nil {
-			return results, s.fail(s.failIfDamaged(tx.err))
+			return results, s.base.Fail(tx.err)
 		}
 		s.commit(&tx)
 		if tx.head.removals != before {
@@ -64,16 +64,11 @@ func (s *Store) Apply(raftIndex uint64, c *Command) Result {
 	return results[0]
 }
 
-// fail stops the store from accepting commands, and returns err.
-func (s *Store) fail(err error) error {
-	s.engine.Fail(err)
-	return err
-}
-
 // run executes a command unless it is a duplicate.
 func (s *Store) run(tx *txn, c *Command) Result {
+	id := envelope.ID{Origin: c.Origin, Boot: c.Boot, Seq: c.Seq, Settled: c.Settled}
 	if c.Origin != 0 {
-		switch index, done := s.dedup.find(c); {
+		switch index, done := s.base.Sessions.Find(id); {
 		case done && c.Op == OpBatch:
 			return Result{Repeat: true, Batch: tx.batchAt(index, c.Batch)}
 		case done:
@@ -83,7 +78,7 @@ func (s *Store) run(tx *txn, c *Command) Result {
 	r := s.dispatch(tx, c)
 	s.counts.applied(c.Op, &r)
 	if c.Origin != 0 {
-		s.dedup.record(c, r.firstIndex())
+		s.base.Sessions.Record(id, r.firstIndex())
 	}
 	return r
 }

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
 // TestOtherLayout checks that an unknown layout is refused, and is not reported as damage.
@@ -69,18 +71,19 @@ func storedLayout(t *testing.T, s *Store) (layout byte, version uint64) {
 
 // FuzzCheckpoint checks that no bytes make the decoder of the checkpoint panic.
 func FuzzCheckpoint(f *testing.F) {
-	l := checkpoint{groups: 4, head: head{Bounds: mvcc.Bounds{RaftIndex: 7, Frontier: 9, Truncated: true}}, dedup: dedup{}}
-	c := Command{Origin: 3, Boot: 4, Seq: 5, Settled: 2}
-	l.dedup.find(&c)
-	l.dedup.record(&c, 8)
-	f.Add(string(l.encode()))
+	l := checkpoint{Groups: 4, Sessions: replicated.Sessions{}}
+	l.Head.Bounds = mvcc.Bounds{RaftIndex: 7, Frontier: 9, Truncated: true}
+	id := envelope.ID{Origin: 3, Boot: 4, Seq: 5, Settled: 2}
+	l.Sessions.Find(id)
+	l.Sessions.Record(id, 8)
+	f.Add(string(encodeCheckpoint(&l)))
 	f.Fuzz(func(t *testing.T, s string) {
 		l, err := decodeCheckpoint(s)
 		if err != nil {
 			return
 		}
-		if again, err := decodeCheckpoint(string(l.encode())); err != nil || !reflect.DeepEqual(again.head, l.head) {
-			t.Fatalf("%+v becomes %+v, %v", l.head, again.head, err)
+		if again, err := decodeCheckpoint(string(encodeCheckpoint(&l))); err != nil || !reflect.DeepEqual(again.Head, l.Head) {
+			t.Fatalf("%+v becomes %+v, %v", l.Head, again.Head, err)
 		}
 	})
 }

@@ -298,7 +298,7 @@ func TestStrayTable(t *testing.T) {
 // pollFor runs at once the checks that the monitor would run in the time d.
 func pollFor(s *Store, d time.Duration) {
 	for range d / badgerguard.PollInterval {
-		s.pollDatabase()
+		s.base.Poll()
 	}
 }
 

@@ -3,13 +3,11 @@ package store
 import (
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/store/internal/badgerguard"
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/replicated"
 )
 
 // Options configures a Store. Dir and Groups are required.
@@ -49,59 +47,36 @@ type Options struct {
 // The defaults of Options.
 const (
 	DefaultHistory       = 100_000
-	DefaultFlushInterval = 250 * time.Millisecond
-	DefaultCacheBytes    = 128 << 20 // of all groups together
+	DefaultFlushInterval = replicated.DefaultFlushInterval // 250 ms
+	DefaultCacheBytes    = replicated.DefaultCacheBytes    // 128 MiB, of all groups together
 )
 
 func (o *Options) setDefaults() {
 	if o.limits == (limits{}) {
 		o.limits = limits{removed: defaultRemoved, expired: defaultExpired, swept: defaultSwept}
 	}
-	if o.Headroom == nil {
-		o.Headroom = func() int64 { return math.MaxInt64 }
-	}
 	if o.History == 0 {
 		o.History = DefaultHistory
-	}
-	if o.FlushInterval == 0 {
-		o.FlushInterval = DefaultFlushInterval
-	}
-	if o.CacheBytes == 0 && o.Groups > 0 {
-		o.CacheBytes = DefaultCacheBytes / int64(o.Groups)
-		if o.MemoryBytes != 0 {
-			o.CacheBytes = min(o.CacheBytes, o.MemoryBytes/8)
-		}
 	}
 }
 
 // validate returns all errors in the options, joined.
 func (o *Options) validate() error {
-	var errs []error
-	if o.Dir == "" {
-		errs = append(errs, errors.New("store: Dir is empty"))
-	}
-	if o.Groups < 1 || o.Group < 0 || o.Group >= o.Groups {
-		errs = append(errs, fmt.Errorf("store: there is no group %d of %d", o.Group, o.Groups))
-	}
+	base := o.base()
+	err := base.Validate()
 	if o.History < 0 {
-		errs = append(errs, fmt.Errorf("store: History is %d", o.History))
+		err = errors.Join(err, fmt.Errorf("store: History is %d", o.History))
 	}
-	if o.CacheBytes < 0 {
-		errs = append(errs, fmt.Errorf("store: CacheBytes is %d", o.CacheBytes))
-	}
-	if o.MemoryBytes < 0 {
-		errs = append(errs, fmt.Errorf("store: MemoryBytes is %d", o.MemoryBytes))
-	}
-	if o.FlushInterval < 0 {
-		errs = append(errs, fmt.Errorf("store: FlushInterval is %v", o.FlushInterval))
-	}
-	return errors.Join(errs...)
+	return err
 }
 
-func (o *Options) dbOptions() mvcc.DBOptions {
-	return mvcc.DBOptions{
-		Options: badgerguard.Options{Logger: o.Logger, Room: o.Room},
-		Memory:  mvcc.Memory(o.MemoryBytes),
+// base returns the options that do not depend on the tree.
+func (o *Options) base() replicated.Options {
+	return replicated.Options{
+		Dir: o.Dir, Group: o.Group, Groups: o.Groups, FirstIndex: o.FirstIndex,
+		MustExist: o.MustExist, Rebuild: o.Rebuild,
+		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes,
+		Logger: o.Logger, Room: o.Room, Headroom: o.Headroom,
 	}
 }
 

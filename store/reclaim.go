@@ -1,11 +1,6 @@
 package store
 
-import (
-	"errors"
-	"fmt"
-
-	"github.com/witan-kv/witan/store/internal/mvcc"
-)
+import "github.com/witan-kv/witan/store/internal/replicated"
 
 // ReclaimOptions configures Store.Reclaim.
 type ReclaimOptions struct {
@@ -18,24 +13,6 @@ type ReclaimOptions struct {
 	Stop <-chan struct{}
 }
 
-// Compacting is worth its cost from a share of garbage in the database. The share is bounded by two
-// sizes, so that a user who deletes some megabytes from a large store gets them back.
-const (
-	garbageDivisor = 128
-	leastGarbage   = 64 << 10
-	ampleGarbage   = 8 << 20
-
-	leastMemtable = 1 << 20 // size from which flushing Badger's memtable alone is worth it
-)
-
-// reclaimState is all that decides what Reclaim can free.
-type reclaimState struct {
-	frontier, lowest uint64
-	removals         *removals // changes with each step of the sweeper
-	historyBytes     int64
-	maxIndex         uint64
-}
-
 // Reclaim frees disk space: it drops the oldest events of the history, and removes from the disk the
 // versions that nothing needs any more. It returns the number of dropped events, also with an error.
 // Reads and commands continue meanwhile. A call reads the whole database, unless nothing has changed
@@ -43,74 +20,8 @@ type reclaimState struct {
 //
 // The history is local to a replica, so the tree and the running hash stay as they are.
 func (s *Store) Reclaim(o ReclaimOptions) (dropped int, err error) {
-	s.reclaimMu.Lock()
-	defer s.reclaimMu.Unlock()
-	v, err := s.currentView()
-	if err != nil {
-		return 0, err
-	}
-	defer v.Release()
-	dropped, err = s.reclaim(&v, &o)
-	if errors.Is(err, mvcc.ErrReplaced) { // Restore has written a database without garbage
-		return dropped, nil
-	}
-	return dropped, err
+	return s.base.Reclaim(replicated.ReclaimOptions(o))
 }
 
-func (s *Store) reclaim(v *view, o *ReclaimOptions) (dropped int, err error) {
-	lowest, err := s.engine.Discard(&v.View)
-	if err != nil {
-		return 0, err
-	}
-	state := reclaimState{v.head.Frontier, lowest, v.head.removals, o.HistoryBytes, o.MaxIndex}
-	if state == s.reclaimed {
-		return 0, nil
-	}
-	garbage, err := v.Garbage(lowest, s.interrupted(o.Stop))
-	if err != nil {
-		return 0, err
-	}
-	if dropped, err = s.dropHistory(min(garbage.Cut(o.HistoryBytes), o.MaxIndex)); err != nil {
-		return 0, err
-	}
-	if lowest, err = s.engine.Discard(&v.View); err != nil {
-		return dropped, err
-	}
-	complete := true
-	if garbage.Below(lowest) >= min(max(garbage.Total/garbageDivisor, leastGarbage), ampleGarbage) {
-		complete, err = s.engine.Reclaim(&v.View, s.compactionLimits(o.Stop))
-	} else {
-		err = s.engine.ReleaseMemtable(&v.View, leastMemtable, s.opt.Headroom())
-	}
-	if complete && err == nil {
-		s.reclaimed = state
-	}
-	return dropped, err
-}
-
-// dropHistory drops the events up to an index, and returns their number. Unlike trimHistory it may
-// drop the newest event, which can be the removal that is to make room.
-func (s *Store) dropHistory(upTo uint64) (dropped int, err error) {
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	v, h := s.engine.WriterView()
-	if upTo = min(upTo, h.Frontier); upTo <= h.Base() {
-		return 0, nil
-	}
-	oldest := upTo + 1
-	err = v.History(h.Oldest, h.Frontier, func(index uint64, _ string) bool {
-		if index > upTo {
-			oldest = index
-			return false
-		}
-		dropped++
-		return true
-	})
-	if err != nil {
-		return 0, s.failIfDamaged(fmt.Errorf("store: drop history: %w", err))
-	}
-	h.Start, h.Oldest, h.Events, h.Truncated = upTo+1, oldest, h.Events-dropped, true
-	h.removals = h.removals.needed(h.Base())
-	s.engine.Publish(nil, h)
-	return dropped, nil
-}
+// CompactionBytes estimates the free disk space that the store's compactions may need for a while.
+func (s *Store) CompactionBytes() int64 { return s.base.CompactionBytes() }

@@ -1,127 +1,62 @@
 package store
 
 import (
-	"errors"
-	"fmt"
 	"io"
-	"sync"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/replicated"
 	"github.com/witan-kv/witan/store/internal/snapshot"
 )
+
+// ErrStopped means that the caller has stopped a snapshot, a restore or a backup.
+var ErrStopped = replicated.ErrStopped
+
+// ErrBadSnapshot means that the input of Restore is incomplete, damaged, or from another group.
+// The store is unchanged.
+var ErrBadSnapshot = snapshot.ErrInvalid
 
 // BeginsSnapshot reports whether b, the first bytes of a file, contains the start of a snapshot.
 // Other headers may precede it.
 func BeginsSnapshot(b []byte) bool { return snapshot.ContainsMagic(b) }
 
-// ErrStopped means that the caller has stopped a snapshot, a restore or a backup.
-var ErrStopped = errors.New("store: stopped")
-
 // Snapshot is the whole store at one raft index: the tree, the history, and the old versions that
 // the history refers to. It can be written concurrently with Apply and reads. Its versions stay
 // on disk until it is closed.
-type Snapshot struct {
-	store *Store
-	head  head
-	raw   []byte // the checkpoint
-
-	mu       sync.Mutex // held during WriteTo; taken before Store.mu
-	view     mvcc.View
-	released bool
-}
+type Snapshot struct{ base *replicated.Snapshot }
 
 // Snapshot flushes the store and returns a snapshot that includes all commands applied before the
 // call. The caller must close it.
 func (s *Store) Snapshot() (*Snapshot, error) {
-	if err := s.Flush(); err != nil {
-		return nil, err
-	}
-	v, flushed, err := s.engine.CheckpointView()
+	snap, err := s.base.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	c, err := decodeCheckpoint(string(flushed.Record))
-	if err != nil {
-		v.Release()
-		return nil, fmt.Errorf("store: snapshot: %w", err)
-	}
-	c.trimmed = c.head.Oldest
-	snap := &Snapshot{store: s, head: c.head, raw: c.encode(), view: v}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	// Close may already have ended the open snapshots, and would wait for this one.
-	if err := s.interrupted(nil)(); err != nil {
-		v.Release()
-		return nil, err
-	}
-	s.snapshots[snap] = struct{}{}
-	return snap, nil
+	return &Snapshot{snap}, nil
 }
 
 // Position returns the frontier and the log position of the snapshot.
-func (snap *Snapshot) Position() (index, raftIndex uint64) {
-	return snap.head.Frontier, snap.head.RaftIndex
-}
+func (snap *Snapshot) Position() (index, raftIndex uint64) { return snap.base.Position() }
 
 // WriteTo writes the snapshot in the format that Restore reads. It returns ErrStopped if stop is
 // closed, and ErrClosed if the store or the snapshot is closed.
 func (snap *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
-	snap.mu.Lock()
-	defer snap.mu.Unlock()
-	if snap.released {
-		return ErrClosed
-	}
-	out, err := snapshot.NewWriter(w, snap.raw)
-	if err != nil {
-		return fmt.Errorf("store: write snapshot: %w", err)
-	}
-	if err := snap.view.Export(snap.head.Bounds, snap.store.interrupted(stop), out.Add); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", snap.store.failIfDamaged(err))
-	}
-	if err := out.Finish(); err != nil {
-		return fmt.Errorf("store: write snapshot: %w", err)
-	}
-	return nil
-}
-
-// interrupted returns a function that reports ErrStopped once stop is closed, and ErrClosed once
-// the store is closing.
-func (s *Store) interrupted(stop <-chan struct{}) func() error {
-	return func() error {
-		select {
-		case <-stop:
-			return ErrStopped
-		case <-s.closing:
-			return ErrClosed
-		default:
-			return nil
-		}
-	}
+	return snap.base.WriteTo(w, stop)
 }
 
 // Close waits for a running WriteTo and releases the snapshot. It may be called more than once.
-func (snap *Snapshot) Close() {
-	snap.mu.Lock()
-	defer snap.mu.Unlock()
-	if snap.released {
-		return
-	}
-	snap.released = true
-	snap.view.Release()
-	snap.store.mu.Lock()
-	delete(snap.store.snapshots, snap)
-	snap.store.mu.Unlock()
-}
+func (snap *Snapshot) Close() { snap.base.Close() }
 
-// closeSnapshots closes all snapshots that are still open.
-func (s *Store) closeSnapshots() {
-	s.mu.Lock()
-	var open []*Snapshot
-	for snap := range s.snapshots {
-		open = append(open, snap)
-	}
-	s.mu.Unlock()
-	for _, snap := range open {
-		snap.Close()
-	}
-}
+// Restore durably replaces the content of the store with the snapshot in r. Nothing changes until
+// the whole snapshot is verified, and a crash leaves either the old or the new content. Reads in
+// progress continue on the old content.
+//
+// Restore must not run concurrently with Apply. It returns ErrStopped if stop is closed.
+func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error { return s.base.Restore(r, stop) }
+
+// Lineage identifies the initial state of the tree, to which the raft log is applied: a backup,
+// or the data of a surviving member. It is "" if the tree started empty.
+func (s *Store) Lineage() string { return s.engine.Head().Lineage }
+
+// StartLineage makes the current tree the initial state of a new raft log: it sets the lineage
+// and resets the raft index to 0, durably. It does nothing if the store already has that lineage.
+// It must not run concurrently with Apply.
+func (s *Store) StartLineage(lineage string) error { return s.base.StartLineage(lineage) }

@@ -59,7 +59,7 @@ func (s *Store) sweep() (more bool) {
 		return false
 	}
 	if err != nil {
-		_ = s.fail(s.failIfDamaged(err))
+		_ = s.base.Fail(err)
 		return false
 	}
 	return s.deleteMasked(m, found)
@@ -109,7 +109,7 @@ func (s *Store) deleteMasked(m removal, found *sweepBatch) (more bool) {
 		}
 	}
 	if tx.err != nil {
-		_ = s.fail(s.failIfDamaged(tx.err))
+		_ = s.base.Fail(tx.err)
 		return false
 	}
 	m.next = found.next
@@ -205,7 +205,7 @@ func (s *Store) finishSweep(m removal) (more bool) {
 		return false
 	}
 	if err != nil {
-		_ = s.fail(s.failIfDamaged(err))
+		_ = s.base.Fail(err)
 		return false
 	}
 	s.applyMu.Lock()

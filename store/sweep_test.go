@@ -60,13 +60,16 @@ func TestOldRemoval(t *testing.T) {
 func TestSweepKeepsRewrittenKeys(t *testing.T) {
 	large := strings.Repeat("x", 200<<10) // too large for the node cache
 	for _, flushed := range []bool{false, true} {
-		s := openFor(t, Options{})
+		s, err := newStore(Options{Dir: t.TempDir(), Groups: 1, FlushInterval: time.Hour})
+		if err == nil {
+			err = s.base.Open() // without the sweeper, so that the test can take its steps
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 		for i := range 2000 {
 			mustApply(t, s, Command{Op: OpSet, Key: ParseKey(fmt.Sprint("/d/", i)), Value: "old"})
 		}
-		close(s.closing) // stops the sweeper, so that the test can take its steps
-		s.background.Wait()
-		s.closing = make(chan struct{})
 		mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d"), Recursive: true})
 		m, _ := s.engine.Head().removals.unswept()
 		s.applyMu.Lock() // the search must not need this lock
@@ -84,7 +87,7 @@ func TestSweepKeepsRewrittenKeys(t *testing.T) {
 			}
 		}
 		s.deleteMasked(m, found)
-		s.background.Go(s.runSweeper)
+		s.base.Go(s.runSweeper)
 		waitFor(t, s.Swept)
 		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
 			t.Errorf("flushed %v: /d does not hold exactly the rewritten key: %v", flushed, refused)

@@ -45,10 +45,7 @@ func (s *Store) begin(floor uint64) txn {
 
 // commit folds the transaction into the running hash and publishes it.
 func (s *Store) commit(tx *txn) {
-	for i := range tx.staged {
-		tx.head.hash = s.digest.version(tx.head.hash, &tx.staged[i])
-	}
-	tx.head.hash = s.digest.position(&tx.head)
+	s.base.Digest.Commit(&tx.head.Head, tx.staged, tx.head.clock)
 	s.publish(tx)
 }
 

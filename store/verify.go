@@ -20,49 +20,25 @@ type Report struct {
 // Verify reads a whole store, which must not be open. It checks the checksums, the tree, the
 // expiry queue, the history, and their counts in the checkpoint. The error joins all faults
 // found. If it wraps ErrDamaged, the store should be rebuilt from the other members.
-func Verify(o Options) (_ Report, err error) {
-	o.setDefaults()
-	if err := o.validate(); err != nil {
-		return Report{}, err
+func Verify(o Options) (report Report, err error) {
+	if o.CacheBytes >= 0 {
+		o.CacheBytes = 1 // the minimum: a single pass over the store gains little from a cache
 	}
-	o.CacheBytes = 1 // the minimum: a single pass over the store gains little from a cache
-	s := newStore(o)
-	lock, err := openLock(o.Dir)
+	s, err := newStore(o)
 	if err != nil {
 		return Report{}, err
 	}
-	defer func() { err = errors.Join(err, lock.Close()) }()
-	seq, err := s.currentDatabase()
-	if err != nil {
-		return Report{}, err
-	}
-	options := o.dbOptions()
-	options.Inspect = true
-	db, saved, err := s.openDatabase(databaseDir(o.Dir, seq), options)
-	if err != nil {
-		return Report{}, err
-	}
-	s.use(db, saved)
-	defer func() { err = errors.Join(err, s.engine.Close()) }()
-	if err := db.Guard.VerifyChecksums(); err != nil {
-		return Report{}, err
-	}
-	v, err := s.currentView()
-	if err != nil {
-		return Report{}, err
-	}
-	defer v.Release()
-	c := checker{store: s, view: &v, dirs: map[uint64]struct{}{xxhash.Sum64String(""): {}}}
-	return c.run()
-}
-
-// currentDatabase is like findDatabase, but reports a missing database as ErrDamaged.
-func (s *Store) currentDatabase() (uint64, error) {
-	seq, err := s.findDatabase()
-	if errors.Is(err, errNoDatabase) {
-		return 0, fmt.Errorf("store: %s holds no store: %w", s.opt.Dir, ErrDamaged)
-	}
-	return seq, err
+	err = s.base.Inspect(func() error {
+		v, err := s.currentView()
+		if err != nil {
+			return err
+		}
+		defer v.Release()
+		c := checker{store: s, view: &v, dirs: map[uint64]struct{}{xxhash.Sum64String(""): {}}}
+		report, err = c.run()
+		return err
+	})
+	return report, err
 }
 
 // checker collects the inconsistencies in a store.
@@ -88,7 +64,7 @@ func (c *checker) fault(format string, args ...any) {
 
 func (c *checker) run() (Report, error) {
 	h := &c.view.head
-	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.hash, Lineage: h.lineage}
+	c.report = Report{Index: h.Frontier, RaftIndex: h.RaftIndex, Hash: h.Hash, Lineage: h.Lineage}
 	for _, check := range []func() error{c.nodes, c.queue, c.history} {
 		if err := check(); err != nil {
 			return c.report, errors.Join(errors.Join(c.faults...), fmt.Errorf("%w: %w", err, ErrDamaged))

@@ -59,7 +59,8 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"watch", "store", "it needs only events, keys and the history"},
 
-	{"store", "store/... durable", "it returns what happened and calls nothing above it"},
+	{"store", "store/... envelope", "it returns what happened and calls nothing above it"},
+	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
 	{"store/internal/badgerguard", "wire durable dirglob", "it does not know what keys mean"},
@@ -71,6 +72,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/stored", "", "it knows only JSON"},
+	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
 	{"internal/buildinfo", "", "it knows only this program"},
 	{"internal/loglimit", "", "it only counts"},

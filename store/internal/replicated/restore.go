@@ -1,4 +1,4 @@
-package store
+package replicated
 
 import (
 	"errors"
@@ -11,21 +11,18 @@ import (
 	"github.com/witan-kv/witan/store/internal/snapshot"
 )
 
-// ErrBadSnapshot means that the input of Restore is incomplete, damaged, or from another group.
-// The store is unchanged.
-var ErrBadSnapshot = snapshot.ErrInvalid
-
 // Restore durably replaces the content of the store with the snapshot in r. Nothing changes until
 // the whole snapshot is verified, and a crash leaves either the old or the new content. Reads in
 // progress continue on the old content.
 //
-// Restore must not run concurrently with Apply. It returns ErrStopped if stop is closed.
-func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error {
+// Restore must not run concurrently with a command. It returns ErrStopped if stop is closed, and
+// snapshot.ErrInvalid for input that is incomplete, damaged, or from another group.
+func (s *Store[H]) Restore(r io.Reader, stop <-chan struct{}) error {
 	s.restoreMu.Lock()
 	defer s.restoreMu.Unlock()
 	seq := s.seq + 1
 	dir := databaseDir(s.opt.Dir, seq)
-	if err := s.importSnapshot(dir, r, s.interrupted(stop)); err != nil {
+	if err := s.importSnapshot(dir, r, s.Interrupted(stop)); err != nil {
 		return errors.Join(fmt.Errorf("store: restore: %w", err), os.RemoveAll(dir))
 	}
 	db, c, err := s.openDatabase(dir, s.opt.dbOptions())
@@ -40,28 +37,28 @@ func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error {
 
 // switchTo makes db the current database. The old one is flushed first, because readers may still
 // use it, and is removed after the last of them.
-func (s *Store) switchTo(db *mvcc.DB, c checkpoint, seq uint64) error {
-	return s.engine.Quiesce(func() error {
+func (s *Store[H]) switchTo(db *mvcc.DB, c Checkpoint[H], seq uint64) error {
+	return s.Engine.Quiesce(func() error {
 		if err := writeCurrent(s.opt.Dir, seq); err != nil {
 			return err
 		}
 		s.seq = seq
 		s.use(db, c)
-		if err := s.shrinkHistory(); err != nil {
-			s.engine.Fail(err)
+		if err := s.resume(); err != nil {
+			s.Engine.Fail(err)
 		}
 		return nil
 	})
 }
 
 // importSnapshot creates a database in dir from the snapshot in r. It syncs only at the end.
-func (s *Store) importSnapshot(dir string, r io.Reader, interrupted func() error) (err error) {
-	in, c, err := openSnapshot(r)
+func (s *Store[H]) importSnapshot(dir string, r io.Reader, interrupted func() error) (err error) {
+	in, c, err := s.openSnapshot(r)
 	if err != nil {
 		return err
 	}
-	if c.group != s.opt.Group || c.groups != s.opt.Groups {
-		return fmt.Errorf("it is of group %d of %d: %w", c.group, c.groups, ErrBadSnapshot)
+	if c.Group != s.opt.Group || c.Groups != s.opt.Groups {
+		return fmt.Errorf("it is of group %d of %d: %w", c.Group, c.Groups, snapshot.ErrInvalid)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
@@ -75,21 +72,21 @@ func (s *Store) importSnapshot(dir string, r io.Reader, interrupted func() error
 			err = durable.Sync(s.opt.Dir)
 		}
 	}()
-	if err := copyVersions(importer, in, c.head.Frontier, interrupted); err != nil {
+	if err := copyVersions(importer, in, c.Head.base().Frontier, interrupted); err != nil {
 		return err
 	}
-	return importer.Commit(c.encode())
+	return importer.Commit(s.machine.Encode(&c))
 }
 
 // openSnapshot reads the header of a snapshot and decodes its checkpoint.
-func openSnapshot(r io.Reader) (*snapshot.Reader, checkpoint, error) {
+func (s *Store[H]) openSnapshot(r io.Reader) (*snapshot.Reader, Checkpoint[H], error) {
 	in, raw, err := snapshot.NewReader(r)
 	if err != nil {
-		return nil, checkpoint{}, err
+		return nil, Checkpoint[H]{}, err
 	}
-	c, err := decodeCheckpoint(raw)
+	c, err := s.machine.decode(raw)
 	if err != nil {
-		return nil, checkpoint{}, fmt.Errorf("checkpoint: %w: %w", err, ErrBadSnapshot)
+		return nil, Checkpoint[H]{}, fmt.Errorf("checkpoint: %w: %w", err, snapshot.ErrInvalid)
 	}
 	return in, c, nil
 }

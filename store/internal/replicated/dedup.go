@@ -1,17 +1,18 @@
-package store
+package replicated
 
 import (
 	"encoding/binary"
 	"maps"
 	"slices"
 
+	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// dedup holds one session per proposing member (Command.Origin), so that a proposal that is in the
+// Sessions holds one session per proposing member (envelope.ID.Origin), so that a proposal that is in the
 // log twice is applied once (Raft dissertation, section 6.3). Refusals are recorded too: the client
 // may have seen the refusal, so a second copy must not succeed.
-type dedup map[uint64]*session
+type Sessions map[uint64]*session
 
 // session records the applied proposals of one boot of a member. The first command of a later boot
 // replaces the session. Commands of earlier boots are ignored from then on: no client waits for
@@ -22,25 +23,25 @@ type session struct {
 	done    map[uint64]uint64 // Seq → index of the event, 0 if there was none
 }
 
-// find advances the command's session, and reports whether the command must be skipped. index is
+// Find advances the command's session, and reports whether the command must be skipped. index is
 // that of the original's first event. It is 0 if there was none, or if the command is settled or
-// from an earlier boot.
-func (d dedup) find(c *Command) (index uint64, done bool) {
-	s := d[c.Origin]
-	if s == nil || s.boot < c.Boot {
-		s = &session{boot: c.Boot, done: map[uint64]uint64{}}
-		d[c.Origin] = s
+// from an earlier boot. Commands without an Origin are not for Find or Record.
+func (d Sessions) Find(id envelope.ID) (index uint64, done bool) {
+	s := d[id.Origin]
+	if s == nil || s.boot < id.Boot {
+		s = &session{boot: id.Boot, done: map[uint64]uint64{}}
+		d[id.Origin] = s
 	}
-	if c.Boot < s.boot || c.Seq <= s.settled {
+	if id.Boot < s.boot || id.Seq <= s.settled {
 		return 0, true
 	}
-	s.settle(c.Settled)
-	index, done = s.done[c.Seq]
+	s.settle(id.Settled)
+	index, done = s.done[id.Seq]
 	return index, done
 }
 
-// record stores the index of a command's first event, or 0. It must follow find.
-func (d dedup) record(c *Command, index uint64) { d[c.Origin].done[c.Seq] = index }
+// Record stores the index of a command's first event, or 0. It must follow Find.
+func (d Sessions) Record(id envelope.ID, index uint64) { d[id.Origin].done[id.Seq] = index }
 
 // settle forgets the proposals up to settled.
 func (s *session) settle(settled uint64) {
@@ -57,7 +58,8 @@ func (s *session) settle(settled uint64) {
 	s.settled = settled
 }
 
-func (d dedup) appendTo(b []byte) []byte {
+// AppendTo appends the sessions to a checkpoint record.
+func (d Sessions) AppendTo(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(d)))
 	for _, origin := range slices.Sorted(maps.Keys(d)) {
 		s := d[origin]
@@ -73,8 +75,9 @@ func (d dedup) appendTo(b []byte) []byte {
 	return b
 }
 
-func readDedup(in *wire.Reader) dedup {
-	d := dedup{}
+// ReadSessions is the inverse of AppendTo.
+func ReadSessions(in *wire.Reader) Sessions {
+	d := Sessions{}
 	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
 		origin := in.Uvarint()
 		s := &session{boot: in.Uvarint(), settled: in.Uvarint(), done: map[uint64]uint64{}}

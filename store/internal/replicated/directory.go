@@ -1,4 +1,4 @@
-package store
+package replicated
 
 import (
 	"errors"
@@ -50,7 +50,7 @@ func openLock(dir string) (_ *os.File, err error) {
 }
 
 // findDatabase returns the number of the database that CURRENT names.
-func (s *Store) findDatabase() (seq uint64, err error) {
+func (s *Store[H]) findDatabase() (seq uint64, err error) {
 	path := filepath.Join(s.opt.Dir, currentFile)
 	b, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -70,7 +70,7 @@ func (s *Store) findDatabase() (seq uint64, err error) {
 // checkNew examines a directory without CURRENT. If it holds at most unused databases, left by a
 // crash during creation, checkNew removes them and returns errNoDatabase. Otherwise CURRENT was
 // lost, which is ErrDamaged.
-func (s *Store) checkNew() error {
+func (s *Store[H]) checkNew() error {
 	seqs, err := listDatabases(s.opt.Dir)
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func (s *Store) checkNew() error {
 }
 
 // unused reports whether the database in dir has never held data.
-func (s *Store) unused(dir string) (bool, error) {
+func (s *Store[H]) unused(dir string) (bool, error) {
 	record, err := mvcc.PeekCheckpoint(dir, s.opt.dbOptions())
 	if errors.Is(err, io.EOF) {
 		return true, nil
@@ -100,11 +100,12 @@ func (s *Store) unused(dir string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	c, err := decodeCheckpoint(record)
+	c, err := s.machine.decode(record)
 	if err != nil {
 		return false, fmt.Errorf("store: %s: %w: %w", dir, err, ErrDamaged)
 	}
-	return c.head.RaftIndex == 0 && c.head.lineage == "", nil
+	h := c.Head.base()
+	return h.RaftIndex == 0 && h.Lineage == "", nil
 }
 
 func parseDatabaseName(name string) (seq uint64, ok bool) {

@@ -1,4 +1,4 @@
-package store
+package replicated
 
 import (
 	"time"
@@ -14,7 +14,7 @@ const (
 
 // runCompactor keeps compactions within Options.Headroom until the store closes. The flusher may be
 // waiting for a compaction, so this goroutine must never wait for the flusher.
-func (s *Store) runCompactor() {
+func (s *Store[H]) runCompactor() {
 	for {
 		v, err := s.currentView()
 		if err != nil {
@@ -36,12 +36,12 @@ func (s *Store) runCompactor() {
 	}
 }
 
-func (s *Store) compactionLimits(stop <-chan struct{}) badgerguard.Limits {
-	return badgerguard.Limits{Room: s.opt.Headroom, Interrupted: s.interrupted(stop)}
+func (s *Store[H]) compactionLimits(stop <-chan struct{}) badgerguard.Limits {
+	return badgerguard.Limits{Room: s.opt.Headroom, Interrupted: s.Interrupted(stop)}
 }
 
 // CompactionBytes estimates the free disk space that the store's compactions may need for a while.
-func (s *Store) CompactionBytes() int64 {
+func (s *Store[H]) CompactionBytes() int64 {
 	v, err := s.currentView()
 	if err != nil {
 		return 0
