@@ -198,7 +198,7 @@ func (t *Tree) fill(r *childCursor, size int) error {
 	r.page, r.taken, r.more = r.page[:0], 0, false
 	var held, scanned int
 	var failed error
-	since := r.source.view.head.removals.since(mvcc.ParentPath(r.next), t.at)
+	since := r.source.view.head.removals.scanHint(mvcc.ParentPath(r.next), t.at)
 	err := r.source.view.scanVisibleSince(r.next, r.end, t.at, since, func(key string, v mvcc.Version) bool {
 		scanned += len(key) + len(v.Value) + keyWork
 		listed := !v.Tombstone && (key[r.prefix] != '_' || t.selection.Hidden)

@@ -13,7 +13,7 @@ import (
 // Each reader stops at its first entry, and the next one starts there.
 func TestSelectReportsProgress(t *testing.T) {
 	t.Parallel()
-	s, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, History: 100_000, Logger: zerolog.Nop()})
+	s, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, History: 100_000, CacheBytes: 1, Logger: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ func TestRandomCommands(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		o := store.Options{
+			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, store.DefaultCacheBytes}).Draw(rt, "cache"),
 			Groups:        rapid.SampledFrom([]int{1, 4}).Draw(rt, "groups"),
 			FirstIndex:    3,
 			History:       rapid.SampledFrom([]int{1, 7, 40, 100_000}).Draw(rt, "history"),

@@ -17,6 +17,7 @@ func TestRandomReclaims(t *testing.T) {
 	root := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		o := store.Options{
+			CacheBytes:    rapid.SampledFrom([]int64{1, 16 << 10, store.DefaultCacheBytes}).Draw(rt, "cache"),
 			Groups:        rapid.SampledFrom([]int{1, 4}).Draw(rt, "groups"),
 			FirstIndex:    3,
 			History:       rapid.SampledFrom([]int{7, 100_000}).Draw(rt, "history"),

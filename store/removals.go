@@ -79,23 +79,36 @@ func (r *removals) needed(base uint64) *removals {
 	return nil
 }
 
-// since returns the index of the last removal, up to index at, of parent or one of its ancestors,
-// or 0. Older versions in parent are masked.
-func (r *removals) since(parent string, at uint64) uint64 {
+// last returns the last removal, up to index at, of parent or one of its ancestors, or nil. Older
+// versions in parent are masked.
+func (r *removals) last(parent string, at uint64) *removal {
 	if r == nil {
-		return 0
+		return nil
 	}
-	for _, m := range slices.Backward(r.list) {
-		if m.index <= at && m.dir.Contains(Key{path: parent}) {
-			return m.index
+	for i := range slices.Backward(r.list) {
+		if m := &r.list[i]; m.index <= at && m.dir.Contains(Key{path: parent}) {
+			return m
 		}
+	}
+	return nil
+}
+
+// scanHint returns the index below which a scan of parent may skip all versions, or 0 if there are
+// none to skip. That includes a finished sweep, because only a scan without the hint fills the range cache.
+func (r *removals) scanHint(parent string, at uint64) uint64 {
+	if m := r.last(parent, at); m != nil && (m.swept == 0 || m.swept > at) {
+		return m.index
 	}
 	return 0
 }
 
 // masks reports whether the version of key with the given index is masked at index at.
 func (r *removals) masks(key string, index, at uint64) bool {
-	return index < r.newest() && index < r.since(mvcc.ParentPath(key), at)
+	if index >= r.newest() {
+		return false
+	}
+	m := r.last(mvcc.ParentPath(key), at)
+	return m != nil && index < m.index
 }
 
 // newest returns the index of the last removal. r must not be nil.

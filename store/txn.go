@@ -244,7 +244,7 @@ func (tx *txn) scanBelow(dir Key, from, to string, each func(string, mvcc.Versio
 // scanBefore is scanBelow in the tree as it was before the transaction.
 func (tx *txn) scanBefore(dir Key, from, to string, each func(string, mvcc.Version) bool) {
 	h := &tx.view.head
-	tx.fail(tx.view.scanVisibleSince(from, to, h.Frontier, h.removals.since(dir.path, h.Frontier), each))
+	tx.fail(tx.view.scanVisibleSince(from, to, h.Frontier, h.removals.scanHint(dir.path, h.Frontier), each))
 }
 
 func (tx *txn) stage(key string, v mvcc.Version) {

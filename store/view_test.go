@@ -269,7 +269,7 @@ func compareView(t *testing.T, random *rand.Rand, v *view, low uint64, trees map
 func (v *view) children(dir Key, at uint64, each func(key string, k Key, r *record) bool) error {
 	prefix, end := mvcc.ChildRange(dir.path)
 	var failed error
-	err := v.scanVisibleSince(prefix, end, at, v.head.removals.since(dir.path, at), func(key string, p mvcc.Version) bool {
+	err := v.scanVisibleSince(prefix, end, at, v.head.removals.scanHint(dir.path, at), func(key string, p mvcc.Version) bool {
 		r, err := decodeRecord(p.Value, p.Index)
 		if err != nil {
 			failed = fmt.Errorf("store: read node: %w", err)

@@ -30,8 +30,9 @@ type DB struct {
 	// Guard gives access to the health checks of the underlying database.
 	Guard *badgerguard.DB
 
-	layout byte   // found with the checkpoint when the database was opened
-	commit uint64 // Badger version of the newest checkpoint
+	layout  byte   // found with the checkpoint when the database was opened
+	inspect bool   // DBOptions.Inspect
+	commit  uint64 // Badger version of the newest checkpoint
 
 	mu      sync.Mutex
 	pins    map[uint64]int // number of views by their lowest index
@@ -96,7 +97,7 @@ func open(options badger.Options, o DBOptions) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &DB{Guard: guard, pins: map[uint64]int{}, closed: make(chan struct{})}, nil
+	return &DB{Guard: guard, inspect: o.Inspect, pins: map[uint64]int{}, closed: make(chan struct{})}, nil
 }
 
 // Close closes a database that no engine owns.
@@ -113,8 +114,11 @@ func (d *DB) Destroy() error {
 
 // HasVersionsAbove reports whether the database holds a version above index. With the frontier of
 // the checkpoint, it detects the remains of a torn flush.
-func (d *DB) HasVersionsAbove(index uint64) bool {
-	return d.Guard.Badger.MaxVersion() > firstVersion+index
+func (d *DB) HasVersionsAbove(index uint64) bool { return d.highestIndex() > index }
+
+// highestIndex returns the highest index of any version in the database.
+func (d *DB) highestIndex() uint64 {
+	return max(d.Guard.Badger.MaxVersion(), firstVersion) - firstVersion
 }
 
 // discardBelow lets Badger discard the versions that no read at index or above can see.

@@ -16,6 +16,7 @@ type diskCursor struct {
 	last []byte // the previous key, whose older versions are skipped
 
 	tombstones bool // stop at deleted keys, too
+	steps      int  // entries passed so far
 
 	tombstone bool
 	key       string
@@ -61,13 +62,14 @@ func (c *diskCursor) next() bool {
 }
 
 func (c *diskCursor) walk() bool {
-	for walked := 0; c.it.Valid(); {
+	for walked := 0; c.it.Valid(); c.steps++ {
 		item := c.it.Item()
 		key := item.Key()
 		if c.last != nil && bytes.Equal(key, c.last) {
 			if walked++; walked < seekAfterVersions {
 				c.it.Next()
 			} else {
+				c.steps += seekAfterVersions
 				c.it.Seek(append(c.last, 0))
 			}
 			continue
@@ -82,6 +84,7 @@ func (c *diskCursor) walk() bool {
 			return false
 		}
 		if found {
+			c.steps++
 			return true
 		}
 		c.it.Next()

@@ -4,7 +4,7 @@
 // [Engine.Publish]. Any number of readers each take a [View], and read at any index that it covers.
 //
 //	Publish ─▶ active memtable ─▶ immutable memtable ─ flusher ─▶ DB (packs, segments, checkpoint)
-//	                                                      └─────▶ node cache
+//	   └─────▶ range cache ◀─ scans                       └─────▶ node cache
 //
 // Publish does no I/O. The flusher writes the memtable a few times a second, and then a
 // [Checkpoint]. After a crash only the versions that the checkpoint covers are visible. The writer

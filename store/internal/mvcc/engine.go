@@ -27,7 +27,7 @@ type Config[H Head] struct {
 
 	FlushInterval time.Duration // longest time between Publish and the start of its flush
 	Memory        Memory        // determines the limit of the backlog
-	CacheBytes    int64         // approximate size of the node cache
+	CacheBytes    int64         // approximate size of the range cache and the node cache together
 	IndexStride   uint64        // smallest distance between the indexes of two events
 	Logger        zerolog.Logger
 }
@@ -79,7 +79,11 @@ func (e *Engine[H]) Use(db *DB, c Checkpoint[H]) {
 	old := l.db
 	l.resetLocked(db, c.Head.bounds(), e.cfg.CacheBytes)
 	e.head = c.Head
+	v := l.viewLocked()
 	l.mu.Unlock()
+	if !db.inspect {
+		v.preload(e.cfg.CacheBytes / 8)
+	}
 
 	e.trimmed = c.Trimmed
 	e.status.advance(c, e.status.backlog.Load())

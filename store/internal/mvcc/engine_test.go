@@ -20,7 +20,8 @@ type testEngine struct {
 	*Engine[Bounds]
 	t       *testing.T
 	dir     string
-	history int // number of events to keep
+	history int   // number of events to keep
+	cache   int64 // Config.CacheBytes from the next open on
 	writeMu sync.Mutex
 }
 
@@ -46,7 +47,7 @@ func (e *testEngine) open() {
 	var c Checkpoint[Bounds]
 	e.must(json.Unmarshal([]byte(record), &c))
 	e.must(db.DropTornSegments(c.Head.Frontier))
-	e.Engine = New(Config[Bounds]{WriteLock: &e.writeMu, Encode: e.encode, IndexStride: 1})
+	e.Engine = New(Config[Bounds]{WriteLock: &e.writeMu, Encode: e.encode, IndexStride: 1, CacheBytes: e.cache})
 	e.Use(db, c)
 }
 

@@ -81,14 +81,14 @@ func (e *Engine[H]) rotateLocked() (*Memtable, Checkpoint[H]) {
 func (e *Engine[H]) flushLocked(t *Memtable, c Checkpoint[H]) {
 	db, bounds := e.layers.db, c.Head.bounds()
 	if c.Head == e.Checkpoint().Head {
-		e.layers.dropImmutable(bounds.Newest)
+		e.layers.dropImmutable(bounds)
 		return
 	}
 	if err := e.writeLocked(t, e.obsoleteSegmentsLocked(minTrimEvents), c.Record); err != nil {
 		e.failWrite(err) // the memtable is kept, so that reads stay correct
 		return
 	}
-	e.layers.dropImmutable(bounds.Newest)
+	e.layers.dropImmutable(bounds)
 	if e.cfg.Memory.scarce() {
 		db.Guard.FreeBuffers()
 	}

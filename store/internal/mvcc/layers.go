@@ -17,6 +17,7 @@ type layers struct {
 	mu        sync.RWMutex
 	active    *Memtable
 	immutable *Memtable // being flushed, or nil
+	ranges    rangeCache
 	cache     nodeCache
 	db        *DB
 
@@ -24,12 +25,20 @@ type layers struct {
 	flushed uint64 // index of the newest event that is in no memtable
 	epoch   uint64 // incremented whenever a memtable is dropped
 	closed  bool
+
+	flushedFrontier uint64 // every version above this index is in a memtable
+
+	// torn is the highest index in db when it was opened. A torn flush may have left tombstones above
+	// the frontier that the writer does not publish again. They come into effect unseen by the caches,
+	// so nothing that is read below this index is cached.
+	torn uint64
 }
 
 // resetLocked switches to another database and empties the layers above it.
 func (l *layers) resetLocked(db *DB, b Bounds, cacheBytes int64) {
-	l.active, l.immutable, l.cache, l.db = NewMemtable(), nil, newNodeCache(cacheBytes), db
-	l.bounds, l.flushed = b, b.Newest
+	l.active, l.immutable, l.db = NewMemtable(), nil, db
+	l.ranges, l.cache = newRangeCache(cacheBytes/4), newNodeCache(cacheBytes-cacheBytes/4)
+	l.bounds, l.flushed, l.flushedFrontier, l.torn = b, b.Newest, b.Frontier, db.highestIndex()
 	l.epoch++
 }
 
@@ -37,9 +46,37 @@ func (l *layers) resetLocked(db *DB, b Bounds, cacheBytes int64) {
 func (l *layers) addLocked(mutations []Mutation) int64 {
 	before := l.active.bytes
 	for _, m := range mutations {
-		l.active.Add(m)
+		if c := l.active.add(m); c != nil {
+			c.inRange = l.ranges.apply(m)
+		}
 	}
+	l.shrinkRangesLocked()
 	return l.active.bytes - before
+}
+
+// shrinkRangesLocked keeps the range cache within its limit. Evicted nodes move to the node cache.
+func (l *layers) shrinkRangesLocked() {
+	l.ranges.shrink(func(m *Mutation) {
+		if m.Key[0] == SpaceNode && m.Value != "" {
+			l.cache.put(m.Key, m.Version)
+		}
+	})
+}
+
+// cacheRange offers the result of a scan of db to the range cache. oldest is what
+// View.memtablesSince returned before the scan.
+func (l *layers) cacheRange(scanned *load, db *DB, oldest *Memtable) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.db != db || !l.ranges.wants(scanned) {
+		return
+	}
+	var changes []Mutation
+	for t := oldest; t != nil; t = t.next {
+		changes = mergeMutations(t.Range(scanned.from, scanned.to), changes)
+	}
+	l.ranges.add(scanned, changes)
+	l.shrinkRangesLocked()
 }
 
 // rotate makes the active memtable immutable and returns it. The caller holds Engine.flushMu and
@@ -48,12 +85,13 @@ func (l *layers) rotate() *Memtable {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.immutable, l.active = l.active, NewMemtable()
+	l.immutable.next = l.active
 	return l.immutable
 }
 
 // dropImmutable drops the flushed memtable, after copying the newest version of each of its nodes
-// to the cache. flushed is the index of the newest event on disk.
-func (l *layers) dropImmutable(flushed uint64) {
+// to the node cache, unless the range cache has it. flushed is the checkpoint that covers it.
+func (l *layers) dropImmutable(flushed Bounds) {
 	var nodes []*chain
 	for key, c := range l.immutable.chains {
 		if key[0] == SpaceNode {
@@ -63,13 +101,17 @@ func (l *layers) dropImmutable(flushed uint64) {
 	for chunk := range slices.Chunk(nodes, versionsPerLock) {
 		l.mu.Lock()
 		for _, c := range chunk {
-			l.cache.put(c.key, c.newest())
+			if c.inRange {
+				l.cache.remove(c.key)
+			} else {
+				l.cache.put(c.key, c.newest())
+			}
 		}
 		l.mu.Unlock()
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.immutable, l.flushed = nil, flushed
+	l.immutable, l.flushed, l.flushedFrontier = nil, flushed.Newest, flushed.Frontier
 	l.epoch++
 }
 

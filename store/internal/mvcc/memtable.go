@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
+	"sync"
 
 	"github.com/tidwall/btree"
 )
@@ -26,28 +28,36 @@ type chain struct {
 	key      string
 	versions []Version
 	first    [1]Version // initial storage of versions: most keys change once per flush
+	inRange  bool       // the range cache took the newest version
 }
 
 func (c *chain) newest() Version { return c.versions[len(c.versions)-1] }
 
 // at returns the newest version that is not newer than index.
 func (c *chain) at(index uint64) (Version, bool) {
-	for i := len(c.versions) - 1; i >= 0; i-- {
-		if c.versions[i].Index <= index {
-			return c.versions[i], true
-		}
+	if v := c.newest(); v.Index <= index {
+		return v, true
 	}
-	return Version{}, false
+	i := sort.Search(len(c.versions), func(i int) bool { return c.versions[i].Index > index })
+	if i == 0 {
+		return Version{}, false
+	}
+	return c.versions[i-1], true
 }
 
 // Memtable holds versions in memory, indexed for lookups and for scans. It only grows, and is
-// dropped as a whole. It is not safe for concurrent use.
+// dropped as a whole. Add must not run concurrently with any other method.
 type Memtable struct {
 	chains map[string]*chain
-	order  *btree.BTreeG[*chain] // the same chains, sorted by key
-	events []event               // ascending; append-only, so readers may keep subslices
-	size   int                   // bytes of the versions since the last event
+	events []event // ascending; append-only, so readers may keep subslices
+	size   int     // bytes of the versions since the last event
 	bytes  int64
+	next   *Memtable // the engine's next memtable; guarded by layers.mu
+
+	// The chains are sorted only when a scan needs it, because the range cache serves most scans.
+	orderMu  sync.Mutex
+	order    *btree.BTreeG[*chain]
+	unsorted []*chain // not in order yet
 }
 
 // NewMemtable returns an empty memtable.
@@ -68,13 +78,16 @@ const (
 
 // Add adds a version, which must be newer than the other versions of its key. A mutation with a
 // [HistoryKey] adds an event, and must follow the versions that the event made.
-func (t *Memtable) Add(m Mutation) {
+func (t *Memtable) Add(m Mutation) { t.add(m) }
+
+// add is Add. It returns the chain of the version, or nil for an event.
+func (t *Memtable) add(m Mutation) *chain {
 	t.size += len(m.Key) + len(m.Value)
 	t.bytes += int64(len(m.Value)) + versionOverhead
 	if m.Key[0] == SpaceHistory {
 		t.events = append(t.events, event{index: m.Index, value: m.Value, size: t.size})
 		t.size = 0
-		return
+		return nil
 	}
 	c := t.chains[m.Key]
 	if c == nil {
@@ -82,11 +95,23 @@ func (t *Memtable) Add(m Mutation) {
 		c.first[0] = m.Version
 		c.versions = c.first[:]
 		t.chains[m.Key] = c
-		t.order.Set(c)
+		t.unsorted = append(t.unsorted, c)
 		t.bytes += int64(len(m.Key)) + keyOverhead - versionOverhead
 	} else {
 		c.versions = append(c.versions, m.Version)
 	}
+	return c
+}
+
+// sorted returns all chains, sorted by key.
+func (t *Memtable) sorted() *btree.BTreeG[*chain] {
+	t.orderMu.Lock()
+	defer t.orderMu.Unlock()
+	for _, c := range t.unsorted {
+		t.order.Set(c)
+	}
+	t.unsorted = t.unsorted[:0]
+	return t.order
 }
 
 // Newest returns the newest version of key, which may be a tombstone.
@@ -116,7 +141,7 @@ func (t *Memtable) collect(from, to string, index uint64, limit int) (out []Muta
 	if len(t.chains) == 0 {
 		return out, false
 	}
-	t.order.Ascend(&chain{key: from}, func(c *chain) bool {
+	t.sorted().Ascend(&chain{key: from}, func(c *chain) bool {
 		if c.key >= to {
 			return false
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// nodeCache holds the newest versions of recently read or written nodes. A lookup in Badger takes
-// 20 µs of CPU, a hit here less than 1 µs (docs/performance.md). It is guarded by layers.mu.
+// nodeCache holds the newest versions of recently read or written nodes that the range cache does
+// not have. It is guarded by layers.mu.
 //
 // Invariant: if a key is in no memtable, its cached version is the newest one. dropImmutable and
 // fillCache maintain this.
@@ -65,6 +65,13 @@ func (c *nodeCache) put(key string, v Version) {
 	slab := c.slabFor(size)
 	c.offsets[hash] = uint32(c.current*slabBytes + len(*slab))
 	*slab = appendCacheRecord(*slab, key, v)
+}
+
+// remove forgets a key whose cached version would be stale.
+func (c *nodeCache) remove(key string) {
+	if len(c.offsets) > 0 {
+		delete(c.offsets, keyHash(key))
+	}
 }
 
 // slabFor makes the current slab one with size free bytes, and returns it.

@@ -1,111 +1,120 @@
 package mvcc
 
-import (
-	"math"
-	"strings"
-)
-
-// A scan copies keys out of the memtables in chunks. The first is small, because most scans want
-// few keys. Later ones are large, because each costs a Badger iterator.
-const (
-	firstChunk = 32
-	maxChunk   = 1024
-)
-
 // Scan calls each for the keys in [from, to) that existed at index at, in key order, until each
 // returns false. since is a hint, or 0: the caller does not need versions at or below that index,
 // and Scan omits them where that saves work.
+//
+// Near the frontier its cost depends on the keys that it reports and not on their history, except
+// for the first scan of a range that is not in the range cache.
 func (v *View) Scan(from, to string, at, since uint64, each func(key string, p Version) bool) error {
-	for chunk := firstChunk; ; chunk = maxChunk {
-		pending, upTo, flushed := v.collect(from, to, at, chunk)
-		disk := v.db.seek(from, upTo, at, v.searchEnd(at, flushed), since)
-		disk.tombstones = v.ScanTombstones
-		more, err := merge(pending, disk, each)
-		disk.close()
-		if err != nil || !more || upTo == to {
+	var buf [maxSpanEntries]Mutation
+	for more := true; more && from < to; {
+		entries, end, found := v.readCached(buf[:0], from, to, at, since)
+		var err error
+		switch {
+		case found == cached:
+			more, err = v.report(entries, at, each)
+		case found == uncached && since == 0:
+			end, more, err = v.scanAndCache(from, end, at, each)
+		default:
+			_, more, err = v.scanDisk(from, end, at, since, each)
+		}
+		if err != nil {
 			return err
 		}
-		from = upTo
+		from = end
 	}
+	return nil
 }
 
-// collect copies the memtables' versions of about limit keys in [from, to). The result is complete
-// for [from, end). flushed is layers.flushed at that time.
-func (v *View) collect(from, to string, at uint64, limit int) (pending []Mutation, end string, flushed uint64) {
+// readCached is rangeCache.read. It copies, so that the caller of Scan runs without the lock.
+func (v *View) readCached(buf []Mutation, from, to string, at, since uint64) ([]Mutation, string, coverage) {
 	v.layers.mu.RLock()
 	defer v.layers.mu.RUnlock()
 	if v.layers.db != v.db {
-		return nil, to, math.MaxUint64
+		return nil, to, tooNew
 	}
-	end = to
-	newer, more := v.layers.active.collect(from, end, at, limit)
-	if more {
-		end = newer[len(newer)-1].Key + "\x00"
-	}
-	if v.layers.immutable == nil {
-		return newer, end, v.layers.flushed
-	}
-	older, more := v.layers.immutable.collect(from, end, at, limit)
-	if more {
-		end = older[len(older)-1].Key + "\x00"
-		for len(newer) > 0 && newer[len(newer)-1].Key >= end {
-			newer = newer[:len(newer)-1]
-		}
-	}
-	return mergeMutations(newer, older), end, v.layers.flushed
+	return v.layers.ranges.read(buf, from, to, at, since)
 }
 
-// merge calls each for the union of pending and disk, and reports whether each wants more. If both
-// have a key, pending wins: a memtable is never older than the disk.
-func merge(pending []Mutation, disk *diskCursor, each func(string, Version) bool) (more bool, err error) {
-	for disk.next() {
-		for len(pending) > 0 && pending[0].Key < disk.key {
-			p := pending[0]
-			pending = pending[1:]
-			if !p.Tombstone && !each(p.Key, p.Version) {
-				return false, nil
+// report calls each for the versions at index at of keys from the range cache.
+func (v *View) report(entries []Mutation, at uint64, each func(string, Version) bool) (more bool, err error) {
+	for i := range entries {
+		key, version, found := entries[i].Key, entries[i].Version, true
+		if version.Index > at || version.Value == "" {
+			if version, found, err = v.Get([]byte(key), at); err != nil {
+				return false, err
 			}
 		}
-		if len(pending) > 0 && pending[0].Key == disk.key {
-			continue // pending[0] is reported in the next round, or after the loop
-		}
-		value, err := disk.value()
-		if err != nil {
-			return false, err
-		}
-		if !each(disk.key, Version{Index: disk.index, Value: value, Tombstone: disk.tombstone}) {
-			return false, nil
-		}
-	}
-	if disk.err != nil {
-		return false, disk.err
-	}
-	for _, p := range pending {
-		if !p.Tombstone && !each(p.Key, p.Version) {
+		if found && !each(key, version) {
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// mergeMutations merges two sorted lists. If both have a key, newer wins.
-func mergeMutations(newer, older []Mutation) []Mutation {
-	if len(older) == 0 {
-		return newer
+// A scan is added to the range cache in parts, so that it holds little memory and not for long.
+const (
+	maxLoadEntries = 1024
+	maxLoadBytes   = 1 << 20
+)
+
+// scanAndCache scans [from, end) on disk, for an end up to to, and offers the result to the range cache.
+func (v *View) scanAndCache(from, to string, at uint64, each func(string, Version) bool) (end string, more bool, err error) {
+	oldest := v.memtablesSince(at)
+	if oldest == nil {
+		_, more, err = v.scanDisk(from, to, at, 0, each)
+		return to, more, err
 	}
-	if len(newer) == 0 {
-		return older
-	}
-	out := make([]Mutation, 0, len(newer)+len(older))
-	for len(newer) > 0 && len(older) > 0 {
-		switch order := strings.Compare(newer[0].Key, older[0].Key); {
-		case order < 0:
-			out, newer = append(out, newer[0]), newer[1:]
-		case order > 0:
-			out, older = append(out, older[0]), older[1:]
-		default:
-			out, newer, older = append(out, newer[0]), newer[1:], older[1:]
+	l, size := load{from: from, to: to, at: at}, 0
+	more = true
+	steps, _, err := v.scanDisk(from, to, at, 0, func(key string, version Version) bool {
+		if !version.Tombstone {
+			l.entries = append(l.entries, spanEntry(Mutation{key, version}))
+			size += len(key) + len(version.Value)
 		}
+		if more = each(key, version); more && len(l.entries) < maxLoadEntries && size < maxLoadBytes {
+			return true
+		}
+		l.to = key + "\x00"
+		return false
+	})
+	if err == nil {
+		l.garbage = max(steps-len(l.entries), 0)
+		v.layers.cacheRange(&l, v.db, oldest)
 	}
-	return append(append(out, newer...), older...)
+	return l.to, more, err
+}
+
+// memtablesSince returns the oldest memtable. It and its successors will have every version above
+// index at. If that is not so, the result is nil, and a scan at that index cannot be brought up to date.
+func (v *View) memtablesSince(at uint64) *Memtable {
+	l := v.layers
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	switch {
+	case l.db != v.db || at < l.flushedFrontier || at < l.torn:
+		return nil
+	case l.immutable != nil:
+		return l.immutable
+	}
+	return l.active
+}
+
+// preload fills the range cache from the start of each key space, and reads about budget bytes at
+// most. Errors are left to the reads that need the data.
+func (v *View) preload(budget int64) {
+	v.ScanTombstones = true
+	for _, space := range [][2]string{{NodesStart, NodesEnd}, {ExpiryStart, ExpiryEnd}} {
+		if budget <= 0 {
+			return
+		}
+		_ = v.Scan(space[0], space[1], v.frontier, 0, func(key string, version Version) bool {
+			budget -= int64(len(key) + len(version.Value))
+			if !version.Tombstone {
+				budget -= entryOverhead
+			}
+			return budget > 0
+		})
+	}
 }

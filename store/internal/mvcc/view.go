@@ -3,6 +3,7 @@ package mvcc
 import (
 	"bytes"
 	"math"
+	"unsafe"
 )
 
 // View reads at a range of indexes, up to the frontier at the time it was taken. Until it is
@@ -42,7 +43,7 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 	if err != nil || version.Tombstone {
 		return Version{}, false, err
 	}
-	if key[0] == SpaceNode && miss.frontier == at {
+	if key[0] == SpaceNode && miss.frontier == at && at >= miss.torn {
 		v.layers.fillCache(key, version, v.db, miss.epoch)
 	}
 	return version, true, nil
@@ -61,10 +62,10 @@ func (v *View) ChangedSince(earlier *View, key []byte) (bool, error) {
 
 // memoryMiss is the state of the layers at the time when a lookup in memory found nothing.
 type memoryMiss struct {
-	frontier, flushed, epoch uint64
+	frontier, flushed, epoch, torn uint64
 }
 
-// getFromMemory looks in the memtables and in the node cache. A view of a replaced database skips
+// getFromMemory looks in the memtables and in the caches. A view of a replaced database skips
 // them: all its versions were flushed before the replacement.
 func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) {
 	l := v.layers
@@ -83,10 +84,13 @@ func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) 
 			}
 		}
 	}
+	if version, ok := l.ranges.get(unsafe.String(unsafe.SliceData(key), len(key)), at); ok {
+		return version, true, memoryMiss{}
+	}
 	if version, ok := l.cache.get(key); ok && version.Index <= at {
 		return version, true, memoryMiss{}
 	}
-	return Version{}, false, memoryMiss{frontier: l.bounds.Frontier, flushed: l.flushed, epoch: l.epoch}
+	return Version{}, false, memoryMiss{frontier: l.bounds.Frontier, flushed: l.flushed, epoch: l.epoch, torn: l.torn}
 }
 
 // searchEnd returns the highest index of a Badger entry that may hold a version that was current
