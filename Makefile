@@ -14,6 +14,9 @@ PROFILE := cmd/witan/load.pgo
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
 GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md docs/configuration.md
 
+# The last release.
+RELEASE := $(shell awk '/^[0-9a-f]/ { last = $$1 } END { print last }' scripts/releases.txt 2>/dev/null)
+
 LINT_VERSION := 2.15.0
 LINT := bin/tools/golangci-lint
 
@@ -122,8 +125,12 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 	bin/torture quick $(ARGS)
 
 .PHONY: bench
-bench: build bin/bench ## compare performance with etcd 3.4 and an empty handler (docs/performance.md has the ARGS of its table)
-	bin/bench $(ARGS)
+bench: build bin/bench bin/witan-$(RELEASE) ## compare performance with etcd 3.4 and the last release, in about ten minutes
+	bin/bench --against bin/witan-$(RELEASE) $(ARGS)
+
+.PHONY: sizing
+sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
+	bin/bench --sizing $(ARGS)
 
 .PHONY: gobench
 gobench: ## run the Go benchmarks (PKG=./store for one package)
@@ -155,6 +162,12 @@ bin/conformance bin/torture bin/bench: bin/%:
 .PHONY: bin/witan-torture
 bin/witan-torture:
 	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -tags torture -ldflags '$(LDFLAGS)' -o $@ ./cmd/witan
+
+bin/witan-$(RELEASE):
+	mkdir -p $(@D); old=$$(mktemp -d); trap 'rm -rf "$$old"' EXIT; \
+	git archive $(RELEASE) | tar -x -C "$$old"; \
+	make -C "$$old" build VERSION=$(RELEASE) COMMIT=$(RELEASE); \
+	cp "$$old/bin/witan" $@
 
 bin/tools/oasdiff:
 	GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0

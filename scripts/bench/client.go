@@ -1,8 +1,9 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -20,9 +21,7 @@ type client struct {
 	position  int       // index in cycle of the next request
 	pick      picker
 
-	latency       histogram // of 2xx responses
-	refused       int       // number of other responses
-	refusedStatus int       // the status of the last of them
+	latency histogram
 }
 
 func dial(ctx context.Context, addr string) (*client, error) {
@@ -50,8 +49,8 @@ func (c *client) next() (r request, more bool) {
 	return r, more
 }
 
-// run sends requests until the given time or until no key is left. It reads the clock once per
-// request: the end of one is the start of the next.
+// run sends requests until the given time or until no key is left. Any status but 2xx is an error.
+// It reads the clock once per request: the end of one is the start of the next.
 func (c *client) run(until time.Time) error {
 	if err := c.conn.SetDeadline(until.Add(requestTimeout)); err != nil {
 		return err
@@ -66,35 +65,35 @@ func (c *client) run(until time.Time) error {
 		if err != nil {
 			return err
 		}
+		if status/100 != 2 {
+			return refusal(r, status)
+		}
 		answered := time.Now()
-		c.count(status, answered.Sub(now))
+		c.latency.add(answered.Sub(now))
 		now = answered
 	}
 	return nil
 }
 
-// count records a response and its latency.
-func (c *client) count(status int, took time.Duration) {
-	if status/100 == 2 {
-		c.latency.add(took)
-		return
+// call sends one request outside of the cycle and returns the body of the response, which is valid
+// until the next request. Any status but 2xx is an error.
+func (c *client) call(r request) ([]byte, error) {
+	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
+		return nil, err
 	}
-	c.refused++
-	c.refusedStatus = status
+	if _, err := c.conn.Write(r.bytes); err != nil {
+		return nil, err
+	}
+	status, body, err := c.responses.nextWithBody()
+	if err == nil && status/100 != 2 {
+		err = fmt.Errorf("%w: %s", refusal(r, status), body)
+	}
+	return body, err
 }
 
-// once sends one request outside of the cycle. Any status but 2xx is an error.
-func (c *client) once(s requestTemplate, key uint64, valueSize int) error {
-	r := s.requestTo(c.conn.RemoteAddr().String(), valueSize)
-	r.setKey(key)
-	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
-		return err
-	}
-	status, err := c.do(r)
-	if err == nil && status/100 != 2 {
-		err = fmt.Errorf("%s was answered with status %d", s.method, status)
-	}
-	return err
+func refusal(r request, status int) error {
+	line, _, _ := bytes.Cut(r.bytes, []byte(" HTTP/"))
+	return fmt.Errorf("%s was answered with status %d", line, status)
 }
 
 // clients are connections that are used together.
@@ -114,70 +113,44 @@ func dialAll(ctx context.Context, addrs []string, n int) (clients, error) {
 	return all, nil
 }
 
-// prepare sets the requests of the connections. Unless inOrder is set, they start at different
-// positions of the cycle.
-func (cs clients) prepare(cycle []requestTemplate, inOrder bool, valueSize int, pickerOf func(i int) picker) {
+// prepare sets the requests of the connections.
+func (cs clients) prepare(cycle []requestTemplate, valueSize int, pickerOf func(i int) picker) {
 	for i, c := range cs {
-		c.cycle = nil
+		c.cycle, c.position, c.pick = nil, 0, pickerOf(i)
 		for _, s := range cycle {
-			c.cycle = append(c.cycle, s.requestTo(c.conn.RemoteAddr().String(), valueSize))
+			c.cycle = append(c.cycle, s.requestOn(c.conn, valueSize))
 		}
-		c.position = 0
-		if !inOrder {
-			c.position = i % len(cycle)
-		}
-		c.pick = pickerOf(i)
 	}
 }
 
-// run resets the counters, sends on all connections until the given time and returns the totals.
-func (cs clients) run(ctx context.Context, until time.Time) (outcome, error) {
+// run sends on all connections until the given time and returns the latencies.
+func (cs clients) run(ctx context.Context, until time.Time) (*histogram, error) {
+	err := cs.each(ctx, func(c *client) error {
+		c.latency = histogram{}
+		return c.run(until)
+	})
+	var all histogram
+	for _, c := range cs {
+		all.merge(&c.latency)
+	}
+	return &all, err
+}
+
+// each calls f for all connections at once, and returns the first error. It closes them if ctx ends.
+func (cs clients) each(ctx context.Context, f func(*client) error) error {
 	stop := context.AfterFunc(ctx, cs.close)
 	defer stop()
 	errs := make([]error, len(cs))
 	var wg sync.WaitGroup
-	started := time.Now()
 	for i, c := range cs {
-		c.resetCounters()
-		wg.Go(func() { errs[i] = c.run(until) })
+		wg.Go(func() { errs[i] = f(c) })
 	}
 	wg.Wait()
-	o := cs.outcome(time.Since(started))
-	if ctx.Err() != nil {
-		return o, context.Cause(ctx)
-	}
-	if err := errors.Join(errs...); err != nil {
-		return o, fmt.Errorf("connection: %w", err)
-	}
-	return o, nil
+	return cmp.Or(context.Cause(ctx), cmp.Or(errs...))
 }
-
-// outcome adds up the counters of all connections.
-func (cs clients) outcome(elapsed time.Duration) outcome {
-	o := outcome{elapsed: elapsed}
-	for _, c := range cs {
-		o.latency.merge(&c.latency)
-		o.refused += c.refused
-		if c.refused > 0 {
-			o.refusedStatus = c.refusedStatus
-		}
-	}
-	return o
-}
-
-// resetCounters sets the counters to zero.
-func (c *client) resetCounters() { c.latency, c.refused = histogram{}, 0 }
 
 func (cs clients) close() {
 	for _, c := range cs {
 		_ = c.conn.Close()
 	}
-}
-
-// outcome holds the totals of one run.
-type outcome struct {
-	elapsed       time.Duration
-	latency       histogram
-	refused       int
-	refusedStatus int // a status that was counted in refused
 }

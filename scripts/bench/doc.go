@@ -1,21 +1,19 @@
-// Bench compares the performance of witan and etcd on the same machine.
+// Bench compares the performance of witan and etcd on the same machine, in one table.
 //
-// It starts etcd 3.4 with its v2 API, witan with the same durability, and the "floor": an empty chi
-// handler, which shows the minimum cost of a server on net/http. It loads them over raw keep-alive
-// connections. The servers alternate for several rounds, so that noise affects all of them. The
-// report shows medians, with the lowest and highest round.
+// It starts etcd 3.4 with its v2 API, witan with the same durability, and optionally another witan.
+// It loads them over raw keep-alive connections. The servers alternate for several rounds, so that
+// noise affects all of them. The table shows medians, with the lowest and highest round.
 //
 // Times on a shared machine are noisy, so look at the server's CPU time per request and its ratio
-// to etcd's in the same run. The column "others" is the share of the machine that unrelated
-// processes used, and "steal" is the steal time.
+// to etcd's in the same run.
 //
-//	go run ./scripts/bench                     everything, in tables
-//	go run ./scripts/bench -write              the summary in docs/performance.md as well
-//	go run ./scripts/bench -json               a JSON line per sample
-//	go run ./scripts/bench -against before     bin/witan beside another witan
-//	go run ./scripts/bench -h                  all flags
+//	make bench                                  etcd, the last release and bin/witan
+//	make bench ARGS="--write"                   the same, into docs/performance.md as well
+//	make bench ARGS="--workloads put,get"       some rows
+//	make bench ARGS="--against OLD_BINARY"      another witan in place of the release
+//	make sizing                                 witan alone, by its numbers of keys and members
+//	bin/bench -h                                all flags
 //
-// session.go lists all measurements. Closed-loop loads are in workload.go and load.go; the others
-// are in openloop.go, watch.go, scale.go, footprint.go and start.go. tables.go turns the samples
-// into tables, and summary.go into the one table of that page.
+// workload.go lists the rows, session.go runs them, and report.go makes the table. sizing.go has
+// the rows and tables of --sizing.
 package main

@@ -2,95 +2,77 @@ package main
 
 import (
 	"context"
-	"time"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
 )
 
-// idleSample is the resource usage of a new cluster without requests.
-type idleSample struct {
-	sampleID
-	CPU    float64 `json:"cpu"` // of all members, share of one core
-	Memory memory  `json:"memory"`
+// measureMemory measures the resident memory in bytes, after a pause as long as a round.
+func measureMemory(ctx context.Context, t *target, u turn) (sample, error) {
+	if err := pause(ctx, u.duration); err != nil {
+		return sample{}, err
+	}
+	held, err := t.resident()
+	return sample{Cost: float64(held)}, err
 }
 
-// idleTime is the length of one round of the idle measurement.
-const idleTime = 4 * time.Second
-
-// runIdle measures servers that get no requests.
-func (s *session) runIdle(ctx context.Context) error {
-	return s.withTargets(ctx, s.products, s.base(), func(targets []*target) error {
-		if err := pause(ctx, settleTime); err != nil {
-			return err
-		}
-		rounds := s.timing(false).rounds
-		for round := range rounds {
-			s.logf("%s, round %d of %d", idleName, round+1, rounds)
-			if err := s.measureIdle(ctx, targets, round); err != nil {
-				return err
-			}
-		}
-		return nil
+// measureAnonMemory measures the part of the resident memory that is not pages of files, which the
+// system cannot take back, in bytes.
+func measureAnonMemory(_ context.Context, t *target, _ turn) (sample, error) {
+	held, err := total(t.cluster, func(pid int) (int64, error) {
+		m, err := processMemory(pid)
+		return m.Anon, err
 	})
+	return sample{Cost: float64(held)}, err
 }
 
-func (s *session) measureIdle(ctx context.Context, targets []*target, round int) (err error) {
-	before := make([]time.Duration, len(targets))
-	for i, t := range targets {
-		if before[i], err = t.cpu(); err != nil {
-			return err
+// measureDiskSpace measures the blocks that the first member's data occupies, in bytes.
+func measureDiskSpace(_ context.Context, t *target, _ turn) (s sample, err error) {
+	err = filepath.WalkDir(t.Members[0].DataDir, func(path string, _ fs.DirEntry, err error) error {
+		var stat syscall.Stat_t
+		if err == nil {
+			err = syscall.Lstat(path, &stat)
 		}
-	}
-	if err := pause(ctx, idleTime); err != nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // the member has just deleted it
+		}
+		s.Cost += float64(stat.Blocks * 512)
 		return err
-	}
-	for i, t := range targets {
-		after, err := t.cpu()
-		if err != nil {
-			return err
-		}
-		sample := idleSample{sampleID: sampleID{t.product.name, round}, CPU: (after - before[i]).Seconds() / idleTime.Seconds()}
-		if sample.Memory, err = t.memory(); err != nil {
-			return err
-		}
-		if err := record(s, &s.found.idle, "idle", sample); err != nil {
-			return err
-		}
-	}
-	return nil
+	})
+	return s, err
 }
 
-// fullSample is the memory of a cluster that holds many keys.
-type fullSample struct {
-	sampleID
-	Keys      int    `json:"keys"`
-	ValueSize int    `json:"value_size"`
-	Memory    memory `json:"memory"` // right after the writes
-	Rested    memory `json:"rested"` // after restTime
+// measureIdleCPU measures the share of a core that a cluster uses without requests.
+func measureIdleCPU(ctx context.Context, t *target, u turn) (sample, error) {
+	share, err := t.cpuShare(ctx, u.duration)
+	return sample{Cost: share}, err
 }
 
-// A server with at least restMinKeys keys is measured again after restTime, so that it can release
-// memory.
-const (
-	restTime    = 30 * time.Second
-	restMinKeys = 100_000
-)
-
-// measureMemory records the memory of t, which has just been filled.
-func (s *session) measureMemory(ctx context.Context, t *target, keys int) (err error) {
-	sample := fullSample{sampleID: sampleID{Server: t.product.name}, Keys: keys, ValueSize: t.setup.ValueSize}
-	if err := pause(ctx, settleTime); err != nil {
-		return err
+// measureDiskWrites measures the bytes written to disk for each byte of a value. It stores a fixed
+// amount, because the figure grows with the compactions that the amount causes.
+func measureDiskWrites(ctx context.Context, t *target, u turn) (sample, error) {
+	before, err := total(t.cluster, processWrites)
+	if err != nil {
+		return sample{}, err
 	}
-	if sample.Memory, err = t.memory(); err != nil {
-		return err
-	}
-	sample.Rested = sample.Memory
-	if keys >= restMinKeys {
-		if err := pause(ctx, restTime); err != nil {
-			return err
+	puts := max(1, u.volume/u.valueSize)
+	var sent atomic.Uint64
+	err = t.sendAll(ctx, u.connections, put(keyPath), u.valueSize, func(int) picker {
+		next := countUp(&sent, uint64(puts))
+		return func() (uint64, bool) {
+			n, more := next()
+			return 1 + n%uint64(u.keys), more
 		}
-		if sample.Rested, err = t.memory(); err != nil {
-			return err
-		}
+	})
+	if err != nil {
+		return sample{}, err
 	}
-	return record(s, &s.found.full, "full", sample)
+	// A flush may be due although the server is quiet.
+	if err := errors.Join(pause(ctx, u.duration), t.settle(ctx)); err != nil {
+		return sample{}, err
+	}
+	after, err := total(t.cluster, processWrites)
+	return sample{Cost: float64(after-before) / float64(puts*u.valueSize)}, err
 }

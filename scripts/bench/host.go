@@ -42,13 +42,11 @@ func describeHost(ctx context.Context, products []product, dir string) (host, er
 		Date:     time.Now().UTC().Format("2006-01-02 15:04 UTC"),
 	}
 	for _, p := range products {
-		if p.name != floorName {
-			text, err := exec.CommandContext(ctx, p.binary, "--version").Output()
-			if err != nil {
-				return h, fmt.Errorf("%s --version: %w", p.binary, err)
-			}
-			h.Versions[p.name] = versionOf(p.name, string(text))
+		text, err := exec.CommandContext(ctx, p.binary, "--version").Output()
+		if err != nil {
+			return h, fmt.Errorf("%s --version: %w", p.binary, err)
 		}
+		h.Versions[p.name] = versionOf(p.name, string(text))
 	}
 	var err error
 	h.Fsync, err = measureFsync(dir)

@@ -29,9 +29,6 @@ func main() {
 // run runs the program and returns its exit status. Before it returns, it stops all servers and
 // deletes their data.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	if len(args) > 0 && args[0] == floorCommand {
-		return status(serveFloor(ctx, args[1:], stderr), stderr)
-	}
 	o, err := parseFlags(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
 		return exitDone
@@ -42,11 +39,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, o.timeout, fmt.Errorf("not done within --timeout %v", o.timeout))
 	defer cancel()
-	return status(measure(ctx, o, stdout, stderr), stderr)
-}
-
-func status(err error, stderr io.Writer) int {
-	if err != nil {
+	if err := measure(ctx, o, stdout, stderr); err != nil {
 		fmt.Fprintln(stderr, "bench:", err)
 		return exitFailed
 	}
@@ -60,7 +53,7 @@ func measure(ctx context.Context, o options, stdout, stderr io.Writer) error {
 		return err
 	}
 	if o.write {
-		if _, _, err := splitPage(reportFile); err != nil {
+		if _, _, err := splitPage(reportFile, o.section()); err != nil {
 			return fmt.Errorf("--write: %w", err)
 		}
 	}
@@ -70,23 +63,19 @@ func measure(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	}
 	s := &session{options: o, products: products, dir: dir, started: time.Now(), progress: stderr}
 	if o.json {
-		s.samples = stdout
+		s.jsonLines = stdout
 	}
 	err = s.runAll(ctx)
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause // the cancellation caused any other error
 	}
-	if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
+	// What was measured before an error is still shown.
+	r := report{options: o, host: s.host, samples: s.samples}
+	if !o.json && len(s.samples) > 0 {
+		err = errors.Join(err, r.text(stdout))
+	}
+	if err := errors.Join(err, os.RemoveAll(dir)); err != nil || !o.write {
 		return err
 	}
-	r := report{options: o, host: s.host, found: s.found}
-	if !o.json {
-		if err := r.text(stdout); err != nil {
-			return err
-		}
-	}
-	if o.write {
-		return r.writeFile(reportFile)
-	}
-	return nil
+	return r.writeFile(reportFile)
 }

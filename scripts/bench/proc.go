@@ -1,13 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // clockTick is the unit of CPU times in /proc, the same on all of Linux.
@@ -15,32 +16,37 @@ const clockTick = 10 * time.Millisecond
 
 // memory is the resident memory of a process, in bytes.
 type memory struct {
-	RSS  int64 `json:"rss"`
-	Anon int64 `json:"anon"` // the part of RSS that is not backed by files
+	RSS  int64
+	Anon int64 // the part of RSS that is not backed by files
 }
 
-// processCPU returns the user and system time that a process has used.
+// processCPU returns the user and system time that a process has used. Its CPU clock counts in
+// nanoseconds, where /proc has only ticks.
 func processCPU(pid int) (time.Duration, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
+	var used unix.Timespec
+	clock := int32(^pid<<3 | 2) // what clock_getcpuclockid(3) returns on Linux
+	if err := unix.ClockGettime(clock, &used); err != nil {
+		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 	}
-	return parseProcessCPU(text)
+	return time.Duration(used.Nano()), nil
 }
 
-func parseProcessCPU(stat []byte) (time.Duration, error) {
-	// The second field is the name in parentheses, which may hold anything.
-	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	const user, system = 14 - 3, 15 - 3 // proc(5) numbers them 14 and 15; fields starts at number 3
-	if len(fields) <= system {
-		return 0, errors.New("stat of a process is too short")
-	}
-	u, err := strconv.ParseInt(string(fields[user]), 10, 64)
+// processWrites returns the bytes that a process has caused to be written to disk.
+func processWrites(pid int) (int64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
 		return 0, err
 	}
-	s, err := strconv.ParseInt(string(fields[system]), 10, 64)
-	return time.Duration(u+s) * clockTick, err
+	return parseProcessWrites(string(text))
+}
+
+func parseProcessWrites(io string) (int64, error) {
+	var dirtied, cancelled int64 // pages of a file that is deleted in time never reach the disk
+	_, counters, _ := strings.Cut(io, "\nwrite_bytes:")
+	if _, err := fmt.Sscanf(counters, "%d\ncancelled_write_bytes: %d", &dirtied, &cancelled); err != nil {
+		return 0, fmt.Errorf("disk writes of a process: %w", err)
+	}
+	return dirtied - cancelled, nil
 }
 
 // processMemory returns the memory that a process holds now.

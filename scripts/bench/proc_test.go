@@ -3,28 +3,15 @@ package main
 import (
 	"os"
 	"testing"
-	"time"
 )
 
-func TestParseProcessCPU(t *testing.T) {
-	tests := []struct {
-		name string
-		stat string
-		want time.Duration
-		bad  bool
-	}{
-		{"usual", "42 (etcd) S 1 42 42 0 -1 4194560 1000 0 1 0 250 50 9 9 20 0 10 0 100", 3 * time.Second, false},
-		{"a name that looks like fields", "42 (a) S (b) 9) R 1 42 42 0 -1 4194560 1000 0 1 0 1 2 9 9 20", 30 * time.Millisecond, false},
-		{"cut", "42 (etcd) S 1 42", 0, true},
-		{"letters", "42 (etcd) S 1 42 42 0 -1 4194560 1000 0 1 0 x 50 9 9 20", 0, true},
+func TestParseProcessWrites(t *testing.T) {
+	got, err := parseProcessWrites("wchar: 1\nread_bytes: 2\nwrite_bytes: 12288\ncancelled_write_bytes: 4096\n")
+	if got != 8192 || err != nil {
+		t.Errorf("got %d, %v", got, err)
 	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			got, err := parseProcessCPU([]byte(tt.stat))
-			if got != tt.want || (err != nil) != tt.bad {
-				t.Errorf("got %v, %v", got, err)
-			}
-		})
+	if _, err := parseProcessWrites("wchar: 1\n"); err == nil {
+		t.Error("no error for a file without the counters")
 	}
 }
 
@@ -57,17 +44,7 @@ func TestThisProcess(t *testing.T) {
 	if err != nil || held.Anon <= 0 || held.RSS < held.Anon {
 		t.Errorf("memory of this process: %+v, %v", held, err)
 	}
-	deadline := time.Now().Add(time.Minute)
-	for {
-		used, err := processCPU(os.Getpid())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if used > 0 {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("this process spins and yet uses no CPU")
-		}
+	if used, err := processCPU(os.Getpid()); used <= 0 || err != nil {
+		t.Errorf("CPU time of this process: %v, %v", used, err)
 	}
 }

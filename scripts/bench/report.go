@@ -5,32 +5,27 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 )
 
-// reportFile is the page whose result --write replaces. The result stands between the two marks.
-const (
-	reportFile  = "docs/performance.md"
-	resultBegin = "<!-- begin result: written by the command below -->\n"
-	resultEnd   = "<!-- end result -->\n"
-)
+// reportFile is the page in which --write replaces a section.
+const reportFile = "docs/performance.md"
 
 // report formats the results of a run.
 type report struct {
 	options options
 	host    host
-	found   samples
+	samples []sample
 }
 
 // text prints the report as plain text.
 func (r report) text(w io.Writer) error {
 	for _, line := range r.facts() {
-		fmt.Fprintf(w, "%-12s %s\n", line[0], line[1])
+		fmt.Fprintf(w, "%-8s %s\n", line[0], line[1])
 	}
-	for _, t := range append(r.tables(), r.summary()) {
-		if len(t.rows) == 0 {
-			continue
-		}
+	for _, t := range r.tables() {
+		fmt.Fprintln(w)
 		if err := t.text(w); err != nil {
 			return err
 		}
@@ -38,104 +33,166 @@ func (r report) text(w io.Writer) error {
 	return nil
 }
 
+func (r report) tables() []*table {
+	if r.options.sizing {
+		return r.sizingTables()
+	}
+	return []*table{r.comparison()}
+}
+
+// title returns the name under which a server is shown. The other witan goes by its version, if
+// that tells it apart.
+func (r report) title(server string) string {
+	version, _, _ := strings.Cut(r.host.Versions[server], ",")
+	if server != otherName || version == "unreleased" || strings.HasPrefix(r.host.Versions[witanName], version) {
+		return server
+	}
+	return version
+}
+
 // facts returns the conditions of the run as pairs of name and value.
 func (r report) facts() [][2]string {
-	h := r.host
+	h, o := r.host, r.options
 	facts := [][2]string{
 		{"machine", fmt.Sprintf("%d cores, %s, Linux %s", h.Cores, h.CPU, h.Kernel)},
 		{"disk", fmt.Sprintf("append of 512 bytes with fsync: median %.0f µs, p99 %.0f µs", h.Fsync.P50, h.Fsync.P99)},
 	}
-	for _, name := range []string{etcdName, otherName, witanName} {
-		if version, ok := h.Versions[name]; ok {
-			facts = append(facts, [2]string{name, version})
+	for _, name := range o.servers {
+		facts = append(facts, [2]string{name, h.Versions[name]})
+	}
+	facts = append(facts, [2]string{"bench", fmt.Sprintf("commit %s; %s of %v; %s",
+		h.Commit, counted(o.rounds, "round"), o.duration, counted(o.groups, "key group"))})
+	var others, stolen []float64
+	for _, s := range r.samples {
+		if s.Rate > 0 {
+			others, stolen = append(others, s.Others), append(stolen, s.Stolen)
 		}
 	}
-	b := r.options.base()
-	facts = append(facts,
-		[2]string{"bench", fmt.Sprintf("commit %s, %s", h.Commit, h.Go)},
-		[2]string{"defaults", fmt.Sprintf("members: %d, key groups: %d, values: %d bytes",
-			b.Members, b.Groups, b.ValueSize)})
-	if len(r.costs()) > 0 {
-		facts = append(facts, [2]string{"noise", r.noise()})
+	if len(others) > 0 {
+		facts = append(facts, [2]string{"noise",
+			"other processes " + withRange(spreadOf(others), percent) + ", steal time " + withRange(spreadOf(stolen), percent)})
 	}
 	return facts
 }
 
-// costs returns the CPU usage of all samples that record it.
-func (r report) costs() (list []costs) {
-	for _, s := range r.found.loads {
-		list = append(list, s.costs)
-	}
-	for _, s := range r.found.open {
-		list = append(list, s.costs)
-	}
-	for _, s := range r.found.watches {
-		list = append(list, s.costs)
-	}
-	for _, s := range r.found.scales {
-		list = append(list, s.costs)
+// figures returns one figure of each round of a workload on a server.
+func (r report) figures(workload, server string, figure func(sample) float64) (list []float64) {
+	for _, s := range r.samples {
+		if s.Workload == workload && s.Server == server {
+			list = append(list, figure(s))
+		}
 	}
 	return list
 }
 
-// noise describes the unrelated load on the machine.
-func (r report) noise() string {
-	others := spreadOf(each(r.costs(), func(c costs) float64 { return c.Others }))
-	stolen := spreadOf(each(r.costs(), func(c costs) float64 { return c.Stolen }))
-	return "other processes " + withRange(others, percent) + ", steal time " + withRange(stolen, percent)
-}
+func costOf(s sample) float64 { return s.Cost }
+func rateOf(s sample) float64 { return s.Rate }
+func p50Of(s sample) float64  { return s.P50 }
 
-// filter returns the elements of list for which keep is true.
-func filter[T any](list []T, keep func(T) bool) []T {
-	var kept []T
-	for _, e := range list {
-		if keep(e) {
-			kept = append(kept, e)
+// comparison returns the table with a row for each workload that all servers have finished. Ratios
+// are to the first of etcd, the other witan and witan that was measured.
+func (r report) comparison() *table {
+	servers := slices.DeleteFunc([]string{etcdName, otherName, witanName}, func(name string) bool {
+		return !slices.Contains(r.options.servers, name)
+	})
+	base, last := servers[0], servers[len(servers)-1]
+	t := &table{header: []string{"measurement"}}
+	for _, name := range servers {
+		t.header = append(t.header, r.title(name))
+	}
+	for _, name := range servers[1:] {
+		t.header = append(t.header, r.title(name)+"/"+r.title(base))
+	}
+	t.header = append(t.header, r.title(last)+" per second")
+	if last != base {
+		t.header = append(t.header, "throughput ratio", "p50 ratio")
+	}
+	for _, w := range r.options.selected() {
+		if row := r.row(w, servers); row != nil {
+			t.add(append(row, make([]string, len(t.header)-len(row))...)...)
 		}
 	}
-	return kept
+	return t
 }
 
-// each applies figure to every element.
-func each[T any](list []T, figure func(T) float64) []float64 {
-	figures := make([]float64, len(list))
-	for i, e := range list {
-		figures[i] = figure(e)
+// row returns the cells of w up to the last that has a figure, or nil if a server has no samples.
+func (r report) row(w workload, servers []string) []string {
+	base, last := servers[0], servers[len(servers)-1]
+	compare := func(server string, figure func(sample) float64) spread {
+		return ratioOf(r.figures(w.name, server, figure), r.figures(w.name, base, figure))
 	}
-	return figures
+	row := []string{w.title()}
+	for _, name := range servers {
+		costs := r.figures(w.name, name, costOf)
+		if len(costs) == 0 {
+			return nil
+		}
+		row = append(row, w.format(spreadOf(costs).Median))
+	}
+	for _, name := range servers[1:] {
+		if cost := compare(name, costOf); name == last {
+			row = append(row, marked(withRange(cost, ratio), cost.Median > 1))
+		} else {
+			row = append(row, ratio(cost.Median))
+		}
+	}
+	perSecond := spreadOf(r.figures(w.name, last, rateOf)).Median
+	if perSecond == 0 {
+		return row
+	}
+	row = append(row, whole(perSecond))
+	if last == base {
+		return row
+	}
+	rate, p50 := compare(last, rateOf), compare(last, p50Of)
+	return append(row, marked(withRange(rate, ratio), rate.Median < 1), marked(withRange(p50, ratio), p50.Median > 1))
 }
 
-// splitPage returns the text of the page at path before and after its result, marks included.
-func splitPage(path string) (before, after string, err error) {
+// format formats a cost of w.
+func (w workload) format(cost float64) string {
+	if w.unit == nil {
+		return inMicroseconds(cost)
+	}
+	return w.unit(cost)
+}
+
+// marked returns text, in bold if it shows a loss.
+func marked(text string, loss bool) string {
+	if loss {
+		return "**" + text + "**"
+	}
+	return text
+}
+
+// splitPage returns the text of the page at path before and after a section, its marks included.
+func splitPage(path, section string) (before, after string, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return "", "", err
 	}
-	before, rest, _ := strings.Cut(string(text), resultBegin)
-	_, after, found := strings.Cut(rest, resultEnd)
+	begin, end := "<!-- begin "+section+": written by scripts/bench -->\n", "<!-- end "+section+" -->\n"
+	before, rest, _ := strings.Cut(string(text), begin)
+	_, after, found := strings.Cut(rest, end)
 	if !found {
-		return "", "", fmt.Errorf("%s lacks the lines %q and %q", path, resultBegin, resultEnd)
+		return "", "", fmt.Errorf("%s lacks the lines %q and %q", path, begin, end)
 	}
-	return before + resultBegin, resultEnd + after, nil
+	return before + begin, end + after, nil
 }
 
-// writeFile replaces the result in the page at path with the summary, the command and the facts.
+// writeFile replaces a section of the page at path with the table and the facts.
 func (r report) writeFile(path string) error {
-	before, after, err := splitPage(path)
+	before, after, err := splitPage(path, r.options.section())
 	if err != nil {
 		return err
 	}
 	b := bytes.NewBufferString(before + "\n")
-	r.summary().markdown(b)
-	fmt.Fprintf(b, "\n```sh\n%s\n```\n\n", r.command())
+	for _, t := range r.tables() {
+		t.markdown(b)
+		b.WriteString("\n")
+	}
 	for _, line := range r.facts() {
 		fmt.Fprintf(b, "- %s: %s\n", line[0], line[1])
 	}
 	b.WriteString("\n" + after)
 	return os.WriteFile(path, b.Bytes(), 0o644)
-}
-
-// command returns the command line that repeats this run.
-func (r report) command() string {
-	return fmt.Sprintf("make bench ARGS=%q", strings.Join(r.options.args, " "))
 }

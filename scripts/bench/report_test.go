@@ -21,10 +21,12 @@ func TestFormats(t *testing.T) {
 		{decimals(1)(53.24), "53.2"},
 		{decimals(2)(math.Inf(1)), "–"},
 		{percent(0.256), "26 %"},
-		{mebibytes(30 << 20), "30"},
+		{inBytes(30 << 20), "30 MiB"},
+		{inBytes(1536), "1.5 KiB"},
+		{exactBytes(4096), "4 KiB"},
+		{exactBytes(1000), "1,000 B"},
 		{withRange(spread{2, 1, 3}, whole), "2 (1–3)"},
 		{withRange(spread{2, 1.9, 2.1}, whole), "2"},
-		{onlyMedian(spread{2, 1, 3}, whole), "2"},
 	}
 	for _, tt := range tests {
 		if tt.got != tt.want {
@@ -33,96 +35,87 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// sampleReport has three rounds of PUTs that witan wins, and a restart that it loses.
-func sampleReport(t *testing.T) report {
+// sampleReport has three rounds of PUTs that witan wins, a restart that it loses, and GETs that
+// only etcd has finished.
+func sampleReport(t *testing.T, args ...string) report {
 	t.Helper()
-	load := func(server string, rate, cpu float64) loadSample {
-		return loadSample{Workload: "put", Connections: 64, setup: setup{1, 1, 64}, sampleID: sampleID{Server: server}, Rate: rate,
-			costs: costs{CPU: cpu, Others: 0.1, Stolen: 0.3}, latencies: latencies{P50: 100, P99: 200, P999: 300},
-			Memory: memory{RSS: 30 << 20}}
-	}
-	start := func(server string, keys int, read float64) startSample {
-		return startSample{Workload: startLoaded, Keys: keys, ValueSize: 1000, sampleID: sampleID{Server: server}, Read: read}
-	}
-	o, err := parseFlags([]string{"--connections", "64", "--etcd-keys", "10", "--start-keys", "10,20"}, new(bytes.Buffer))
+	o, err := parseFlags(args, new(bytes.Buffer))
 	if err != nil {
 		t.Fatal(err)
 	}
+	load := func(server string, rate, cpu float64) sample {
+		return sample{Workload: "put", Server: server, Cost: cpu, Rate: rate, P50: 100, Others: 0.1, Stolen: 0.3}
+	}
 	return report{
 		options: o,
-		host: host{CPU: "a processor", Cores: 2, Kernel: "6.1", Go: "go1.26", Commit: "abc",
-			Versions: map[string]string{etcdName: "3.4.23", witanName: "1.0"}},
-		found: samples{
-			loads: []loadSample{
-				load(etcdName, 1000, 50), load(witanName, 2000, 20),
-				load(etcdName, 1100, 60), load(witanName, 1500, 30),
-				load(etcdName, 900, 40), load(witanName, 1800, 28),
-			},
-			starts: []startSample{start(etcdName, 10, 200), start(witanName, 10, 300), start(witanName, 20, 305)},
+		host: host{CPU: "a processor", Cores: 2, Kernel: "6.1", Commit: "abc",
+			Versions: map[string]string{etcdName: "3.4.23", otherName: "0.9", witanName: "1.0"}},
+		samples: []sample{
+			load(etcdName, 1000, 50), load(otherName, 500, 100), load(witanName, 2000, 20),
+			load(etcdName, 1100, 60), load(otherName, 500, 100), load(witanName, 1500, 30),
+			load(etcdName, 900, 40), load(otherName, 500, 100), load(witanName, 1800, 28),
+			{Workload: "get", Server: etcdName, Cost: 1},
+			{Workload: "restart", Server: etcdName, Cost: 0.2},
+			{Workload: "restart", Server: otherName, Cost: 0.4},
+			{Workload: "restart", Server: witanName, Cost: 0.3},
 		},
 	}
 }
 
-func TestWriteReplacesOnlyTheResult(t *testing.T) {
+func TestWriteReplacesOnlyItsSection(t *testing.T) {
+	const above, below = "above\n<!-- begin result: written by scripts/bench -->\n", "<!-- end result -->\nbelow\n"
 	path := filepath.Join(t.TempDir(), "performance.md")
-	if err := os.WriteFile(path, []byte("above\n"+resultBegin+"old\n"+resultEnd+"below\n"), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(above+"old\n"+below), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := sampleReport(t).writeFile(path); err != nil {
+	if err := sampleReport(t, "--against", "old", "--keys", "10").writeFile(path); err != nil {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "above\n" + resultBegin + `
-| measurement | etcd | witan | cost ratio | witan per second | throughput ratio | p50 ratio |
-|---|---:|---:|---:|---:|---:|---:|
-| put, 64 connections | 50 µs | 28 µs | 0.56 (0.40–0.70) | 1,800 | 1.80 (1.36–2.00) | 1.00 |
-| from kill -9 to a quorum read, 10 keys of 1,000 bytes | 200 ms | 300 ms | **1.50** |  |  |  |
-| from kill -9 to a quorum read, 20 keys of 1,000 bytes | – | 305 ms | – |  |  |  |
-
-` + "```" + `sh
-make bench ARGS="--connections 64 --etcd-keys 10 --start-keys 10,20"
-` + "```" + `
+	want := above + `
+| measurement | etcd | 0.9 | witan | 0.9/etcd | witan/etcd | witan per second | throughput ratio | p50 ratio |
+|---|---:|---:|---:|---:|---:|---:|---:|---:|
+| PUT of 64 B, 64 connections, 10 keys | 50 µs | 100 µs | 28 µs | 2.00 | 0.56 (0.40–0.70) | 1,800 | 1.80 (1.36–2.00) | 1.00 |
+| from kill -9 to a quorum read, 10 keys of 1,000 B | 0.20 s | 0.40 s | 0.30 s | 2.00 | **1.50** |  |  |  |
 
 - machine: 2 cores, a processor, Linux 6.1
 - disk: append of 512 bytes with fsync: median 0 µs, p99 0 µs
 - etcd: 3.4.23
+- other: 0.9
 - witan: 1.0
-- bench: commit abc, go1.26
-- defaults: members: 1, key groups: 1, values: 64 bytes
+- bench: commit abc; 3 rounds of 1s; 1 key group
 - noise: other processes 10 %, steal time 30 %
 
-` + resultEnd + "below\n"
+` + below
 	if diff := cmp.Diff(want, string(got)); diff != "" {
 		t.Errorf("page (-want +got):\n%s", diff)
 	}
 }
 
 func TestPageHasItsMarks(t *testing.T) {
-	if _, _, err := splitPage("../../" + reportFile); err != nil {
-		t.Error(err)
+	for _, o := range []options{{}, {sizing: true}} {
+		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
+			t.Error(err)
+		}
 	}
-	if _, _, err := splitPage("doc.go"); err == nil {
+	if _, _, err := splitPage("doc.go", "result"); err == nil {
 		t.Error("a file without marks was accepted")
 	}
 }
 
-func TestText(t *testing.T) {
-	var out bytes.Buffer
-	if err := sampleReport(t).text(&out); err != nil {
-		t.Fatal(err)
-	}
-	text := strings.Join(strings.Fields(out.String()), " ")
-	for _, want := range []string{
-		"put: PUT over one of 1,000 keys",
-		"64 etcd 1,000 (900–1,100) 50.0 (40.0–60.0) 100 200 300 30 0.0 10 % 30 %",
-		"64 witan/etcd 1.80 (1.36–2.00) 0.56 (0.40–0.70) 1.00 1.00 1.00 1.00",
-		"20 keys of 1,000 bytes, after kill -9 etcd skipped: --etcd-keys",
-		"put, 64 connections 50 µs 28 µs 0.56 (0.40–0.70)",
+func TestRatiosWithoutEtcd(t *testing.T) {
+	for servers, want := range map[string]string{
+		"witan,other": "witan/0.9 witan per second throughput ratio p50 ratio PUT of 64 B, 64 connections, 10,000 keys 100 µs 28 µs 0.28 (0.20–0.30) 1,800 3.60",
+		"witan":       "measurement witan witan per second PUT of 64 B, 64 connections, 10,000 keys 28 µs 1,800 from",
 	} {
-		if !strings.Contains(text, want) {
+		var out bytes.Buffer
+		if err := sampleReport(t, "--against", "old", "--servers", servers).text(&out); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("%q is not in:\n%s", want, &out)
 		}
 	}

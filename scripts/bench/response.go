@@ -19,6 +19,9 @@ type responseReader struct {
 	pos  int
 	end  int
 
+	keep bool // skip appends to body
+	body []byte
+
 	// State of nextEvent.
 	inChunk bool   // the end of a chunk has not been read yet
 	left    int64  // bytes of that chunk that were not read
@@ -62,6 +65,14 @@ func (r *responseReader) next() (status int, err error) {
 		return status, nil
 	}
 	return 0, errLength
+}
+
+// nextWithBody is like next, and also returns the body. It is valid until the next read.
+func (r *responseReader) nextWithBody() (status int, body []byte, err error) {
+	r.keep, r.body = true, r.body[:0]
+	status, err = r.next()
+	r.keep = false
+	return status, r.body, err
 }
 
 // open reads the headers of a watch response. nextEvent and drain read its body.
@@ -189,6 +200,9 @@ func (r *responseReader) fill() error {
 func (r *responseReader) skip(n int64) error {
 	for {
 		have := min(n, int64(r.end-r.pos))
+		if r.keep {
+			r.body = append(r.body, r.buf[r.pos:r.pos+int(have)]...)
+		}
 		r.pos += int(have)
 		n -= have
 		if n == 0 {

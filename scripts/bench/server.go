@@ -16,7 +16,6 @@ const (
 	etcdName  = "etcd"
 	witanName = "witan"
 	otherName = "other" // another witan
-	floorName = "floor"
 )
 
 // product is one of the servers under comparison.
@@ -41,8 +40,6 @@ func productsOf(o options) ([]product, error) {
 			}
 		case otherName:
 			p.binary, err = exec.LookPath(o.against)
-		case floorName:
-			p.binary, err = os.Executable()
 		}
 		if err != nil {
 			return nil, err
@@ -56,46 +53,25 @@ func productsOf(o options) ([]product, error) {
 type cluster struct {
 	*procs.Cluster
 	product product
-	setup   setup
+	groups  int
 	dir     string
 }
 
 // newCluster prepares a cluster with its data below dir, but does not start it.
-func newCluster(p product, s setup, dir string) (*cluster, error) {
+func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 	dir, err := os.MkdirTemp(dir, p.name+"-")
 	if err != nil {
 		return nil, err
 	}
-	config := procs.Config{Kind: procs.Witan, Binary: p.binary, Members: s.Members, Groups: s.Groups, Dir: dir}
-	switch p.name {
-	case etcdName:
+	config := procs.Config{Kind: procs.Witan, Binary: p.binary, Members: members, Groups: groups, Dir: dir}
+	if p.name == etcdName {
 		config.Kind, config.Extra = procs.Etcd, []string{"--logger", "capnslog"} // etcd's default
-	case floorName:
-		config.Members = 1
-		config.Args = func(m *procs.Member) []string { return []string{floorCommand, "--listen", procs.Address(m.Client)} }
 	}
 	c, err := procs.New(config)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &cluster{Cluster: c, product: p, setup: s, dir: dir}, nil
-}
-
-// startReady starts a fresh cluster and waits until it serves.
-func startReady(ctx context.Context, p product, s setup, dir string) (*cluster, error) {
-	c, err := newCluster(p, s, dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.StartContext(ctx); err != nil {
-		return nil, errors.Join(err, c.remove())
-	}
-	for _, m := range c.Members {
-		if _, err := c.firstAnswer(ctx, m, quorumRead()); err != nil {
-			return nil, errors.Join(err, c.remove())
-		}
-	}
-	return c, nil
+	return &cluster{Cluster: c, product: p, groups: groups, dir: dir}, nil
 }
 
 // addrs returns the client addresses of the members.
@@ -107,29 +83,56 @@ func (c *cluster) addrs() []string {
 	return list
 }
 
-// cpu returns the CPU time of all members since they were started.
-func (c *cluster) cpu() (total time.Duration, err error) {
+// total adds up a figure of the processes of all members.
+func total[T ~int64](c *cluster, of func(pid int) (T, error)) (sum T, err error) {
 	for _, m := range c.Members {
-		used, err := processCPU(m.Pid())
+		n, err := of(m.Pid())
 		if err != nil {
 			return 0, m.WithLog(err)
 		}
-		total += used
+		sum += n
 	}
-	return total, nil
+	return sum, nil
 }
 
-// memory returns the memory of all members together.
-func (c *cluster) memory() (total memory, err error) {
-	for _, m := range c.Members {
-		held, err := processMemory(m.Pid())
-		if err != nil {
-			return memory{}, m.WithLog(err)
+// resident returns the resident memory of all members together, in bytes.
+func (c *cluster) resident() (int64, error) {
+	return total(c, func(pid int) (int64, error) {
+		held, err := processMemory(pid)
+		return held.RSS, err
+	})
+}
+
+// A cluster is quiet if each member uses less than quietShare of a core during quietTime.
+const (
+	quietTime   = 50 * time.Millisecond
+	quietShare  = 0.1
+	settleLimit = 10 * time.Second
+)
+
+// settle waits until the cluster is quiet, but no longer than settleLimit. Flushes and compactions
+// go on after a load. They are part of its cost, and must not disturb the next server's turn.
+func (c *cluster) settle(ctx context.Context) error {
+	for end := time.Now().Add(settleLimit); time.Now().Before(end); {
+		share, err := c.cpuShare(ctx, quietTime)
+		if err != nil || share < quietShare*float64(len(c.Members)) {
+			return err
 		}
-		total.RSS += held.RSS
-		total.Anon += held.Anon
 	}
-	return total, nil
+	return nil
+}
+
+// cpuShare waits for d, and returns the share of one core that all members used meanwhile.
+func (c *cluster) cpuShare(ctx context.Context, d time.Duration) (float64, error) {
+	before, err := total(c, processCPU)
+	if err != nil {
+		return 0, err
+	}
+	if err := pause(ctx, d); err != nil {
+		return 0, err
+	}
+	after, err := total(c, processCPU)
+	return float64(after-before) / float64(d), err
 }
 
 // remove kills the members and deletes their data. It may be called more than once.

@@ -6,86 +6,44 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"path/filepath"
 	"time"
 )
 
-// samples holds all results of a run.
-type samples struct {
-	idle     []idleSample
-	loads    []loadSample
-	open     []openSample
-	watches  []watchSample
-	watchers []watcherSample
-	scales   []scaleSample
-	starts   []startSample
-	full     []fullSample
+// sample is the result of one server in one round.
+type sample struct {
+	Workload string  `json:"workload"`
+	Server   string  `json:"server"`
+	Round    int     `json:"round"`
+	Cost     float64 `json:"cost"` // lower is better; the measurement names the unit
+
+	// Only a load has the rest.
+	Busiest float64 `json:"busiest,omitempty"` // the part of Cost that the busiest member had
+	Rate    float64 `json:"rate,omitempty"`    // per second
+	P50     float64 `json:"p50_us,omitempty"`
+	P99     float64 `json:"p99_us,omitempty"`
+	Others  float64 `json:"others,omitempty"` // share of the machine that other processes took, 0 to 1
+	Stolen  float64 `json:"stolen,omitempty"` // share of steal time, 0 to 1
 }
 
-// sampleID identifies the server and the round of a sample.
-type sampleID struct {
-	Server string `json:"server"`
-	Round  int    `json:"round"`
+// turn is what a measurement needs to know.
+type turn struct {
+	parameters
+	round            int
+	warmUp, duration time.Duration
+	profile          string // start of the names of CPU profiles; "" = none
 }
-
-func (t sampleID) server() string { return t.Server }
 
 // session is one run of the program.
 type session struct {
 	options
-	products []product
-	dir      string // of the servers' data
-	started  time.Time
-	progress io.Writer
-	samples  io.Writer // JSON lines; nil if not wanted
-	host     host
-	found    samples
-}
-
-// measurement is an entry of --workloads.
-type measurement struct {
-	name string
-	run  func(*session, context.Context) error
-}
-
-// Names of the measurements that are not closed-loop workloads.
-const (
-	idleName    = "idle"
-	openName    = "open-loop"
-	watchOne    = "watch-one"
-	watchMany   = "watch-many"
-	streamName  = "stream"
-	watchIdle   = "watch-idle"
-	scaleName   = "scale"
-	startEmpty  = "start-empty"
-	startLoaded = "start-loaded"
-)
-
-// measurements returns all measurements in the order in which they run.
-func measurements() []measurement {
-	var list []measurement
-	for _, w := range workloads() {
-		list = append(list, measurement{w.name, func(s *session, ctx context.Context) error { return s.runLoad(ctx, w) }})
-	}
-	list = append(list,
-		measurement{idleName, (*session).runIdle},
-		measurement{openName, (*session).runOpen})
-	for _, w := range fanOuts() {
-		list = append(list, measurement{w.name, func(s *session, ctx context.Context) error { return s.runFanOut(ctx, w) }})
-	}
-	return append(list,
-		measurement{watchIdle, (*session).runWatchIdle},
-		measurement{scaleName, (*session).runScale},
-		measurement{startEmpty, (*session).runStartEmpty},
-		measurement{startLoaded, (*session).runStartLoaded})
-}
-
-func measurementNames() []string {
-	var names []string
-	for _, m := range measurements() {
-		names = append(names, m.name)
-	}
-	return names
+	products  []product
+	dir       string // of the servers' data
+	started   time.Time
+	progress  io.Writer
+	jsonLines io.Writer // nil if not wanted
+	host      host
+	samples   []sample
 }
 
 func (s *session) runAll(ctx context.Context) (err error) {
@@ -95,76 +53,93 @@ func (s *session) runAll(ctx context.Context) (err error) {
 	if err := s.emit("host", s.host); err != nil {
 		return err
 	}
-	if err := allowConnections(slices.Max(slices.Concat(s.connections, s.watchers))); err != nil {
-		return err
-	}
-	for _, m := range measurements() {
-		if slices.Contains(s.workloads, m.name) {
-			if err := m.run(s, ctx); err != nil {
-				return fmt.Errorf("%s: %w", m.name, err)
-			}
+	for list := s.selected(); len(list) > 0; {
+		n := 1
+		for n < len(list) && list[0].series != "" && list[n].series == list[0].series {
+			n++
 		}
+		if err := s.runSeries(ctx, list[:n]); err != nil {
+			return err
+		}
+		list = list[n:]
 	}
 	return nil
 }
 
-// logf prints a progress line.
-func (s *session) logf(format string, args ...any) {
-	fmt.Fprintf(s.progress, "%6v  %s\n", time.Since(s.started).Round(time.Second), fmt.Sprintf(format, args...))
-}
-
-// stores returns the products that store data: all but the floor.
-func (s *session) stores() []product {
-	return slices.DeleteFunc(slices.Clone(s.products), func(p product) bool { return p.name == floorName })
-}
-
-// canFill reports whether p takes part in measurements with this number of keys.
-func (s *session) canFill(p product, keys int) bool {
-	return p.name != etcdName || keys <= s.etcdKeys
-}
-
-// withTargets starts a new cluster of each product, calls measure, and removes the clusters.
-func (s *session) withTargets(ctx context.Context, products []product, u setup, measure func([]*target) error) (err error) {
+// runSeries starts a new cluster of each product, runs the workloads on them, and removes them.
+func (s *session) runSeries(ctx context.Context, series []workload) (err error) {
 	var targets []*target
 	defer func() {
 		for _, t := range targets {
 			err = errors.Join(err, t.remove())
 		}
 	}()
-	for _, p := range products {
-		c, err := startReady(ctx, p, u, s.dir)
+	for _, w := range series {
+		if err := allowConnections(w.connections + w.watchers); err != nil {
+			return err
+		}
+	}
+	for _, p := range s.products {
+		c, err := newCluster(p, series[0].members, s.groups, s.dir)
 		if err != nil {
 			return err
 		}
 		targets = append(targets, &target{cluster: c})
+		if err := c.start(ctx); err != nil {
+			return err
+		}
 	}
-	return measure(targets)
+	for _, w := range series {
+		if err := s.runWorkload(ctx, w, targets); err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
+		}
+	}
+	return nil
 }
 
-// alternate measures each element of list once per round. The order rotates, because each measurement
-// inherits the state of disk and caches from the one before.
-func alternate[T interface{ String() string }](s *session, what string, rounds int, list []T, measure func(one T, round int) error) error {
+// runWorkload prepares the targets, then measures each once per round. The order rotates, because a
+// measurement inherits the state of disk and caches from the one before.
+func (s *session) runWorkload(ctx context.Context, w workload, targets []*target) error {
+	fmt.Fprintf(s.progress, "%6v  %s\n", time.Since(s.started).Round(time.Second), w.name)
+	for _, t := range targets {
+		if w.prepare != nil {
+			if err := w.prepare(ctx, t, w.parameters); err != nil {
+				return fmt.Errorf("%s: %w", t.product.name, err)
+			}
+		}
+		if err := t.settle(ctx); err != nil {
+			return err
+		}
+	}
+	rounds := s.rounds
+	if w.once {
+		rounds = 1
+	}
 	for round := range rounds {
-		s.logf("%s, round %d of %d", what, round+1, rounds)
-		for i := range list {
-			one := list[(i+round)%len(list)]
-			if err := measure(one, round); err != nil {
-				return fmt.Errorf("%s: %w", one, err)
+		for i := range targets {
+			t := targets[(i+round)%len(targets)]
+			u := turn{parameters: w.parameters, round: round, warmUp: s.warmUp, duration: s.duration}
+			if s.profiles != "" && t.product.name == witanName {
+				u.profile = filepath.Join(s.profiles, fmt.Sprint(w.name, ".", round))
+			}
+			found, err := w.measure(ctx, t, u)
+			if err != nil {
+				return fmt.Errorf("%s: %w", t.product.name, err)
+			}
+			found.Workload, found.Server, found.Round = w.name, t.product.name, round
+			s.samples = append(s.samples, found)
+			if err := s.emit("sample", found); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
 }
 
-// record appends a sample to list, and prints it if --json is set.
-func record[T any](s *session, list *[]T, kind string, sample T) error {
-	*list = append(*list, sample)
-	return s.emit(kind, sample)
-}
-
-func (s *session) emit(kind string, sample any) error {
-	if s.samples == nil {
+// emit prints a JSON line, if --json is set.
+func (s *session) emit(kind string, value any) error {
+	if s.jsonLines == nil {
 		return nil
 	}
-	return json.NewEncoder(s.samples).Encode(map[string]any{kind: sample})
+	return json.NewEncoder(s.jsonLines).Encode(map[string]any{kind: value})
 }

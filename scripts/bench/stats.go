@@ -7,9 +7,7 @@ import (
 
 // spread summarizes the rounds of one measurement.
 type spread struct {
-	Median float64 `json:"median"`
-	Min    float64 `json:"min"`
-	Max    float64 `json:"max"`
+	Median, Min, Max float64
 }
 
 // spreadOf returns the spread of values. Without values, all fields are NaN.

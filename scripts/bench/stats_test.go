@@ -124,20 +124,19 @@ func TestHistogramMerge(t *testing.T) {
 }
 
 func TestNewLoadSample(t *testing.T) {
-	o := outcome{elapsed: 2 * time.Second, refused: 3}
+	var latency histogram
 	for range 1000 {
-		o.latency.add(100 * time.Microsecond)
+		latency.add(100 * time.Microsecond)
 	}
-	used := cpuTimes{servers: 50 * time.Millisecond, client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
-	s := newLoadSample(o, used)
-	if s.Rate != 500 || s.CPU != 50 || s.ClientCPU != 10 || s.Requests != 1000 || s.Refused != 3 {
+	before := cpuTimes{at: time.Now(), members: []time.Duration{time.Second, 0}}
+	after := cpuTimes{at: before.at.Add(4 * time.Second), members: []time.Duration{1020 * time.Millisecond, 30 * time.Millisecond},
+		client: 10 * time.Millisecond, machine: machineTimes{busy: 80 * time.Millisecond, stolen: 40 * time.Millisecond}}
+	s := newLoadSample(&latency, 2*time.Second, before, after)
+	if s.Rate != 500 || s.Cost != 50 || s.Busiest != 30 || s.P50 < 99 || s.P50 > 101 || s.P99 != s.P50 {
 		t.Errorf("got %+v", s)
 	}
-	all := float64(runtime.NumCPU()) * 2
+	all := float64(runtime.NumCPU()) * 4
 	if math.Abs(s.Others-0.02/all) > 1e-9 || math.Abs(s.Stolen-0.04/all) > 1e-9 {
 		t.Errorf("others %v, stolen %v, want %v and %v", s.Others, s.Stolen, 0.02/all, 0.04/all)
-	}
-	if s.P50 < 99 || s.P50 > 101 || s.P999 != s.P50 {
-		t.Errorf("latencies %v and %v, want about 100 for both", s.P50, s.P999)
 	}
 }

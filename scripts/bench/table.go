@@ -11,7 +11,6 @@ import (
 
 // table is shown as text or as Markdown.
 type table struct {
-	title  string
 	header []string
 	rows   [][]string
 }
@@ -20,15 +19,14 @@ func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
 // text prints the table as plain text.
 func (t *table) text(w io.Writer) error {
-	fmt.Fprintf(w, "\n%s\n", strings.ReplaceAll(t.title, "`", ""))
-	tabs := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
+	tabs := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range append([][]string{t.header}, t.rows...) {
-		fmt.Fprintln(tabs, "  "+strings.Join(row, "\t"))
+		fmt.Fprintln(tabs, strings.Join(row, "\t"))
 	}
 	return tabs.Flush()
 }
 
-// markdown prints the table as Markdown, without its title. All columns but the first are figures.
+// markdown prints the table as Markdown. All columns but the first are figures.
 func (t *table) markdown(w io.Writer) {
 	line := func(row []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(row, " | ")) }
 	line(t.header)
@@ -37,9 +35,6 @@ func (t *table) markdown(w io.Writer) {
 		line(row)
 	}
 }
-
-// onlyMedian shows a median without its range.
-func onlyMedian(s spread, format func(float64) string) string { return format(s.Median) }
 
 // withRange shows a median with the lowest and the highest round, if they
 // look different.
@@ -76,12 +71,22 @@ func ratio(v float64) string { return decimals(2)(v) }
 
 func percent(v float64) string { return decimals(0)(100*v) + " %" }
 
-func kibibytes(bytes float64) string { return decimals(1)(bytes / (1 << 10)) }
-func mebibytes(bytes float64) string { return decimals(0)(bytes / (1 << 20)) }
+// inBytes formats a size with its unit.
+func inBytes(n float64) string {
+	if n < 1<<20 {
+		return decimals(1)(n/(1<<10)) + " KiB"
+	}
+	return whole(n/(1<<20)) + " MiB"
+}
 
-// Formats that name their unit.
-func inKibibytes(bytes float64) string { return kibibytes(bytes) + " KiB" }
-func inMebibytes(bytes float64) string { return mebibytes(bytes) + " MiB" }
-func inMilliseconds(v float64) string  { return whole(v) + " ms" }
-func inMicroseconds(v float64) string  { return whole(v) + " µs" }
-func inPercent(v float64) string       { return decimals(1)(v) + " %" }
+func inSeconds(v float64) string      { return decimals(2)(v) + " s" }
+func inMicroseconds(v float64) string { return whole(v) + " µs" }
+func inPercent(share float64) string  { return decimals(1)(100*share) + " %" }
+
+// counted returns a number with a noun in the singular or plural.
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return whole(float64(n)) + " " + noun + "s"
+}

@@ -1,156 +1,157 @@
 package main
 
 import (
-	"math/rand/v2"
-	"strconv"
+	"cmp"
+	"context"
+	"fmt"
 	"strings"
-	"sync/atomic"
+	"time"
 )
 
-// presetKeys is how many keys there are before any load, numbered from 1.
-const presetKeys = 1000
-
-// requestTemplate describes a request. Its placeholders are {d} for the digit of a directory, {n} for the
-// number of a key, {i} for an index to wait for, and {v} and {w} for two values.
-type requestTemplate struct {
-	method string
-	path   string // below /v2/keys, with its query
-	form   string // the body; "" = none
-}
-
-// Directories are on the top level, so that they spread over groups.
-const keyPath = "/bench-{d}/key-{n}"
-
-func putKey() requestTemplate {
-	return requestTemplate{method: "PUT", path: keyPath, form: "value={v}"}
-}
-func getKey() requestTemplate { return requestTemplate{method: "GET", path: keyPath} }
-
-// workload is a closed-loop load: each connection sends its next request when the last one is
-// answered.
+// workload is one row of the table.
 type workload struct {
-	name  string
-	about string // for the report
+	name  string // for --workloads
+	label string // for the table; {keys} and the like stand for the parameters
+	// series names the running servers that a workload shares with its neighbours.
+	// With "" it has servers of its own.
+	series string
+	parameters
 
-	cycle []requestTemplate // sent in a loop
-	first *requestTemplate  // sent once on each connection, before anything is measured
-	keys  keyChoice
-
-	main  bool // gets more rounds, and is measured on the floor too
-	sized bool // measured with all value sizes
-	wide  bool // measured with all numbers of members and groups
+	prepare preparation // called once for each server; may be nil
+	measure measurement
+	once    bool                 // there is only one round
+	unit    func(float64) string // formats the cost; nil for µs
 }
 
-// keyChoice says which keys a workload's requests are for.
-type keyChoice int
-
-const (
-	preset keyChoice = iota // any of the preset keys
-	fresh                   // new keys
-	own                     // one for each connection
+type (
+	// preparation stores what a workload needs and t does not have yet.
+	preparation func(ctx context.Context, t *target, p parameters) error
+	// measurement measures one server for one round.
+	measurement func(ctx context.Context, t *target, u turn) (sample, error)
 )
 
-// workloads returns the workloads in the order in which they run.
+// parameters are the sizes of a workload. One that it does not use is 0.
+type parameters struct {
+	members, connections, watchers int
+	keys, valueSize                int           // valueSize in bytes
+	jobs                           int           // that have gone through the queue
+	updates                        time.Duration // for which the keys have been overwritten
+	volume                         int           // bytes to store
+}
+
+// listPath is a directory that is listed.
+const listPath = "/list"
+
+// usualConnections is the number of connections of most workloads.
+const usualConnections = 64
+
+// workloads returns the rows of the table, in the order in which they run.
 func workloads() []workload {
-	put, get := putKey(), getKey()
-	lease := requestTemplate{"PUT", keyPath, "value={v}&ttl=60"}
+	var (
+		keys, listed = fill(put(keyPath)), fill(put(listPath + "/key-{n}"))
+		writes       = load(put(keyPath))
+		reads        = load(get(keyPath))
+	)
+	sized := func(connections, keys, valueSize int) parameters {
+		return parameters{members: 1, connections: connections, keys: keys, valueSize: valueSize}
+	}
+	queue := func(name string, jobs int, note string) workload {
+		return workload{name: name, label: "list a queue with one job, after {jobs}" + note, series: "queue",
+			parameters: parameters{members: 1, connections: usualConnections, valueSize: 64, jobs: jobs},
+			prepare:    passJobs, measure: load(get(queuePath + "?sorted=true"))}
+	}
+	putRow := func(name, series string, p parameters) workload {
+		return workload{name: name, label: "PUT of {size}, {connections}, {keys}", series: series, parameters: p, prepare: keys, measure: writes}
+	}
+	getRow := func(name, series string, p parameters) workload {
+		return workload{name: name, label: "GET of {size}, {connections}, {keys}", series: series, parameters: p, prepare: keys, measure: reads}
+	}
+	diskRow := func(name, series string, p parameters) workload {
+		p.volume = 256 << 20
+		return workload{name: name, label: "bytes written to disk per byte stored, {volume} in PUTs of {size}", series: series,
+			parameters: p, prepare: keys, measure: measureDiskWrites, once: true, unit: decimals(1)}
+	}
+	small, many := sized(usualConnections, 10_000, 64), sized(usualConnections, 100_000, 64)
+	three, updated, mixed := small, sized(usualConnections, 100, 64), sized(usualConnections, 1000, 64)
+	three.members, updated.updates, mixed.watchers = 3, 20*time.Second, 50
+	watching, loaded := parameters{members: 1, watchers: 10_000, valueSize: 64}, sized(0, 100_000, 1000)
 	return []workload{
-		{name: "put", cycle: []requestTemplate{put}, main: true, sized: true, wide: true,
-			about: "PUT over one of 1,000 keys in 10 directories"},
-		{name: "get", cycle: []requestTemplate{get}, main: true, sized: true, wide: true,
-			about: "GET of one of 1,000 keys in 10 directories"},
-		{name: "quorum-get", cycle: []requestTemplate{{method: "GET", path: keyPath + "?quorum=true"}}, main: true, wide: true,
-			about: "The same GET with `quorum=true`"},
-		{name: "mixed", cycle: []requestTemplate{get, get, get, get, get, get, get, get, get, put}, wide: true,
-			about: "GET, and every tenth request a PUT"},
-		{name: "create", cycle: []requestTemplate{put}, keys: fresh,
-			about: "PUT of a key that was not there"},
-		{name: "cas", keys: own, first: &put,
-			cycle: []requestTemplate{{"PUT", keyPath, "value={w}&prevValue={v}"}, {"PUT", keyPath, "value={v}&prevValue={w}"}},
-			about: "PUT with `prevValue`, each connection on a key of its own"},
-		{name: "post", cycle: []requestTemplate{{"POST", "/queue-{d}", "value={v}"}}, keys: fresh,
-			about: "POST into one of 10 directories"},
-		{name: "refresh", keys: own, first: &lease,
-			cycle: []requestTemplate{{"PUT", keyPath, "ttl=60&refresh=true&prevExist=true"}},
-			about: "PUT with `refresh=true`, each connection on a key of its own that has a TTL"},
-		{name: "list", cycle: []requestTemplate{{method: "GET", path: "/?recursive=true"}},
-			about: "Recursive GET of 1,000 keys"},
+		queue("queue", 0, ""),
+		queue("queue-10k", 10_000, ""),
+		queue("queue-20k", 20_000, ""),
+		queue("queue-1m", 1_000_000, " (in batches; etcd stays at "+whole(mostSingleJobs)+")"),
+		{name: "list", label: "list {keys}, written once", series: "list", parameters: sized(usualConnections, 100, 64),
+			prepare: listed, measure: load(get(listPath))},
+		{name: "list-updated", label: "list {keys} after {updates} of updates", series: "list", parameters: updated,
+			prepare: fillAndUpdate(listPath + "/key-{n}"), measure: load(get(listPath))},
+		{name: "list-tree", label: "list {keys} recursively", parameters: sized(usualConnections, 1000, 64),
+			prepare: keys, measure: load(get("/?recursive=true"))},
+		putRow("put-4k", "4k", sized(16, 1000, 4<<10)),
+		diskRow("disk-4k", "4k", sized(16, 1000, 4<<10)),
+		putRow("put-64k", "64k", sized(8, 1000, 64<<10)),
+		diskRow("disk-64k", "64k", sized(8, 1000, 64<<10)),
+		getRow("get-64k", "64k", sized(8, 1000, 64<<10)),
+		putRow("put-three", "", three),
+		putRow("put", "small", small),
+		putRow("put-lone", "small", sized(1, 10_000, 64)),
+		getRow("get", "small", small),
+		{name: "quorum-get", label: "quorum GET of {size}, {connections}, {keys}", series: "small", parameters: small,
+			prepare: keys, measure: load(get(keyPath + "?quorum=true"))},
+		putRow("put-100k", "small", many),
+		getRow("get-100k", "small", many),
+		{name: "mixed", label: "mixed: a registry of {keys} with {watchers}, and locks", parameters: mixed,
+			prepare: fill(register()), measure: measureMixed},
+		{name: "idle-memory", label: "memory of an idle member", series: "empty", parameters: parameters{members: 1},
+			measure: measureMemory, once: true, unit: inBytes},
+		{name: "idle-cpu", label: "CPU of an idle member, share of a core", series: "empty", parameters: parameters{members: 1},
+			measure: measureIdleCPU, unit: inPercent},
+		{name: "watch-memory", label: "memory of an idle long poll", series: "empty", parameters: watching,
+			measure: measureWatcherMemory, once: true, unit: inBytes},
+		{name: "watch", label: "an event for one of {watchers} of a key", series: "empty", parameters: watching, measure: measureFanOut},
+		{name: "memory", label: "memory after writing {keys} of {size}", series: "loaded", parameters: loaded,
+			prepare: keys, measure: measureMemory, once: true, unit: inBytes},
+		{name: "restart", label: "from kill -9 to a quorum read, {keys} of {size}", series: "loaded", parameters: loaded,
+			prepare: keys, measure: measureRestart, unit: inSeconds},
 	}
 }
 
-// numberDigits is the fixed width of numbers in a request, so that they can be changed in place.
-const numberDigits = 12
-
-// request is an encoded HTTP request. setKey and setIndex change it in place.
-type request struct {
-	bytes []byte
-	// Offsets in bytes of {d}, {n} and {i}; -1 if absent.
-	directory, number, index int
-}
-
-// requestTo returns the request to the server at addr, with values of
-// valueSize bytes. It is for key 0.
-func (s requestTemplate) requestTo(addr string, valueSize int) request {
-	var r request
-	head := s.method + " /v2/keys" + s.path
-	place := func(mark, digits string) int {
-		at := strings.Index(head, mark)
-		head = strings.Replace(head, mark, digits, 1)
-		return at
-	}
-	// Replace from left to right, because each replacement shifts the offsets after it.
-	r.directory = place("{d}", "0")
-	r.number = place("{n}", strings.Repeat("0", numberDigits))
-	r.index = place("{i}", strings.Repeat("0", numberDigits))
-	head += " HTTP/1.1\r\nHost: " + addr + "\r\n"
-	body := strings.NewReplacer(
-		"{v}", strings.Repeat("v", valueSize),
-		"{w}", strings.Repeat("w", valueSize)).Replace(s.form)
-	if body != "" {
-		head += "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: " + strconv.Itoa(len(body)) + "\r\n"
-	}
-	r.bytes = []byte(head + "\r\n" + body)
-	return r
-}
-
-// setKey makes r a request for key n, which lies in directory n mod 10.
-func (r request) setKey(n uint64) {
-	if r.directory >= 0 {
-		r.bytes[r.directory] = '0' + byte(n%10)
-	}
-	if r.number >= 0 {
-		r.setDigits(r.number, n)
+// replacedBy returns p with the parameters that are set in flags, as far as p uses them.
+func (p parameters) replacedBy(flags parameters) parameters {
+	return parameters{
+		members: replaced(p.members, flags.members), connections: replaced(p.connections, flags.connections),
+		watchers: replaced(p.watchers, flags.watchers), keys: replaced(p.keys, flags.keys),
+		valueSize: replaced(p.valueSize, flags.valueSize), jobs: replaced(p.jobs, flags.jobs),
+		updates: replaced(p.updates, flags.updates), volume: replaced(p.volume, flags.volume),
 	}
 }
 
-// setIndex makes r wait for index n.
-func (r request) setIndex(n uint64) { r.setDigits(r.index, n) }
-
-func (r request) setDigits(at int, n uint64) {
-	for i := at + numberDigits - 1; i >= at; i-- {
-		r.bytes[i] = '0' + byte(n%10)
-		n /= 10
+func replaced[T int | time.Duration](value, flag T) T {
+	if value == 0 {
+		return 0
 	}
+	return cmp.Or(flag, value)
 }
 
-// picker chooses the key of a connection's next request. more is false when no key is left.
-type picker func() (key uint64, more bool)
-
-// anyOf picks keys 1 to n at random, the same ones for the same seed.
-func anyOf(n, seed uint64) picker {
-	random := rand.New(rand.NewPCG(seed, n))
-	return func() (uint64, bool) { return 1 + random.Uint64N(n), true }
-}
-
-// always picks key n.
-func always(n uint64) picker {
-	return func() (uint64, bool) { return n, true }
-}
-
-// countUp picks the keys from last+1 through end. Several connections may share last.
-func countUp(last *atomic.Uint64, end uint64) picker {
-	return func() (uint64, bool) {
-		n := last.Add(1)
-		return n, n <= end
+// title returns the label with the parameters filled in.
+func (w workload) title() string {
+	title := strings.NewReplacer(
+		"{connections}", counted(w.connections, "connection"), "{watchers}", counted(w.watchers, "watcher"),
+		"{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
+		"{updates}", fmt.Sprint(w.updates.Seconds(), " s"), "{volume}", exactBytes(w.volume),
+	).Replace(w.label)
+	if w.members > 1 {
+		title += ", " + counted(w.members, "member")
 	}
+	return title
+}
+
+// exactBytes formats a size in the largest unit that divides it.
+func exactBytes(n int) string {
+	switch {
+	case n%(1<<20) == 0:
+		return fmt.Sprint(n>>20, " MiB")
+	case n%(1<<10) == 0:
+		return fmt.Sprint(n>>10, " KiB")
+	}
+	return whole(float64(n)) + " B"
 }

@@ -1,8 +1,0 @@
-//go:build !linux
-
-package main
-
-import "time"
-
-// sleepPrecisely sleeps for d, or a little longer.
-func sleepPrecisely(d time.Duration) { time.Sleep(d) }
