@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/internal/stored"
 )
 
@@ -30,7 +30,7 @@ func (n *Node) halt(err error) {
 // haltGroup halts the member for an error of a key group's store. If halt returns, it returns that
 // error with advice for the operator.
 func (n *Node) haltGroup(group int, err error) error {
-	if errors.Is(err, keyspace.ErrOtherLineage) {
+	if errors.Is(err, raftgroup.ErrOtherLineage) {
 		err = fmt.Errorf("%w; %s", err, datadir.LossAdvice)
 	}
 	if errors.Is(err, stored.ErrNotUnderstood) { // the disk is not at fault

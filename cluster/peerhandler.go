@@ -13,7 +13,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -73,7 +72,7 @@ func (h *peerHandler) CheckProposal(shard, member uint64, c *peer.Claim, command
 	if shard == raftlog.MetaShard {
 		return membership.CheckCommand(command)
 	}
-	return proposal.CheckEntry(command, member, c.Boots, h.keys.Frontier())
+	return h.keys.CheckEntry(command, member, c.Boots)
 }
 
 // sendStore writes a snapshot of a store for a member that is rebuilding its own.

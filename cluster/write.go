@@ -29,11 +29,12 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 	if n.keys.Sharded() {
 		cmd.Floor = max(n.keys.Frontier(), seen)
 	}
-	result, err := g.Proposer.Do(ctx, &cmd)
+	applied, err := g.Proposer.Do(ctx, &cmd)
 	if err != nil {
 		return Answer{}, err
 	}
-	a := Answer{Event: result.Event, Batch: result.Batch, Index: result.Index, RaftIndex: result.RaftIndex, Term: g.Term()}
+	result := &applied.Outcome
+	a := Answer{Event: result.Event, Batch: result.Batch, Index: result.Index, RaftIndex: applied.RaftIndex, Term: g.Term()}
 	if result.Err != nil {
 		return a, result.Err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -14,7 +15,7 @@ import (
 // Tick is the unit of the group clock. One OpAdvance moves the clock by at most a tick. Deadlines
 // are one tick later than requested, so that a key written just before the clock moves does not
 // expire early (docs/internals/design.md §5).
-const Tick = 250 * time.Millisecond
+const Tick = envelope.Tick // 250 ms
 
 // expiryValue is the value of every entry of the expiry queue. All information is in the key.
 const expiryValue = "\x01"

@@ -12,7 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -138,9 +138,9 @@ func (m *member) applyUpTo(ctx context.Context, group int, last uint64) error {
 			return context.Cause(ctx)
 		}
 		if st.Lineage() != m.id.Lineage {
-			return keyspace.ErrOtherLineage
+			return raftgroup.ErrOtherLineage
 		}
-		commands, err := proposal.DecodeEntry(data, nil)
+		commands, err := keyspace.DecodeEntry(data)
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", index, err)
 		}

@@ -11,8 +11,8 @@ import (
 	"strconv"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -164,7 +164,7 @@ func (s *Survivor) findUndecided(group int, from uint64) error {
 	seen := map[[3]uint64]bool{} // a proposal that was sent again is in the log twice
 	log := s.open.logs[group]
 	return log.Scan(from, log.Last, func(_ uint64, data []byte) error {
-		commands, err := proposal.DecodeEntry(data, nil)
+		commands, err := keyspace.DecodeEntry(data)
 		if err != nil {
 			return err
 		}

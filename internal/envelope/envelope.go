@@ -5,6 +5,11 @@
 // both in its own way.
 package envelope
 
+import "time"
+
+// Tick is the unit of the group clock, and the longest Step (docs/internals/design.md §5).
+const Tick = 250 * time.Millisecond
+
 // Envelope says who proposed a command, and how it moves the group's index and clock.
 type Envelope struct {
 	ID

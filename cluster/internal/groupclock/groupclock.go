@@ -1,7 +1,7 @@
-// Package groupclock advances the replicated clock on which a key group measures TTLs (docs/internals/design.md §5).
+// Package groupclock advances the replicated clock on which a group measures TTLs (docs/internals/design.md §5).
 //
 // The leader proposes the time that has passed, in small steps called advances. A key must never
-// expire early, so the advances that follow an entry in the log may cover at most one store.Tick of
+// expire early, so the advances that follow an entry in the log may cover at most one envelope.Tick of
 // the time before that entry. Therefore an advance is shorter than a tick, begins where the
 // previous one ended, and is never sent again. It does not wait for the previous one: the duration
 // of a slow commit would either be lost or be counted for keys that were written later.
@@ -15,17 +15,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/internal/envelope"
 )
 
 const (
 	// advanceEvery is the interval between advances, and maxAdvance the longest advance. A timer
 	// may be late by their difference before the clock loses time. The rest of a tick is the time
 	// that an advance may wait before it is in the log.
-	advanceEvery = store.Tick * 2 / 5
-	maxAdvance   = store.Tick * 4 / 5
+	advanceEvery = envelope.Tick * 2 / 5
+	maxAdvance   = envelope.Tick * 4 / 5
 )
 
 // overdueEvery replaces advanceEvery while more keys are due than one advance expires. These extra
@@ -38,7 +37,7 @@ const advanceTimeout = 2 * time.Second
 
 // driver decides which advances to propose. It reads no clock, so tests can simulate it.
 type driver struct {
-	send func(store.Command) error
+	send func(envelope.Envelope) error
 	term uint64    // raft term for which the other fields are valid
 	last time.Time // the time up to here has been proposed or discarded
 	base int64     // the clock before the first advance in flight
@@ -50,16 +49,21 @@ type advance struct {
 	at time.Time
 }
 
+// Source is the state machine that holds the clock.
+type Source interface {
+	// Clock returns the clock in nanoseconds, and how many keys wait for it.
+	Clock() (now int64, keys int)
+	// Overdue reports whether more keys are due than the last advance has expired.
+	Overdue() bool
+}
+
 // Run advances the clock of a group whenever this member leads it and st has keys with a TTL. It
-// measures time with now, and returns when ctx ends.
-func Run(ctx context.Context, r *replica.Replica, st *store.Store, now func() time.Time) {
+// proposes with send, measures time with now, and returns when ctx ends.
+func Run(ctx context.Context, r *replica.Replica, st Source, send func(envelope.Envelope) error, now func() time.Time) {
 	every := advanceEvery
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
-	d := driver{send: func(cmd store.Command) error {
-		_, err := r.Submit(proposal.EncodeEntry(&cmd))
-		return err
-	}}
+	d := driver{send: send}
 	for {
 		select {
 		case <-ctx.Done():
@@ -113,7 +117,7 @@ func (d *driver) propose(now time.Time, clock int64) bool {
 		// leader would mistake the advance of the other for its own.
 		elapsed = maxAdvance - time.Duration(now.UnixNano()%int64(time.Millisecond))
 	}
-	if d.send(store.Command{Op: store.OpAdvance, Clock: from, Step: int64(elapsed)}) != nil {
+	if d.send(envelope.Envelope{Clock: from, Step: int64(elapsed)}) != nil {
 		return false
 	}
 	d.sent = append(d.sent, advance{from + int64(elapsed), now})

@@ -8,13 +8,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/internal/envelope"
 )
 
 // logged is an advance in a simulated log.
 type logged struct {
 	appended, applied time.Duration // since the start
-	cmd               store.Command
+	cmd               envelope.Envelope
 }
 
 // raftLog is a log of advances that two members propose to.
@@ -24,13 +24,13 @@ type raftLog struct {
 }
 
 // add logs cmd after the delay arrives, and applies it after the further delay commits.
-func (l *raftLog) add(cmd store.Command, arrives, commits time.Duration) {
+func (l *raftLog) add(cmd envelope.Envelope, arrives, commits time.Duration) {
 	l.entries = append(l.entries, logged{l.now + arrives, l.now + arrives + commits, cmd})
 	slices.SortStableFunc(l.entries, func(a, b logged) int { return int(a.appended - b.appended) })
 }
 
 // logWait is how long an advance may wait at the leader to be logged.
-const logWait = store.Tick - maxAdvance
+const logWait = envelope.Tick - maxAdvance
 
 // TestClockIsNeverEarly simulates two members over a log that commits slowly, loses proposals and
 // changes leaders. The log also accepts advances from a deposed leader that does not know it yet.
@@ -40,7 +40,7 @@ const logWait = store.Tick - maxAdvance
 func TestClockIsNeverEarly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		depositions := rapid.Bool().Draw(t, "depositions")
-		slack := store.Tick
+		slack := envelope.Tick
 		if depositions {
 			slack += maxAdvance
 		}
@@ -50,7 +50,7 @@ func TestClockIsNeverEarly(t *testing.T) {
 		known := []uint64{1, 1} // each member's term
 		clocks := make([]driver, 2)
 		for i := range clocks {
-			clocks[i].send = func(cmd store.Command) error {
+			clocks[i].send = func(cmd envelope.Envelope) error {
 				arrives := millis(t, "logged", int(logWait/time.Millisecond))
 				switch rapid.IntRange(0, 9).Draw(t, "fate") {
 				case 0:
@@ -98,11 +98,11 @@ func replay(log []logged, now time.Duration) (clock int64) {
 }
 
 // apply is the store's rule for OpAdvance.
-func apply(clock int64, cmd store.Command) int64 {
+func apply(clock int64, cmd envelope.Envelope) int64 {
 	if cmd.Clock != clock {
 		return clock
 	}
-	return clock + min(cmd.Step, int64(store.Tick))
+	return clock + min(cmd.Step, int64(envelope.Tick))
 }
 
 // checkNeverEarly compares, for something written just before each entry, the
@@ -129,7 +129,7 @@ func TestClockKeepsTime(t *testing.T) {
 	var log []logged
 	var now time.Duration
 	start := time.Now()
-	c := driver{send: func(cmd store.Command) error {
+	c := driver{send: func(cmd envelope.Envelope) error {
 		log = append(log, logged{now, now + slow, cmd})
 		return nil
 	}}
@@ -149,7 +149,7 @@ func TestClockStepsBack(t *testing.T) {
 	var log []logged
 	var now time.Duration
 	start := time.Now()
-	c := driver{send: func(cmd store.Command) error {
+	c := driver{send: func(cmd envelope.Envelope) error {
 		if cmd.Step <= 0 {
 			t.Fatalf("an advance by %v was proposed", time.Duration(cmd.Step))
 		}

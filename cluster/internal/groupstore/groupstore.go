@@ -4,6 +4,7 @@ package groupstore
 
 import (
 	"fmt"
+	"io"
 
 	"github.com/rs/zerolog"
 
@@ -11,6 +12,15 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
 )
+
+// Store is a state machine of any kind. The methods and their errors are those of store.Store.
+type Store interface {
+	Applied() uint64
+	Lineage() string
+	Restore(r io.Reader, stop <-chan struct{}) error
+	ClearCorrupt() error
+	Close() error
+}
 
 // Config describes the stores of one member.
 type Config struct {
@@ -40,10 +50,13 @@ func (c *Config) Options(group int) store.Options {
 
 // Open opens the store of a key group. It creates the store only before the member's first start.
 // Later, a missing store is store.ErrDamaged.
-func (c *Config) Open(group int) (*store.Store, error) {
+func (c *Config) Open(group int) (*store.Store, error) { return store.Open(c.existing(group)) }
+
+// existing returns the Options with which a store is first tried.
+func (c *Config) existing(group int) store.Options {
 	o := c.Options(group)
 	o.MustExist = c.Identity.Started
-	return store.Open(o)
+	return o
 }
 
 // CheckLog returns an error unless the raft log of a key group continues its store. It must pass
@@ -51,7 +64,7 @@ func (c *Config) Open(group int) (*store.Store, error) {
 // before the store, it silently skips new entries up to there (docs/internals/libraries.md §0.4).
 //
 // A store that is too old for its log is marked as corrupt, so that the next start rebuilds it.
-func (c *Config) CheckLog(group int, st *store.Store, log *raftlog.Log) error {
+func (c *Config) CheckLog(group int, st Store, log *raftlog.Log) error {
 	applied := st.Applied()
 	if !log.Exists {
 		if applied > 0 {

@@ -31,23 +31,29 @@ type Peers struct {
 // ahead of that log. This is safe because it holds only committed entries: the leader sends them
 // again, and the replica skips them.
 func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*store.Store, error) {
-	st, err := c.Open(group)
+	return OpenOrRebuild(ctx, c, group, from, store.Open)
+}
+
+// OpenOrRebuild is Config.OpenOrRebuild for a store of any kind, which open opens as store.Open does.
+func OpenOrRebuild[S Store](ctx context.Context, c *Config, group int, from Peers, open func(store.Options) (S, error)) (S, error) {
+	var none S
+	st, err := open(c.existing(group))
 	if !errors.Is(err, store.ErrDamaged) || !c.Identity.Started {
 		return st, err
 	}
 	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, raftlog.KeyShard(group), c.Identity.MemberID) {
-		return nil, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
+		return none, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
 			"it is left as it is; check the disk, or restore a backup (witan restore)", err)
 	}
 	o := c.Options(group)
 	log := c.Logger.With().Str("component", "cluster").Logger()
 	log.Error().Err(err).Int("group", group).Str("kept", o.Dir+".damaged").Msg("the store of a group is damaged; it is set aside and rebuilt")
 	if err := store.Quarantine(o.Dir); err != nil {
-		return nil, err
+		return none, err
 	}
 	o.MustExist, o.Rebuild = true, true
-	if st, err = store.Open(o); err != nil {
-		return nil, err
+	if st, err = open(o); err != nil {
+		return none, err
 	}
 	begin := time.Now()
 	if err = from.fetch(ctx, group, st); err != nil {
@@ -59,7 +65,7 @@ func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*sto
 	}
 	c.Identity.Rebuilt[group] = st.Applied()
 	if err := c.Identity.Save(c.DataDir); err != nil {
-		return nil, errors.Join(err, st.Close())
+		return none, errors.Join(err, st.Close())
 	}
 	log.Info().Int("group", group).Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
 	return st, nil
@@ -67,7 +73,7 @@ func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*sto
 
 // fetch fills st from the first member that supplies its store. It retries until fetchTimeout,
 // except with members that have refused.
-func (p Peers) fetch(ctx context.Context, group int, st *store.Store) error {
+func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, fetchTimeout, errors.New("cluster: none was ready in time"))
 	defer cancel()
 	urls := slices.Clone(p.URLs)
@@ -91,7 +97,7 @@ func (p Peers) fetch(ctx context.Context, group int, st *store.Store) error {
 	return failure
 }
 
-func (p Peers) fetchFrom(ctx context.Context, url string, group int, st *store.Store) error {
+func (p Peers) fetchFrom(ctx context.Context, url string, group int, st Store) error {
 	in, err := p.Transport.FetchStore(ctx, url, group)
 	if err != nil {
 		return err

@@ -1,96 +1,101 @@
 package keyspace
 
 import (
-	"context"
-
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
-// GroupConfig holds the parts and settings of one key group. All fields but Lineage are required.
+// GroupConfig holds the parts and settings of one key group. See raftgroup.Config.
 type GroupConfig struct {
 	Replica *replica.Replica
-	Store   *store.Store // the caller closes it, after raft has stopped
+	Store   *store.Store
 
-	BootCount uint64 // number of times this member has started
-	Lineage   string // names the state that the raft log continues; "" for an empty store
-	TailBytes int    // limit for the events kept in memory for watchers
-	LogBytes  uint64 // limit for the raft log; see LogBytes
+	BootCount uint64
+	Lineage   string
+	TailBytes int // limit for the events kept in memory for watchers
+	LogBytes  uint64
 
-	// Halt is called when the store fails. On a running member it does not return. Otherwise it
-	// returns the error to pass on to Dragonboat.
 	Halt    func(error) error
 	Latency Latency
 	Log     zerolog.Logger
 }
 
-// Latency receives durations in seconds.
-type Latency struct {
-	Proposal prometheus.Observer // from the creation of a log entry to its result
-	Apply    prometheus.Observer // one call of the state machine's Update
-	Snapshot prometheus.Observer // flushing the store for a raft snapshot
-}
+// Latency is raftgroup.Latency.
+type Latency = raftgroup.Latency
+
+// LogBytes is raftgroup.LogBytes.
+func LogBytes(groups int, size uint64) uint64 { return raftgroup.LogBytes(groups, size) }
 
 // Group is this member's replica of one key group. It is safe for concurrent use. Callers must not
 // change its fields.
 type Group struct {
-	*replica.Replica
+	*raftgroup.Group
 	ID       int
 	Store    *store.Store
 	Hub      *watch.Hub
-	Proposer *proposal.Proposer
+	Proposer *proposal.Proposer[store.Command, store.Result]
 
-	merger  *merger // nil with one group
-	lineage string
-	logSize logSize
-	halt    func(error) error
-	latency Latency
-	log     zerolog.Logger
+	merger *merger // nil with one group
 }
 
-func newGroup(id int, c GroupConfig) *Group {
-	log := c.Log.With().Int("group", id).Logger()
-	return &Group{
-		Replica:  c.Replica,
-		ID:       id,
-		Store:    c.Store,
-		Hub:      watch.NewHub(c.Store, c.Store.Frontier(), c.TailBytes),
-		Proposer: proposal.New(c.Replica, c.Store, c.BootCount, c.Latency.Proposal),
-		lineage:  c.Lineage,
-		logSize:  newLogSize(c.LogBytes),
-		halt:     c.Halt,
-		latency:  c.Latency,
-		log:      log,
+func (k *Keyspace) newGroup(id int, c GroupConfig) *Group {
+	g := &Group{ID: id, Store: c.Store, Hub: watch.NewHub(c.Store, c.Store.Frontier(), c.TailBytes)}
+	g.Group, g.Proposer = raftgroup.New(raftgroup.Config{
+		Replica: c.Replica, BootCount: c.BootCount, Lineage: c.Lineage, LogBytes: c.LogBytes,
+		Halt: c.Halt, Latency: c.Latency, Log: c.Log.With().Int("group", id).Logger(),
+	}, raftgroup.Machine[store.Command, store.Result]{
+		Store:     tree{c.Store},
+		Codec:     codec{},
+		Apply:     c.Store.ApplyEntry,
+		Publish:   g.publish,
+		Restored:  g.skip,
+		Droppable: k.closeIndex,
+	})
+	return g
+}
+
+// tree is a store.Store as a raftgroup.Store.
+type tree struct{ *store.Store }
+
+func (t tree) Snapshot() (raftgroup.Snapshot, error) {
+	snap, err := t.Store.Snapshot()
+	if err != nil {
+		return nil, err
 	}
+	return snap, nil
 }
 
-// publish passes applied events to the watchers. Only the apply goroutine calls it.
-func (g *Group) publish(frontier uint64, events []*store.Event) {
+// publish passes the events of applied commands to the watchers. Only the apply goroutine calls it.
+func (g *Group) publish(results []store.Result) {
+	var events []*store.Event
+	for i := range results {
+		r := &results[i]
+		if r.Event != nil && !r.Repeat {
+			events = append(events, r.Event)
+		}
+		if !r.Repeat {
+			events = append(events, r.Batch...)
+		}
+		events = append(events, r.Expired...)
+	}
+	frontier := g.Store.Frontier()
 	g.Hub.Publish(frontier, events...)
 	if g.merger != nil {
 		g.merger.publish(g.ID, frontier, events)
 	}
 }
 
-// skip moves the watchers to frontier after a snapshot was installed. They read the events in
-// between from the history, as far as it has them.
-func (g *Group) skip(frontier uint64) {
+// skip moves the watchers to the frontier after a snapshot was installed. They read the events in
+// between from the snapshot's history, or are ended if it does not reach back far enough.
+func (g *Group) skip() {
+	frontier := g.Store.Frontier()
 	g.Hub.Skip(frontier)
 	if g.merger != nil {
 		g.merger.skip(g.ID, frontier)
-	}
-}
-
-// haltOnStoreFailure halts the member if the store's background work fails before ctx ends.
-func (g *Group) haltOnStoreFailure(ctx context.Context) {
-	select {
-	case <-g.Store.Failed():
-		_ = g.halt(g.Store.Err())
-	case <-ctx.Done():
 	}
 }

@@ -39,6 +39,13 @@ func (k *Keyspace) WaitClosed(ctx context.Context, index uint64) error {
 	return k.merger.waitClosed(ctx, index)
 }
 
+// closeIndex tries to bring idle groups up to the others until ctx ends, and returns the closed index.
+// The history above it must stay, because reads and watches of the root have not passed it.
+func (k *Keyspace) closeIndex(ctx context.Context) uint64 {
+	_ = k.WaitClosed(ctx, k.Frontier()) // without a quorum more history is kept
+	return k.ClosedIndex()
+}
+
 // ReadIndex waits until every group has applied all entries that were committed before the call.
 func (k *Keyspace) ReadIndex(ctx context.Context) error {
 	return replica.ReadIndexAll(ctx, k.Replicas())

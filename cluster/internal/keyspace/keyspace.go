@@ -1,6 +1,6 @@
 // Package keyspace joins a member's key groups into one tree with one order of indexes (docs/internals/design.md §3).
 //
-// A [Group] connects a raft replica to its store and its watchers. A [Keyspace] routes keys to
+// A [Group] is a raftgroup.Group with a tree as its store, and its watchers. A [Keyspace] routes keys to
 // groups. With several groups it also merges their events and maintains the closed index, at which
 // reads and watches of the root work.
 package keyspace
@@ -11,7 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/witan-kv/witan/cluster/internal/groupclock"
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -28,7 +30,7 @@ type Keyspace struct {
 
 // AddGroup adds the group with the next ID.
 func (k *Keyspace) AddGroup(c GroupConfig) {
-	k.Groups = append(k.Groups, newGroup(len(k.Groups), c))
+	k.Groups = append(k.Groups, k.newGroup(len(k.Groups), c))
 }
 
 // MergeGroups completes the setup. tailBytes limits the events that are kept in memory for watchers
@@ -48,14 +50,21 @@ func (k *Keyspace) MergeGroups(tailBytes int) {
 func (k *Keyspace) Run(ctx context.Context, now func() time.Time) {
 	var wg sync.WaitGroup
 	for _, g := range k.Groups {
-		wg.Go(func() { groupclock.Run(ctx, g.Replica, g.Store, now) })
-		wg.Go(func() { g.runCompaction(ctx) })
-		wg.Go(func() { g.haltOnStoreFailure(ctx) })
+		wg.Go(func() { g.Run(ctx, now) })
 	}
 	if k.merger != nil {
 		k.merger.run(ctx)
 	}
 	wg.Wait()
+}
+
+// Reclaim is raftgroup.Reclaim for the key groups.
+func (k *Keyspace) Reclaim(ctx context.Context, disk raftgroup.Disk, log zerolog.Logger) {
+	groups := make([]*raftgroup.Group, len(k.Groups))
+	for i, g := range k.Groups {
+		groups[i] = g.Group
+	}
+	raftgroup.Reclaim(ctx, func() []*raftgroup.Group { return groups }, disk, log)
 }
 
 // Sharded reports whether there is more than one group.

@@ -133,8 +133,7 @@ const tickPause = 50 * time.Millisecond
 
 // tick raises a group's frontier to floor. One is in flight per group at most.
 func (m *merger) tick(ctx context.Context, g *Group, floor uint64) {
-	cmd := store.Command{Op: store.OpTick, Floor: floor}
-	if _, err := g.Proposer.Do(ctx, &cmd); err != nil {
+	if err := g.Proposer.Tick(ctx, floor); err != nil {
 		timer := time.NewTimer(tickPause)
 		defer timer.Stop()
 		select {

@@ -26,13 +26,13 @@ const (
 // costs the store, so commands that arrive while an entry is in flight are sent together.
 //
 // The goroutine of the first proposal, the driver, sends the bundle. The others only wait.
-type bundle struct {
+type bundle[R any] struct {
 	created time.Time
 	ready   chan struct{} // closed when the bundle may be sent; nil if it was never queued
 
 	// Guarded by Proposer.mu. entry and proposals do not change once the bundle is sealed.
 	entry      []byte
-	proposals  []*proposal
+	proposals  []*proposal[R]
 	unanswered int  // number of proposals without a result
 	inFlight   bool // counted in pipeline.inFlight
 	dispatched time.Time
@@ -45,23 +45,25 @@ type bundle struct {
 	request     *dragonboat.RequestState // the attempt in progress, or nil
 }
 
-func newBundle(now time.Time) *bundle { return &bundle{created: now, resendAfter: firstResend} }
+func newBundle[R any](now time.Time) *bundle[R] {
+	return &bundle[R]{created: now, resendAfter: firstResend}
+}
 
 // pipeline decides which bundle a command joins and when a bundle may be sent. A single writer
 // never waits. It is guarded by Proposer.mu.
-type pipeline struct {
-	open      *bundle       // the newest bundle, until it is sealed
-	queue     []*bundle     // waiting to be dispatched, oldest first
+type pipeline[R any] struct {
+	open      *bundle[R]    // the newest bundle, until it is sealed
+	queue     []*bundle[R]  // waiting to be dispatched, oldest first
 	inFlight  int           // number of bundles dispatched and not completed
 	lastRound time.Duration // from dispatch to completion of the last bundle
 }
 
 // current returns the bundle for the next command, which may be a new one.
-func (p *pipeline) current(now time.Time) *bundle {
+func (p *pipeline[R]) current(now time.Time) *bundle[R] {
 	if b := p.open; b != nil && len(b.entry) < fullBundle && now.Sub(b.created) < maxOpenTime {
 		return b
 	}
-	b := newBundle(now)
+	b := newBundle[R](now)
 	p.open = b
 	if len(p.queue) == 0 && p.mayDispatch() {
 		p.dispatch(b, now)
@@ -75,17 +77,17 @@ func (p *pipeline) current(now time.Time) *bundle {
 
 // mayDispatch reports whether another bundle may be in flight. If several are queued, the oldest
 // accepts no more commands and gains nothing by waiting.
-func (p *pipeline) mayDispatch() bool {
+func (p *pipeline[R]) mayDispatch() bool {
 	return p.inFlight == 0 || p.inFlight < maxInFlight && (p.lastRound >= slowRound || len(p.queue) > 1)
 }
 
-func (p *pipeline) dispatch(b *bundle, now time.Time) {
+func (p *pipeline[R]) dispatch(b *bundle[R], now time.Time) {
 	b.inFlight, b.dispatched = true, now
 	p.inFlight++
 }
 
 // dispatchQueued wakes the drivers of as many queued bundles as may be in flight.
-func (p *pipeline) dispatchQueued(now time.Time) {
+func (p *pipeline[R]) dispatchQueued(now time.Time) {
 	for len(p.queue) > 0 && p.mayDispatch() {
 		b := p.queue[0]
 		p.queue[0] = nil
@@ -96,14 +98,14 @@ func (p *pipeline) dispatchQueued(now time.Time) {
 }
 
 // seal keeps further commands out of b.
-func (p *pipeline) seal(b *bundle) {
+func (p *pipeline[R]) seal(b *bundle[R]) {
 	if p.open == b {
 		p.open = nil
 	}
 }
 
 // complete makes room for the next bundle. It does nothing if b is not in flight.
-func (p *pipeline) complete(b *bundle) {
+func (p *pipeline[R]) complete(b *bundle[R]) {
 	if !b.inFlight {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 func TestCommandsShareBundleWhileOneIsInFlight(t *testing.T) {
-	var p pipeline
+	var p pipeline[int]
 	now := time.Now()
 	first := p.current(now)
 	if !first.inFlight || first.ready != nil {
@@ -25,7 +25,7 @@ func TestCommandsShareBundleWhileOneIsInFlight(t *testing.T) {
 }
 
 func TestBundlesInFlightAreLimited(t *testing.T) {
-	p := pipeline{lastRound: slowRound}
+	p := pipeline[int]{lastRound: slowRound}
 	now := time.Now()
 	for range maxInFlight + 2 {
 		p.seal(p.current(now))

@@ -1,34 +1,72 @@
 package proposal
 
 import (
+	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/envelope"
 )
 
-func TestEntry(t *testing.T) {
-	commands := []store.Command{
-		{Op: store.OpSet, Key: store.ParseKey("/a"), Value: strings.Repeat("v", 300)},
-		{Op: store.OpTick},
-		{Op: store.OpDelete, Key: store.ParseKey("/a/b"), Origin: 7, Boot: 8, Seq: 9, Settled: 5},
+// note is a command whose operation is a text.
+type note struct {
+	envelope.Envelope
+	Text string
+}
+
+type notes struct{}
+
+func (notes) Append(b []byte, n note, id envelope.ID) []byte {
+	n.ID = id
+	encoded, _ := json.Marshal(n)
+	return append(b, encoded...)
+}
+
+func (notes) Decode(b []byte) (n note, err error) {
+	err = json.Unmarshal(b, &n)
+	return n, err
+}
+
+func (notes) Envelope(n *note) (envelope.Envelope, bool) { return n.Envelope, n.Text != "" }
+func (notes) Bare(e envelope.Envelope) note              { return note{Envelope: e} }
+func (notes) Cost(n note) (int, bool)                    { return len(n.Text), false }
+
+func (notes) Check(n *note) error {
+	if n.Text == "forbidden" {
+		return errors.New("forbidden")
 	}
-	var entry, scratch []byte
+	return nil
+}
+
+func entryOf(commands ...note) (entry []byte) {
+	var scratch []byte
 	for i := range commands {
-		entry, scratch = appendCommand(entry, scratch, &commands[i])
+		entry, scratch = appendCommand(notes{}, entry, scratch, &commands[i], commands[i].ID)
 	}
-	got, err := DecodeEntry(entry, nil)
+	return entry
+}
+
+func TestEntry(t *testing.T) {
+	commands := []note{
+		{Text: strings.Repeat("v", 300)},
+		{},
+		{envelope.Envelope{ID: envelope.ID{Origin: 7, Boot: 8, Seq: 9, Settled: 5}}, "a"},
+	}
+	entry := entryOf(commands...)
+	got, err := DecodeEntry(notes{}, entry, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(commands, got, cmp.AllowUnexported(store.Key{})); diff != "" {
+	if diff := cmp.Diff(commands, got); diff != "" {
 		t.Errorf("read differs from what was written (-want +got):\n%s", diff)
 	}
 	whole := 0
 	for n := range entry {
-		got, err := DecodeEntry(entry[:n], nil)
+		got, err := DecodeEntry(notes{}, entry[:n], nil)
 		if err != nil {
 			continue
 		}
@@ -40,5 +78,32 @@ func TestEntry(t *testing.T) {
 	}
 	if whole != len(commands) {
 		t.Errorf("read without an error after %d cuts, want %d", whole, len(commands))
+	}
+}
+
+func TestCheckEntry(t *testing.T) {
+	const member, boot, highest = 7, 3, 100
+	good := note{envelope.Envelope{ID: envelope.ID{Origin: member, Boot: boot, Seq: 2, Settled: 1}}, "a"}
+	for name, c := range map[string]struct {
+		change func(*note)
+		want   string // in the error; "" for none
+	}{
+		"as it is":        {func(*note) {}, ""},
+		"an advance":      {func(n *note) { *n = note{Envelope: envelope.Envelope{Step: int64(envelope.Tick)}} }, ""},
+		"the top floor":   {func(n *note) { n.Floor = highest + maxFloorLead }, ""},
+		"another member":  {func(n *note) { n.Origin++ }, peer.ErrRelayed.Error()},
+		"another start":   {func(n *note) { n.Boot-- }, peer.ErrRelayed.Error()},
+		"a bad operation": {func(n *note) { n.Text = "forbidden" }, "forbidden"},
+		"no proposer":     {func(n *note) { n.ID = envelope.ID{} }, "names no proposer"},
+		"settled":         {func(n *note) { n.Settled = n.Seq }, "settled before"},
+		"a high floor":    {func(n *note) { n.Floor = highest + maxFloorLead + 1 }, "a floor of"},
+		"a long step":     {func(n *note) { n.Step = int64(envelope.Tick) + 1 }, "the group clock"},
+	} {
+		second := good
+		c.change(&second)
+		err := CheckEntry(notes{}, entryOf(good, second), member, boot, highest)
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", name, err, c.want)
+		}
 	}
 }

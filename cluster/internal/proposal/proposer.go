@@ -1,9 +1,10 @@
-// Package proposal takes store commands through the raft log of a key group and returns their results.
+// Package proposal takes commands through the raft log of a group and returns their results.
 //
 // A [Proposer] numbers each command, packs concurrent commands into one log entry (a bundle), and
 // sends that entry again until it is applied or times out. The store recognises a repeated command
 // by its number and executes it once. The state machine decodes entries with [DecodeEntry] and
-// passes the results to [Proposer.Complete].
+// passes the results to [Proposer.Complete]. Of a command this package knows only the envelope and
+// what its [Codec] says.
 //
 // A bundle only saves raft some work; its commands are independent. It is unrelated to the atomic
 // batch of the API (store.OpBatch), which is a single command.
@@ -17,15 +18,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/internal/envelope"
 )
 
 // maxPending limits the proposals that wait for a result. Dragonboat refuses more than 2,048
 // between two of its steps (docs/internals/libraries.md §2.3).
 const maxPending = 1024
 
-// Proposer proposes this member's commands to one key group. It is safe for concurrent use.
-type Proposer struct {
+// Proposer proposes this member's commands C to one group, and returns their results R. It is safe
+// for concurrent use.
+type Proposer[C, R any] struct {
+	codec     Codec[C]
 	replica   *replica.Replica
 	bootCount uint64
 	latency   prometheus.Observer
@@ -34,33 +37,34 @@ type Proposer struct {
 
 	// The apply goroutine takes mu, so nothing may block under it. No other lock is taken under it.
 	mu      sync.Mutex
-	next    uint64               // number of the next proposal
-	oldest  uint64               // Invariant: no proposal below it is pending.
-	pending map[uint64]*proposal // by number
-	failed  uint64               // count of proposals that ended without a result
-	bundles pipeline
+	next    uint64                  // number of the next proposal
+	oldest  uint64                  // Invariant: no proposal below it is pending.
+	pending map[uint64]*proposal[R] // by number
+	failed  uint64                  // count of proposals that ended without a result
+	bundles pipeline[R]
 	scratch []byte // buffer for encoding a command
 }
 
 // Result is the outcome of an applied command.
-type Result struct {
-	store.Result
+type Result[R any] struct {
+	Outcome   R      // what the state machine has returned
 	RaftIndex uint64 // the replica has applied its log up to here
 }
 
 // proposal is a command whose caller waits for the result.
-type proposal struct {
+type proposal[R any] struct {
 	seq    uint64
-	bundle *bundle
+	bundle *bundle[R]
 	done   chan struct{} // closed when result or err is set
-	result Result
+	result Result[R]
 	err    error
 }
 
 // New returns the Proposer for a replica and its store. bootCount is the number of times this
-// member has started (store.Command.Boot). latency receives the lifetime of each bundle in seconds.
-func New(r *replica.Replica, st *store.Store, bootCount uint64, latency prometheus.Observer) *Proposer {
-	return &Proposer{
+// member has started (envelope.ID.Boot). latency receives the lifetime of each bundle in seconds.
+func New[C, R any](r *replica.Replica, codec Codec[C], st Backlog, bootCount uint64, latency prometheus.Observer) *Proposer[C, R] {
+	return &Proposer[C, R]{
+		codec:     codec,
 		replica:   r,
 		bootCount: bootCount,
 		latency:   latency,
@@ -68,18 +72,19 @@ func New(r *replica.Replica, st *store.Store, bootCount uint64, latency promethe
 		throttle:  newThrottle(st, r.Timeout, r.Stopped),
 		next:      1,
 		oldest:    1,
-		pending:   make(map[uint64]*proposal),
+		pending:   make(map[uint64]*proposal[R]),
 	}
 }
 
-// Do proposes cmd and waits until this member has applied it. It sets the Origin, Boot, Seq and
-// Settled of cmd. A refusal by the store is part of the Result, not an error.
+// Do proposes cmd and waits until this member has applied it. A refusal by the store is part of the
+// Result, not an error.
 //
 // The replica's Timeout applies separately to the throttle for large commands, to the wait for a
 // slot, and to the proposal itself. After an error, such as replica.ErrTimeout or the cause of
 // ctx, the command may still be applied.
-func (p *Proposer) Do(ctx context.Context, cmd *store.Command) (*Result, error) {
-	release, err := p.throttle.acquire(ctx, cmd)
+func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
+	size, alone := p.codec.Cost(*cmd)
+	release, err := p.throttle.acquire(ctx, size)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +93,7 @@ func (p *Proposer) Do(ctx context.Context, cmd *store.Command) (*Result, error) 
 		return nil, err
 	}
 	defer func() { <-p.slots }()
-	prop, first := p.enqueue(cmd)
+	prop, first := p.enqueue(cmd, alone || size >= LargeCommand)
 	if first {
 		prop.bundle.release = release
 		p.drive(ctx, prop.bundle)
@@ -107,8 +112,23 @@ func (p *Proposer) Do(ctx context.Context, cmd *store.Command) (*Result, error) 
 	}
 }
 
+// Tick is Do for a command that only raises the group's frontier to floor, if it is lower.
+func (p *Proposer[C, R]) Tick(ctx context.Context, floor uint64) error {
+	cmd := p.codec.Bare(envelope.Envelope{Floor: floor})
+	_, err := p.Do(ctx, &cmd)
+	return err
+}
+
+// Submit hands raft a command without an operation or a number. It neither waits nor sends again.
+func (p *Proposer[C, R]) Submit(e envelope.Envelope) error {
+	cmd := p.codec.Bare(e)
+	entry, _ := appendCommand(p.codec, nil, nil, &cmd, envelope.ID{})
+	_, err := p.replica.Submit(entry)
+	return err
+}
+
 // acquireSlot waits until fewer than maxPending proposals are pending.
-func (p *Proposer) acquireSlot(ctx context.Context) error {
+func (p *Proposer[C, R]) acquireSlot(ctx context.Context) error {
 	select {
 	case p.slots <- struct{}{}: // the usual case needs no timer
 		return nil
@@ -130,26 +150,25 @@ func (p *Proposer) acquireSlot(ctx context.Context) error {
 
 // enqueue numbers cmd and adds it to a bundle. If it is the first command of that bundle, the
 // caller must drive the bundle.
-func (p *Proposer) enqueue(cmd *store.Command) (prop *proposal, first bool) {
+func (p *Proposer[C, R]) enqueue(cmd *C, alone bool) (prop *proposal[R], first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	prop = &proposal{seq: p.next, done: make(chan struct{})}
+	prop = &proposal[R]{seq: p.next, done: make(chan struct{})}
 	p.next++
 	p.pending[prop.seq] = prop
 	for p.pending[p.oldest] == nil {
 		p.oldest++
 	}
-	cmd.Origin, cmd.Boot, cmd.Seq, cmd.Settled = p.replica.Self, p.bootCount, prop.seq, p.oldest-1
+	id := envelope.ID{Origin: p.replica.Self, Boot: p.bootCount, Seq: prop.seq, Settled: p.oldest - 1}
 
-	// A leader of e413b1c drops an entry with an Old command, which must not take others with it.
-	if commandBytes(cmd) < largeCommand && !cmd.Old {
-		prop.bundle = p.bundles.current(time.Now())
+	if alone {
+		prop.bundle = newBundle[R](time.Now()) // limited by the throttle, not by the pipeline
 	} else {
-		prop.bundle = newBundle(time.Now()) // limited by the throttle, not by the pipeline
+		prop.bundle = p.bundles.current(time.Now())
 	}
 	b := prop.bundle
-	b.entry, p.scratch = appendCommand(b.entry, p.scratch, cmd)
-	if cap(p.scratch) > 2*largeCommand {
+	b.entry, p.scratch = appendCommand(p.codec, b.entry, p.scratch, cmd, id)
+	if cap(p.scratch) > 2*LargeCommand {
 		p.scratch = nil // a buffer this large is rarely needed again
 	}
 	b.proposals = append(b.proposals, prop)
@@ -159,7 +178,7 @@ func (p *Proposer) enqueue(cmd *store.Command) (prop *proposal, first bool) {
 
 // abandon forgets a proposal whose caller has left. Later commands declare it settled, and from
 // then on the store ignores it.
-func (p *Proposer) abandon(prop *proposal) {
+func (p *Proposer[C, R]) abandon(prop *proposal[R]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.pending, prop.seq)
@@ -167,18 +186,19 @@ func (p *Proposer) abandon(prop *proposal) {
 
 // Complete delivers results[i] to the caller of Do that waits for commands[i]. It ignores commands
 // of other members and of earlier starts. raftIndex is the last entry that was applied.
-func (p *Proposer) Complete(commands []store.Command, results []store.Result, raftIndex uint64) {
+func (p *Proposer[C, R]) Complete(commands []C, results []R, raftIndex uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range commands {
-		if commands[i].Origin != p.replica.Self || commands[i].Boot != p.bootCount {
+		e, _ := p.codec.Envelope(&commands[i])
+		if e.Origin != p.replica.Self || e.Boot != p.bootCount {
 			continue
 		}
-		prop := p.pending[commands[i].Seq]
+		prop := p.pending[e.Seq]
 		if prop == nil {
 			continue
 		}
-		prop.result = Result{results[i], raftIndex}
+		prop.result = Result[R]{results[i], raftIndex}
 		p.answerLocked(prop)
 		if b := prop.bundle; b.unanswered == 0 {
 			p.bundles.complete(b)
@@ -187,7 +207,7 @@ func (p *Proposer) Complete(commands []store.Command, results []store.Result, ra
 }
 
 // answerLocked wakes the caller of Do.
-func (p *Proposer) answerLocked(prop *proposal) {
+func (p *Proposer[C, R]) answerLocked(prop *proposal[R]) {
 	delete(p.pending, prop.seq)
 	close(prop.done)
 	prop.bundle.unanswered--
@@ -201,7 +221,7 @@ type Stats struct {
 }
 
 // Stats returns the current counts.
-func (p *Proposer) Stats() Stats {
+func (p *Proposer[C, R]) Stats() Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return Stats{Proposed: p.next - 1, Failed: p.failed, Pending: len(p.pending)}

@@ -17,7 +17,7 @@ const firstResend = time.Second
 
 // drive sends b until all its proposals have a result or an error. ctx belongs to the first
 // proposal only: if it ends, drive returns and a new goroutine continues for the others.
-func (p *Proposer) drive(ctx context.Context, b *bundle) {
+func (p *Proposer[C, R]) drive(ctx context.Context, b *bundle[R]) {
 	err := p.send(ctx, b)
 	if err != nil && ctx.Err() != nil {
 		go p.drive(context.WithoutCancel(ctx), b)
@@ -27,7 +27,7 @@ func (p *Proposer) drive(ctx context.Context, b *bundle) {
 }
 
 // send waits until b is dispatched, and then makes attempts until b is applied or times out.
-func (p *Proposer) send(ctx context.Context, b *bundle) error {
+func (p *Proposer[C, R]) send(ctx context.Context, b *bundle[R]) error {
 	if err := p.awaitDispatch(ctx, b); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (p *Proposer) send(ctx context.Context, b *bundle) error {
 	}
 }
 
-func (p *Proposer) awaitDispatch(ctx context.Context, b *bundle) error {
+func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error {
 	if b.ready == nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (p *Proposer) awaitDispatch(ctx context.Context, b *bundle) error {
 
 // seal keeps further commands out of b. It first yields the processor, so that goroutines that are
 // about to propose can still join. Unlike a timer, this does not delay a single writer.
-func (p *Proposer) seal(b *bundle) {
+func (p *Proposer[C, R]) seal(b *bundle[R]) {
 	runtime.Gosched()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,7 +81,7 @@ func (p *Proposer) seal(b *bundle) {
 
 // attempt proposes b, or takes over the attempt of the previous driver, and waits for the result.
 // It returns replica.ErrRetry when raft drops b, when another leader is known, or at the time until.
-func (p *Proposer) attempt(ctx context.Context, b *bundle, until time.Time) error {
+func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.Time) error {
 	r := p.replica
 	leader, _, changed := r.Leader()
 	var applied <-chan struct{} // closed if an earlier attempt succeeds after all
@@ -128,7 +128,7 @@ func (p *Proposer) attempt(ctx context.Context, b *bundle, until time.Time) erro
 }
 
 // timeoutError distinguishes, as etcd does, whether the leader was lost since b was first sent.
-func (p *Proposer) timeoutError(b *bundle) error {
+func (p *Proposer[C, R]) timeoutError(b *bundle[R]) error {
 	if leader, term, _ := p.replica.Leader(); leader == 0 || term != b.term {
 		return replica.ErrTimeoutLeader
 	}
@@ -136,7 +136,7 @@ func (p *Proposer) timeoutError(b *bundle) error {
 }
 
 // finish removes b from the pipeline, and fails its pending proposals with err.
-func (p *Proposer) finish(b *bundle, err error) {
+func (p *Proposer[C, R]) finish(b *bundle[R], err error) {
 	defer b.release()
 	p.latency.Observe(time.Since(b.created).Seconds())
 	p.mu.Lock()

@@ -5,16 +5,22 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/store"
 )
 
-// Sizes of commands, in bytes.
+// LargeCommand is the cost in bytes from which a command is throttled and gets an entry of its own.
+const LargeCommand = 16 << 10
+
+// Sizes of the throttle, in bytes.
 const (
-	largeCommand  = 16 << 10 // a command of this size or more is large
 	largeInFlight = 1 << 20  // limit for the large commands in flight in one group
 	tokenBytes    = 64 << 10 // one token of the throttle
-	batchOpBytes  = 512      // charged for the work of each operation of a store.OpBatch
 )
+
+// Backlog is what a store has applied and not flushed yet.
+type Backlog interface {
+	// WaitForBacklog waits until little remains to be flushed, or returns the cause if ctx ends first.
+	WaitForBacklog(ctx context.Context) error
+}
 
 // throttle limits the large commands in flight. The raft log and the store handle one write at a
 // time, so 64 values of 1 MiB would delay a small write behind them by seconds.
@@ -22,7 +28,7 @@ const (
 // A large command waits here before it gets its number, because the store must remember the
 // results of all commands above the lowest number that is still pending.
 type throttle struct {
-	store   *store.Store
+	store   Backlog
 	timeout time.Duration
 	stopped <-chan struct{}
 
@@ -31,7 +37,7 @@ type throttle struct {
 	tokens chan struct{} // one for each tokenBytes in flight
 }
 
-func newThrottle(st *store.Store, timeout time.Duration, stopped <-chan struct{}) throttle {
+func newThrottle(st Backlog, timeout time.Duration, stopped <-chan struct{}) throttle {
 	return throttle{
 		store: st, timeout: timeout, stopped: stopped,
 		head:   make(chan struct{}, 1),
@@ -39,11 +45,10 @@ func newThrottle(st *store.Store, timeout time.Duration, stopped <-chan struct{}
 	}
 }
 
-// acquire waits, at most t.timeout, until cmd may be proposed. A small command does not wait.
-// The caller must call release when the proposal has ended.
-func (t *throttle) acquire(ctx context.Context, cmd *store.Command) (release func(), err error) {
-	size := commandBytes(cmd)
-	if size < largeCommand {
+// acquire waits, at most t.timeout, until a command of the given size may be proposed. A small one
+// does not wait. The caller must call release when the proposal has ended.
+func (t *throttle) acquire(ctx context.Context, size int) (release func(), err error) {
+	if size < LargeCommand {
 		return func() {}, nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, t.timeout, replica.ErrTimeout)
@@ -86,17 +91,4 @@ func (t *throttle) take(ctx context.Context, semaphore chan struct{}) error {
 	case <-t.stopped:
 		return replica.ErrStopped
 	}
-}
-
-// commandBytes estimates the size of a command in the log. A store.OpBatch always counts as large,
-// because a short one can be much work for the store.
-func commandBytes(cmd *store.Command) int {
-	if cmd.Op != store.OpBatch {
-		return len(cmd.Value) + len(cmd.PrevValue)
-	}
-	size := largeCommand
-	for i := range cmd.Batch {
-		size += batchOpBytes + len(cmd.Batch[i].Key.String()) + commandBytes(&cmd.Batch[i])
-	}
-	return size
 }

@@ -3,28 +3,21 @@ package proposal
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/store"
 )
+
+type noBacklog struct{}
+
+func (noBacklog) WaitForBacklog(context.Context) error { return nil }
 
 // Small commands pass the throttle while large ones wait.
 func TestSmallCommandsPassLargeOnes(t *testing.T) {
 	t.Parallel()
-	st, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, Logger: zerolog.Nop()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer st.Close()
-	th := newThrottle(st, time.Minute, nil)
-	acquire := func(ctx context.Context, bytes int) (func(), error) {
-		return th.acquire(ctx, &store.Command{Value: strings.Repeat("x", bytes)})
-	}
+	th := newThrottle(noBacklog{}, time.Minute, nil)
+	acquire := th.acquire
 
 	first, err := acquire(t.Context(), 10<<20) // more than may be in flight: it goes alone
 	if err != nil {
@@ -36,11 +29,11 @@ func TestSmallCommandsPassLargeOnes(t *testing.T) {
 	}
 	second := make(chan outcome, 1)
 	go func() {
-		release, err := acquire(t.Context(), largeCommand)
+		release, err := acquire(t.Context(), LargeCommand)
 		second <- outcome{release, err}
 	}()
 	for range 100 {
-		if _, err := acquire(t.Context(), largeCommand-1); err != nil {
+		if _, err := acquire(t.Context(), LargeCommand-1); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -65,7 +58,7 @@ func TestSmallCommandsPassLargeOnes(t *testing.T) {
 	}
 
 	th.timeout = 0
-	if _, err := acquire(t.Context(), largeCommand); !errors.Is(err, replica.ErrTimeout) {
+	if _, err := acquire(t.Context(), LargeCommand); !errors.Is(err, replica.ErrTimeout) {
 		t.Errorf("out of time: %v", err)
 	}
 }

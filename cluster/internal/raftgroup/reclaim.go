@@ -1,4 +1,4 @@
-package keyspace
+package raftgroup
 
 import (
 	"context"
@@ -44,10 +44,10 @@ const (
 // reclaimer frees disk space in rounds, from the raft logs and the stores. All that it does is local
 // to the member and needs no quorum, so members with different disks or releases stay equal.
 type reclaimer struct {
-	keys *Keyspace
 	disk Disk
 	log  zerolog.Logger
 
+	groups  []*Group
 	applied []appliedLog // by group
 	purged  []uint64     // by group: the first entry of the log when it was last purged
 
@@ -59,12 +59,9 @@ type reclaimer struct {
 }
 
 // Reclaim shrinks the histories and the raft logs whenever the disk is short of space, until ctx
-// ends. The replicas must have started.
-func (k *Keyspace) Reclaim(ctx context.Context, disk Disk, log zerolog.Logger) {
-	r := reclaimer{
-		keys: k, disk: disk, log: log, highest: math.MaxInt64,
-		applied: make([]appliedLog, len(k.Groups)), purged: make([]uint64, len(k.Groups)),
-	}
+// ends. groups returns those whose replicas have started; later calls may only add to its end.
+func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog.Logger) {
+	r := reclaimer{disk: disk, log: log, highest: math.MaxInt64}
 	ticker := time.NewTicker(reclaimInterval)
 	defer ticker.Stop()
 	for {
@@ -73,7 +70,11 @@ func (k *Keyspace) Reclaim(ctx context.Context, disk Disk, log zerolog.Logger) {
 			return
 		case <-ticker.C:
 		}
-		for i, g := range k.Groups {
+		r.groups = groups()
+		for i, g := range r.groups {
+			if i == len(r.applied) {
+				r.applied, r.purged = append(r.applied, appliedLog{}), append(r.purged, 0)
+			}
 			_, index := g.Store.Position()
 			r.applied[i].add(index)
 		}
@@ -90,7 +91,7 @@ func (k *Keyspace) Reclaim(ctx context.Context, disk Disk, log zerolog.Logger) {
 // mark. Then a round is only repeated after more space has been used.
 func (r *reclaimer) due() (keep int64, due bool) {
 	free, mark := r.disk.Free()
-	groups := int64(len(r.keys.Groups))
+	groups := int64(len(r.groups))
 	r.highest = max(r.highest, free)
 	if free < mark {
 		return mark / fullDivisor / groups, time.Now().After(r.rested)
@@ -99,7 +100,7 @@ func (r *reclaimer) due() (keep int64, due bool) {
 		return 0, false
 	}
 	needed := mark + mark/2
-	for _, g := range r.keys.Groups {
+	for _, g := range r.groups {
 		needed += g.Store.CompactionBytes()
 	}
 	return mark / shortDivisor / groups, free < needed
@@ -113,8 +114,8 @@ func (r *reclaimer) round(ctx context.Context, keep int64) {
 	if err := r.shrinkLogs(ctx, max(keep, leastLogBytes)); err != nil && ctx.Err() == nil {
 		r.log.Debug().Err(err).Msg("the raft log is not cut yet")
 	}
-	for _, g := range r.keys.Groups {
-		dropped, err := g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: keep, MaxIndex: r.closeIndex(ctx), Stop: ctx.Done()})
+	for _, g := range r.groups {
+		dropped, err := g.Store.Reclaim(store.ReclaimOptions{HistoryBytes: keep, MaxIndex: maxDropped(ctx, g), Stop: ctx.Done()})
 		r.events += dropped
 		if err != nil { // a store that has failed halts the member
 			g.log.Debug().Err(err).Msg("no space is reclaimed from the store")
@@ -126,27 +127,28 @@ func (r *reclaimer) round(ctx context.Context, keep int64) {
 	r.log.Debug().Int64("before", before).Int64("free", free).Dur("took", took).Msg("space was reclaimed")
 }
 
-// closeIndex tries to bring idle groups up to the others, and returns the closed index. The history
-// above it must stay, because reads and watches of the root have not passed it.
-func (r *reclaimer) closeIndex(ctx context.Context) uint64 {
+// maxDropped returns the highest index whose event may be dropped from g's history.
+func maxDropped(ctx context.Context, g *Group) uint64 {
+	if g.droppable == nil {
+		return math.MaxUint64
+	}
 	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
 	defer cancel()
-	_ = r.keys.WaitClosed(ctx, r.keys.Frontier()) // without a quorum more history is kept
-	return r.keys.ClosedIndex()
+	return g.droppable(ctx)
 }
 
 // shrinkLogs cuts the raft logs down to their last keep bytes, and removes the rest from the disk.
 func (r *reclaimer) shrinkLogs(ctx context.Context, keep int64) error {
-	firsts := make([]uint64, len(r.keys.Groups))
+	firsts := make([]uint64, len(r.groups))
 	var kept int64
-	for i, g := range r.keys.Groups {
+	for i, g := range r.groups {
 		cut, err := g.cutLog(ctx, r.applied[i].oldest(), keep)
 		if err != nil {
 			return err
 		}
 		firsts[i], kept, r.entries = cut.first, kept+cut.keptBytes, r.entries+cut.dropped
 	}
-	for i, g := range r.keys.Groups {
+	for i, g := range r.groups {
 		if firsts[i] <= max(r.purged[i], 1) || kept > r.disk.Room() {
 			continue
 		}
@@ -164,7 +166,7 @@ func (r *reclaimer) report() {
 		return
 	}
 	var oldest uint64
-	for _, g := range r.keys.Groups {
+	for _, g := range r.groups {
 		_, index := g.Store.HistorySize()
 		oldest = max(oldest, index)
 	}

@@ -1,4 +1,4 @@
-package keyspace
+package raftgroup
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/lni/dragonboat/v4"
-
-	"github.com/witan-kv/witan/store"
 )
 
 // Dragonboat compacts a raft log by the number of its entries only. With large values that is
@@ -115,6 +113,5 @@ func (g *Group) cutLog(ctx context.Context, limit uint64, keep int64) (logCut, e
 func (g *Group) appendTick(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
 	defer cancel()
-	_, err := g.Proposer.Do(ctx, &store.Command{Op: store.OpTick})
-	return err
+	return g.proposer.Tick(ctx, 0)
 }

@@ -1,4 +1,4 @@
-package keyspace
+package raftgroup
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"github.com/lni/dragonboat/v4"
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
-	"github.com/witan-kv/witan/store"
 )
 
 // A cluster that was restored from a backup, or recovered from one survivor, starts with filled
@@ -37,7 +36,7 @@ func (g *Group) DropLogStart(ctx context.Context) error {
 	// Dragonboat assumes that a replica which has applied no command is empty, and does not install
 	// its snapshot. So apply one.
 	if _, raftIndex := g.Store.Position(); raftIndex == 0 {
-		if _, err := g.Proposer.Do(ctx, &store.Command{Op: store.OpTick}); err != nil {
+		if err := g.proposer.Tick(ctx, 0); err != nil {
 			return err
 		}
 	}
@@ -60,14 +59,14 @@ func (g *Group) DropLogStart(ctx context.Context) error {
 	}
 }
 
-// ErrOtherLineage is passed to GroupConfig.Halt when a replica gets entries that it must not apply.
+// ErrOtherLineage is passed to Config.Halt when a replica gets entries that it must not apply.
 var ErrOtherLineage = errors.New("the log continues a state that this replica does not have, because another member sent it from its first entry on " +
 	"although the cluster began with a backup or a survivor's data")
 
 // checkLineage returns an error if the log does not continue the state in the store.
 func (g *Group) checkLineage() error {
 	if g.Store.Lineage() != g.lineage {
-		return fmt.Errorf("cluster: group %d: %w", g.ID, ErrOtherLineage)
+		return fmt.Errorf("cluster: group %s: %w", g.Name(), ErrOtherLineage)
 	}
 	return nil
 }

@@ -1,0 +1,99 @@
+// Package raftgroup runs one state machine on disk under raft, whatever its commands mean.
+//
+// [New] joins a [Machine] to a replica. The [Group] applies the log to it, advances its clock, keeps
+// its log short, and checks its lineage. [Reclaim] frees disk space in all groups of a member.
+package raftgroup
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	sm "github.com/lni/dragonboat/v4/statemachine"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster/internal/groupclock"
+	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/envelope"
+)
+
+// Config holds the settings of one group. All fields but Lineage are required.
+type Config struct {
+	Replica *replica.Replica
+
+	BootCount uint64 // number of times this member has started
+	Lineage   string // names the state that the raft log continues; "" for an empty store
+	LogBytes  uint64 // limit for the raft log; see LogBytes
+
+	// Halt is called when the store fails. On a running member it does not return. Otherwise it
+	// returns the error to pass on to Dragonboat.
+	Halt    func(error) error
+	Latency Latency
+	Log     zerolog.Logger
+}
+
+// Latency receives durations in seconds.
+type Latency struct {
+	Proposal prometheus.Observer // from the creation of a log entry to its result
+	Apply    prometheus.Observer // one call of the state machine's Update
+	Snapshot prometheus.Observer // flushing the store for a raft snapshot
+}
+
+// Group is this member's replica of one group of any kind. It is safe for concurrent use. Callers
+// must not change its fields.
+type Group struct {
+	*replica.Replica
+	Store Store
+	// NewStateMachine starts the replica.
+	NewStateMachine sm.CreateOnDiskStateMachineFunc
+
+	proposer  proposer
+	droppable func(context.Context) uint64
+	lineage   string
+	logSize   logSize
+	halt      func(error) error
+	latency   Latency
+	log       zerolog.Logger
+}
+
+// proposer is a proposal.Proposer of any kind.
+type proposer interface {
+	Tick(ctx context.Context, floor uint64) error
+	Submit(envelope.Envelope) error
+}
+
+// New returns the group of a machine whose replica has not started, and the proposer for its commands.
+func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R]) {
+	p := proposal.New[C, R](c.Replica, m.Codec, m.Store, c.BootCount, c.Latency.Proposal)
+	g := &Group{
+		Replica:   c.Replica,
+		Store:     m.Store,
+		proposer:  p,
+		droppable: m.Droppable,
+		lineage:   c.Lineage,
+		logSize:   newLogSize(c.LogBytes),
+		halt:      c.Halt,
+		latency:   c.Latency,
+		log:       c.Log,
+	}
+	g.NewStateMachine = func(_, _ uint64) sm.IOnDiskStateMachine {
+		return &stateMachine[C, R]{g: g, machine: m, proposer: p}
+	}
+	return g, p
+}
+
+// Run does the group's background work until ctx ends. The replica must have started. The group
+// clock measures time with now.
+func (g *Group) Run(ctx context.Context, now func() time.Time) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { groupclock.Run(ctx, g.Replica, g.Store, g.proposer.Submit, now) })
+	wg.Go(func() { g.runCompaction(ctx) })
+	select {
+	case <-g.Store.Failed(): // in its background work
+		_ = g.halt(g.Store.Err())
+	case <-ctx.Done():
+	}
+}
