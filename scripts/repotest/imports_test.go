@@ -91,6 +91,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/report", "check history procs", "it only presents results"},
 	{"scripts/torture/internal/...", "history secure", "it does not know how a run is organised"},
 	{"scripts/internal/procs", "links secure freeport", "bench, conformance and torture share it"},
+	{"scripts/bench", "procs store/backup", "it sees the server from outside, and fills large stores from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
 
@@ -105,7 +106,7 @@ const (
 var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"...", "mvcc badgerguard", badger, "the storage engine is hidden below store"},
 	{"...", "cluster cluster/internal/... offline peer", dragonboat, "raft is hidden in cluster"},
-	{"...", "httpapi gateway observe scripts/bench", chi, "it has no routes"},
+	{"...", "httpapi gateway observe", chi, "it has no routes"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},
 	{"store/...", "", "net net/http math/rand/... crypto/rand", noClock},
