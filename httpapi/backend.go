@@ -71,9 +71,8 @@ type Membership interface {
 	UpdateMember(ctx context.Context, id uint64, peerURLs cluster.PeerURLs) error
 }
 
-// closeTree releases the tree of an answer, if it has one.
-func closeTree(a cluster.Answer) {
-	if a.Tree != nil {
-		a.Tree.Close()
-	}
-}
+// The store's own limits of a key, which Config can only lower.
+const (
+	MaxKeyBytes = store.MaxKeyBytes
+	MaxKeyDepth = store.MaxDepth
+)

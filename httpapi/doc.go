@@ -1,18 +1,15 @@
-// Package httpapi serves etcd's v2 API over HTTP.
+// Package httpapi serves the client port of a member.
 //
-// A handler parses its request once into a typed command, read or watch, calls the [Backend], and
-// encodes the result. The wire format is etcd's; comments give the reason wherever it differs.
+// A [Server] has the listeners, and connects the parts below internal/ to a [Backend]:
 //
-// A request to /v2/keys passes these files:
+//	route       the table of routes: methods, access, labels, waiting
+//	v2api       the routes that read and write keys
+//	admin       members, users, statistics, backups, probes, documentation
+//	access      who is calling; the audit log's entries
+//	failure     what clients are told of a member's errors
+//	reply       refusals in the shape of each API
+//	clientconn  the connections that net/http serves
 //
-//	server.go, routes.go           listeners, middleware and the table of routes
-//	access.go, caller.go           authentication and access to routes
-//	keys.go, form.go, params*.go   parsing and dispatch
-//	write.go, read*.go, watch*.go  the three kinds of request
-//	backend*.go                    the Backend, wrapped for permissions, tracing and key limits
-//	encode.go, listing*.go         JSON of events, and of large reads
-//	response.go, errors.go         headers and status codes
-//
-// The other routes have files of their own names. Plain watches wait in package longpoll, and
-// package httpserver has the code that is shared with gateways.
+// routes.go composes the chain of each route from its row. Plain watches wait in package longpoll,
+// and package httpserver has the code that is shared with gateways.
 package httpapi

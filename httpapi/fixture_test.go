@@ -19,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -80,12 +81,11 @@ func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) 
 	return run(tb, httpapi.NewServer(b, c))
 }
 
-// serveWith is like serve, but lets set modify the server first.
-func serveWith(tb testing.TB, b httpapi.Backend, set func(*httpapi.Server)) (address string) {
+// serveWith is like serve with a write timeout, and also returns the server.
+func serveWith(tb testing.TB, b httpapi.Backend, writeTimeout time.Duration) (s *httpapi.Server, address string) {
 	tb.Helper()
-	s := httpapi.NewServer(b, httpapi.Config{})
-	set(s)
-	return run(tb, s)
+	s = httpapi.NewServer(b, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}})
+	return s, run(tb, s)
 }
 
 func run(tb testing.TB, s *httpapi.Server) (address string) {

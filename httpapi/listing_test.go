@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/jsontest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -30,7 +31,7 @@ func wantListing(t *testing.T, m *member, k store.Key, recursive bool) string {
 			t.Fatal(err)
 		}
 	}
-	return httpapi.MarshalEvent(t, found.Event)
+	return jsontest.Event(t, found.Event)
 }
 
 // randomText returns a text that is hard to cut into pieces.
@@ -153,8 +154,7 @@ func TestMemoryExhausted(t *testing.T) {
 	m := newMember(t)
 	fillDir(m)
 	set(m, "/long", strings.Repeat("v", 1<<20))
-	var s *httpapi.Server
-	address := serveWith(t, m, func(server *httpapi.Server) { s = server; s.SetWriteTimeout(time.Hour) })
+	s, address := serveWith(t, m, time.Hour)
 	_, resp := stall(t, address, "/v2/keys/big")
 	if s.MemoryUsed() == 0 {
 		t.Error("an answer that is not read holds nothing")
@@ -188,9 +188,8 @@ func TestStalledReader(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	fillDir(m)
-	var s *httpapi.Server
 	// A server that is kept from its processor for longer than this gives up before it has begun.
-	address := serveWith(t, m, func(server *httpapi.Server) { s = server; s.SetWriteTimeout(2 * time.Second) })
+	s, address := serveWith(t, m, 2*time.Second)
 	_, resp := stall(t, address, "/v2/keys/big")
 	eventually(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
 	if body, err := io.ReadAll(resp.Body); err == nil {
@@ -203,7 +202,7 @@ func TestBrokenListing(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	fillDir(m)
-	address := serveWith(t, m, func(s *httpapi.Server) { s.SetWriteTimeout(time.Hour) })
+	address := serve(t, m, httpapi.Config{})
 	_, resp := stall(t, address, "/v2/keys/big")
 	closed := make(chan error)
 	go func() { closed <- m.st.Close() }()

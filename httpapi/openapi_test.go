@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
@@ -113,7 +114,7 @@ func TestDocumentHasEveryParameter(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range httpapi.ParameterNames() {
+	for _, name := range v2api.ParameterNames() {
 		if !documented[name] {
 			t.Errorf("the server parses %q, but no operation of the document has it", name)
 		}

@@ -1,78 +1,142 @@
 package httpapi
 
 import (
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 
-	"github.com/go-chi/chi/v5"
-
-	"github.com/witan-kv/witan/httpapi/apidocs"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// routes returns the router with its middleware. An unknown path gets 404, and OPTIONS gets 200 on
-// any path (docs/internals/v2-contract.md §4.9).
-func (s *Server) routes() http.Handler {
-	r := chi.NewRouter()
-	r.Use(s.recoverPanic)
-	r.Use(httpserver.Hosts(s.config.Hosts).Allow, s.allowOrigins, s.bodies.Receive, answerOptions, routeByPath)
-	r.Use(s.limiter.Concurrency)
-	r.Use(s.auditRequests, s.authorize, s.limitRate) // a route is for root only unless access.go has a rule for it
-	r.Use(httpserver.RefuseUnsupported)
-	r.NotFound(http.NotFound)
+// This file composes the chain of each route from its row in route.Table.
 
-	get := r.With(httpserver.Allow("GET"))
+// router has a chain for each route and method. It does not change once it is built.
+type router struct {
+	handlers route.Handlers
+	chains   [][len(methods)]http.Handler // by Route.Index, and position in methods
+}
 
-	// etcd's v2 API. routePath maps every key to keysPrefix.
-	r.With(httpserver.Allow("HEAD", "GET", "PUT", "POST", "DELETE")).HandleFunc(keysPrefix, s.handleKeys)
-	members := r.With(httpserver.Allow("GET", "POST", "DELETE", "PUT"))
-	members.HandleFunc(membersPrefix, s.handleMembers)
-	members.HandleFunc(membersPrefix+"/*", s.handleMembers)
-	r.With(httpserver.Allow("GET", "HEAD")).HandleFunc("/v2/machines", s.handleMachines)
-	get.HandleFunc("/v2/stats/store", s.handleStoreStats)
-	get.HandleFunc("/v2/stats/self", s.handleSelfStats)
-	get.HandleFunc("/v2/stats/leader", s.handleLeaderStats)
-	s.routeAuth(r)
+// methods are those that chains tell apart. The last stands for all others.
+var methods = [...]string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete, http.MethodHead, http.MethodOptions, ""}
 
-	// Additions to v2.
-	r.With(httpserver.Allow("POST")).HandleFunc("/v2/batch", s.handleBatch)
-	get.HandleFunc(historyPrefix+"/*", s.handleHistory)
-	get.HandleFunc("/v2/events", s.handleEvents)
-	get.HandleFunc(searchPath, s.handleSearch)
-	get.HandleFunc("/v2/backup", s.handleBackup)
-	get.HandleFunc("/v2/stats/groups", s.handleGroupStats)
-
-	// Documentation, and a hint for clients of etcd's v3 API. Not in etcd.
-	get.HandleFunc("/openapi.yaml", s.handleDocument)
-	get.HandleFunc("/openapi.json", s.handleDocumentJSON)
-	get.HandleFunc("/", handleIndex)
-	get.HandleFunc("/docs", redirectToDocs)
-	get.HandleFunc("/docs/", apidocs.Serve)
-	get.HandleFunc("/docs/{file}", apidocs.Serve)
-	for _, v3 := range []string{"/v3/*", "/v3beta/*", "/v3alpha/*"} {
-		r.With(httpserver.Allow("GET", "POST")).HandleFunc(v3, v3compat.ServeJSONHint)
+// newRouter calls chain for each route and method, with the route's handler or nil. It panics if a
+// handler has no route.
+func newRouter(handlers route.Handlers, chain func(rt *route.Route, method string, h http.HandlerFunc) http.Handler) *router {
+	r := &router{handlers: handlers, chains: make([][len(methods)]http.Handler, len(route.Table))}
+	unused := maps.Clone(handlers)
+	for _, rt := range route.Table {
+		delete(unused, rt.Pattern)
+		for i, method := range methods {
+			r.chains[rt.Index][i] = chain(rt, method, handlers[rt.Pattern])
+		}
 	}
-
-	// Monitoring and debugging.
-	get.HandleFunc("/version", s.handleVersion)
-	get.HandleFunc("/health", s.handleHealth)
-	get.HandleFunc("/livez", httpserver.Live) // not in etcd
-	get.HandleFunc("/readyz", s.handleReady)  // not in etcd
-	get.HandleFunc("/metrics", s.config.Observer.ServeMetrics)
-	r.With(httpserver.Allow("PUT")).HandleFunc("/config/local/log", s.config.Observer.ServeLogLevel)
-	if s.config.Pprof {
-		get.HandleFunc("/debug/pprof/*", handleProfile)
+	for pattern := range unused {
+		panic("httpapi: route.Table has no row for " + pattern)
 	}
 	return r
 }
 
-// routeByPath is middleware that makes chi route by the decoded, cleaned path alone.
-// httpserver.Allow checks the method, because chi sends no Allow header for an unknown method.
-func routeByPath(next http.Handler) http.Handler {
+// chainOf returns the handler for r.
+func (rr *router) chainOf(r *http.Request) http.Handler {
+	i := slices.Index(methods[:], r.Method)
+	if i < 0 {
+		i = len(methods) - 1
+	}
+	return rr.chains[route.Of(r).Index][i]
+}
+
+// ownHandlers returns the handlers that need no cluster. v2 answers the questions of package
+// v3compat, whose calls have passed their own chain by then.
+func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
+	handlers := route.Handlers{
+		"/livez":            httpserver.Live,
+		"/metrics":          s.config.Observer.ServeMetrics,
+		"/config/local/log": s.config.Observer.ServeLogLevel,
+		"/v3/*":             v3compat.ServeJSONHint,
+		"/v3beta/*":         v3compat.ServeJSONHint,
+		"/v3alpha/*":        v3compat.ServeJSONHint,
+	}
+	for _, rt := range route.Table {
+		if rt.Protocol != route.HTTP1 {
+			handlers[rt.Pattern] = v3compat.Wrap(v2).ServeHTTP
+		}
+	}
+	return handlers
+}
+
+// startedRouter returns the router of a member that has started, for the handlers of its APIs.
+func (s *Server) startedRouter(guard *access.Guard, apis ...route.Handlers) *router {
+	var handlers route.Handlers
+	handlers = s.ownHandlers(httpserver.Hosts(s.config.Hosts).Allow(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		handlers[route.Of(r).Pattern](w, r) // v3compat asks only for public routes
+	})))
+	for _, api := range apis {
+		maps.Copy(handlers, api)
+	}
+	return newRouter(handlers, func(rt *route.Route, method string, h http.HandlerFunc) http.Handler {
+		if h == nil || rt == route.NotFound {
+			rt, h = route.NotFound, http.NotFound
+		}
+		return s.chain(guard, rt, method, h)
+	})
+}
+
+// chain returns h behind the steps that a request passes. A step that the route, the method or the
+// configuration does not need is left out. They are added from the last to the first:
+//
+//	host → CORS → body → requests in flight → audit → caller → rate → headers → method → h
+func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h http.Handler) http.Handler {
+	need := rt.Write
+	if method == http.MethodGet || method == http.MethodHead {
+		need = rt.Read
+	}
+	if !rt.Allows(method) {
+		h = httpserver.Allow(strings.Split(rt.Methods, ",")...)(h)
+	}
+	if !rt.Streams && (method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete) {
+		h = httpserver.RefuseUnsupported(h)
+	}
+	h = guard.Audit(need, guard.Authorize(need, s.limitRate(h)))
+	if !rt.Exempt {
+		h = s.limiter.Concurrency(h)
+	}
+	if rt.Protocol != route.HTTP1 {
+		return h // the rest is for browsers, and for bodies that end
+	}
+	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
+		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
+	}
+	if !rt.Streams {
+		h = s.bodies.Receive(h)
+	}
+	return httpserver.Hosts(s.config.Hosts).Allow(s.allowOrigins(h))
+}
+
+// allowOrigins puts the CORS headers on every response, refusals included.
+func (s *Server) allowOrigins(next http.Handler) http.Handler {
+	if len(s.config.CORS) == 0 {
+		return next
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		route := chi.RouteContext(r.Context())
-		route.RoutePath = routePath(r.URL.Path)
-		route.RouteMethod = http.MethodGet
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		next.ServeHTTP(w, r)
+	})
+}
+
+// limitRate limits requests per second. It must run after Guard.Authorize, which identifies the user.
+func (s *Server) limitRate(next http.Handler) http.Handler {
+	if s.config.Admission.Rate == 0 {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A trial may be served again and would then count twice, so it is left to net/http.
+		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, access.UserOf(r.Context())) {
+			next.ServeHTTP(w, r)
+		}
 	})
 }

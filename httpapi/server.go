@@ -6,36 +6,35 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"runtime"
+	"runtime/debug"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/go-playground/validator/v10"
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/admin"
+	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
-	"github.com/witan-kv/witan/internal/loglimit"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 const (
-	// maxFailures is the most failed requests that are logged per failuresPeriod. Without a quorum
-	// all writes fail, and the log must not fill the disk.
-	maxFailures    = 10
-	failuresPeriod = 10 * time.Second
-
 	// maxStalled is the most bytes of events that are buffered for clients that do not read.
 	maxStalled = 64 << 20
 
 	defaultMaxValueBytes = 1 << 20
+	defaultMaxBatchBytes = 1 << 20
 	defaultVersion       = "2.3.8" // docs/internals/v2-contract.md §4.4
 )
 
@@ -103,30 +102,15 @@ type Config struct {
 
 // Server serves the client API of one member. It is safe for concurrent use.
 type Server struct {
-	backend      Backend // set by Start
-	config       Config
-	log          zerolog.Logger
-	http         *http.Server
-	versions     []byte // the response body of /version
-	bodies       httpserver.Receiver
-	writeTimeout time.Duration // config.Limits.WriteTimeout
-	limiter      *admission.Limiter
-	validator    *validator.Validate // validates JSON bodies
+	config  Config
+	log     zerolog.Logger
+	http    *http.Server
+	bodies  httpserver.Receiver
+	limiter *admission.Limiter
+	memory  *budget.Budget // for large request bodies and responses
 
-	passwords     *password.Checker
-	refusedLogins loglimit.Counter
-	guest         *caller // the caller of requests without a user; set by Start
-
-	handler  atomic.Pointer[http.Handler] // answerStarting before Start, then the router
-	waiting  atomic.Pointer[string]       // why the member has not started yet
-	failures zerolog.Logger               // rate-limited, for lines that every request could cause
-
-	memory      *budget.Budget // for large request bodies and responses
-	encodeSlots chan struct{}  // semaphore: listings that are being encoded
-	backups     chan struct{}  // semaphore: backups that are being served
-
-	// clusterID is the value of X-Etcd-Cluster-Id, shared by all responses.
-	clusterID []string
+	router  atomic.Pointer[router] // replaced by Start
+	waiting atomic.Pointer[string] // why the member has not started yet
 
 	drainer httpserver.Drainer
 
@@ -165,26 +149,19 @@ func newServer(c Config) *Server {
 	c.Limits = c.Limits.WithDefaults()
 	memory := c.Limits.NewBudget(c.MemoryLimit)
 	s := &Server{
-		config:       c,
-		log:          c.Logger.With().Str("component", "httpapi").Logger(),
-		versions:     encodeVersions(c.Version),
-		bodies:       httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
-		writeTimeout: c.Limits.WriteTimeout,
-		memory:       memory,
-		encodeSlots:  make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
-		backups:      make(chan struct{}, maxBackups),
-		validator:    validator.New(),
-		passwords:    password.NewChecker(c.BcryptCost),
+		config: c,
+		log:    c.Logger.With().Str("component", "httpapi").Logger(),
+		bodies: httpserver.Receiver{Grace: c.BodyGrace, MaxBytes: c.Limits.MaxBodyBytes, Memory: memory},
+		memory: memory,
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cancel := context.WithCancel(context.Background())
 	s.cancelRequests = cancel
-	s.failures = s.log.Sample(&zerolog.BurstSampler{Burst: maxFailures, Period: failuresPeriod})
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	s.longPolls = longpoll.New(longpoll.Config{
 		Handler:       handler,
 		Context:       base,
-		Encode:        encodeEvent,
+		Encode:        v2api.EncodeEvent,
 		WriteTimeout:  c.Limits.WriteTimeout,
 		MaxStalled:    min(memory.Limit()/4, maxStalled),
 		HeaderTimeout: c.Limits.HeaderTimeout,
@@ -200,26 +177,54 @@ func newServer(c Config) *Server {
 // Start begins to serve b, which must know its cluster id already. Open connections stay open. Call
 // it once, on a Server from NewStartingServer.
 func (s *Server) Start(b Backend) {
-	b = traced(limitKeys(b, &s.config), s.config.Observer.Tracer())
-	s.guest = &caller{users: b}
-	s.backend = &authBackend{Backend: b, guest: s.guest}
-	users, _ := b.LocalAuth()
-	s.warnOfOpenGuest(users)
-	s.clusterID = []string{strconv.FormatUint(b.Status().ClusterID, 16)}
-	s.setHandler(s.routes())
+	c := &s.config
+	clusterID := []string{strconv.FormatUint(b.Status().ClusterID, 16)}
+	failures, passwords := failure.NewReporter(s.log), password.NewChecker(c.BcryptCost)
+	guard := access.New(access.Config{
+		Logger: s.log, Failures: failures, ClusterID: clusterID,
+		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
+	})
+	keys := v2api.New(b, v2api.Config{
+		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
+		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory,
+		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
+		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
+	})
+	administration := admin.New(b, admin.Config{
+		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
+		Passwords: passwords, Version: c.Version, AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
+		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
+	})
+	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers()))
 }
 
-// setHandler makes h serve all further requests.
-func (s *Server) setHandler(h http.Handler) { s.handler.Store(&h) }
-
-// serveHTTP passes a request to the current handler, unless the drainer refuses it.
+// serveHTTP passes a request to the chain of its route, unless the drainer refuses it.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	defer s.recoverPanic(w, r)
 	if s.drainer.Draining() {
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r) // a refused request does not reach allowOrigins
 	}
 	if s.drainer.Admit(w, r) {
-		(*s.handler.Load()).ServeHTTP(w, r)
+		s.router.Load().chainOf(r).ServeHTTP(w, r)
 	}
+}
+
+// recoverPanic turns a handler's panic into a 500, or aborts the connection if the response has
+// begun. It must be deferred.
+func (s *Server) recoverPanic(w http.ResponseWriter, r *http.Request) {
+	cause := recover()
+	if cause == nil {
+		return
+	}
+	if err, ok := cause.(error); ok && errors.Is(err, http.ErrAbortHandler) {
+		panic(cause)
+	}
+	s.log.Error().Interface("panic", cause).Str("method", r.Method).Str("path", r.URL.Path).
+		Bytes("stack", debug.Stack()).Msg("a request's handler panicked")
+	if w.Header()[reply.HeaderContentType] != nil { // the last header that a handler sets
+		panic(http.ErrAbortHandler)
+	}
+	reply.Refuse(w, r, refusal.New(refusal.Internal, "an error of the server; its log says more"))
 }
 
 // Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.
@@ -254,11 +259,4 @@ func (s *Server) Close(ctx context.Context) error {
 	}
 	s.serving.Wait()
 	return errors.Join(err, <-watches)
-}
-
-// untilClose returns a context that ends with the request, or when the server begins to close.
-func (s *Server) untilClose(r *http.Request) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(r.Context())
-	stop := context.AfterFunc(s.closing, func() { cancel(cluster.ErrStopped) })
-	return ctx, func() { stop(); cancel(nil) }
 }

@@ -2,14 +2,13 @@ package httpapi
 
 import (
 	"net/http"
-	"strconv"
+	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/refusal"
 )
-
-// retryStarting is the Retry-After of a member that is starting, in seconds.
-const retryStarting = "1"
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
 // /livez and /metrics. Every other request gets 503 with the reason set by Waiting, so clients try
@@ -17,42 +16,37 @@ const retryStarting = "1"
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.Waiting("the member is about to start")
-	s.setHandler(http.HandlerFunc(s.answerStarting))
+	refuse := http.HandlerFunc(s.refuseStarting)
+	s.router.Store(newRouter(s.ownHandlers(refuse), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
+		if rt.Starting == route.Served {
+			return h
+		}
+		return refuse
+	}))
 	return s
 }
 
 // Waiting sets the reason that is reported to clients until Start.
 func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
-// answerStarting serves all requests until Start.
-func (s *Server) answerStarting(w http.ResponseWriter, r *http.Request) {
-	path := routePath(r.URL.Path)
-	if path == "/livez" {
-		httpserver.Live(w, r)
-		return
+// refuseStarting tells a client why the member has not started, in the form that its route asks for.
+func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
+	e := refusal.New(refusal.Unavailable, "the member has not started yet: "+*s.waiting.Load())
+	reply.SetRetryAfter(w.Header(), time.Second)
+	switch rt := route.Of(r); {
+	case rt.Protocol == route.GRPC:
+		reply.Refuse(w, r, e)
+	case rt.Starting == route.NotReady:
+		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: e.Cause})
+	case rt.Waits == route.Parked && httpserver.AcceptsEventStream(r):
+		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
+		httpserver.RetryEventStream(w, e.Cause)
+	default: // without X-Etcd-Index: the member has none yet
+		shown := reply.V2(e)
+		body := shown.Append(nil)
+		if rt.Starting == route.Unhealthy {
+			body = append([]byte(`{"health":"false",`), body[1:]...)
+		}
+		reply.Document(w, shown.Status, body)
 	}
-	if path == "/metrics" {
-		s.config.Observer.ServeMetrics(w, r)
-		return
-	}
-	h := w.Header()
-	h[headerRetryAfter] = []string{retryStarting}
-	cause := "the member has not started yet: " + *s.waiting.Load()
-	if path == "/readyz" {
-		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: cause})
-		return
-	}
-	if path == keysPrefix && httpserver.AcceptsEventStream(r) {
-		httpserver.CORS(s.config.CORS).Allow(h, r)
-		httpserver.RetryEventStream(w, cause)
-		return
-	}
-	body := appendError(nil, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
-	if path == "/health" { // health checks written for etcd expect this field
-		body = append([]byte(`{"health":"false",`), body[1:]...)
-	}
-	h[headerContentLength] = []string{strconv.Itoa(len(body))}
-	h[headerContentType] = jsonType
-	w.WriteHeader(http.StatusServiceUnavailable)
-	writeBody(w, body)
 }

@@ -1,56 +1,38 @@
 package store
 
+import "github.com/witan-kv/witan/internal/v2code"
+
 // Code is an etcd v2 error code (docs/internals/v2-contract.md §3.1).
 type Code int
 
-// The codes that this server answers with.
+// The codes with which a command, a read or a watch is refused.
 const (
-	CodeKeyNotFound   Code = 100
-	CodeCompareFailed Code = 101
-	CodeNotFile       Code = 102
-	CodeNotDir        Code = 104
-	CodeNodeExist     Code = 105
-	CodeRootReadOnly  Code = 107
-	CodeDirNotEmpty   Code = 108
-	CodeUnauthorized  Code = 110
-
-	CodePrevValueRequired Code = 201
-	CodeTTLNaN            Code = 202
-	CodeIndexNaN          Code = 203
-	CodeInvalidField      Code = 209
-	CodeInvalidForm       Code = 210
-	CodeRefreshValue      Code = 211
-	CodeRefreshTTLNeeded  Code = 212
-
-	CodeRaftInternal Code = 300
-
-	CodeWatcherCleared    Code = 400
-	CodeEventIndexCleared Code = 401
+	CodeKeyNotFound       = Code(v2code.KeyNotFound)
+	CodeCompareFailed     = Code(v2code.CompareFailed)
+	CodeNotFile           = Code(v2code.NotFile)
+	CodeNotDir            = Code(v2code.NotDir)
+	CodeNodeExist         = Code(v2code.NodeExist)
+	CodeRootReadOnly      = Code(v2code.RootReadOnly)
+	CodeDirNotEmpty       = Code(v2code.DirNotEmpty)
+	CodeIndexNaN          = Code(v2code.IndexNaN)
+	CodeInvalidField      = Code(v2code.InvalidField)
+	CodeRaftInternal      = Code(v2code.RaftInternal)
+	CodeEventIndexCleared = Code(v2code.EventIndexCleared)
 )
 
-var messages = map[Code]string{
-	CodeKeyNotFound:       "Key not found",
-	CodeCompareFailed:     "Compare failed",
-	CodeNotFile:           "Not a file",
-	CodeNotDir:            "Not a directory",
-	CodeNodeExist:         "Key already exists",
-	CodeRootReadOnly:      "Root is read only",
-	CodeDirNotEmpty:       "Directory not empty",
-	CodeUnauthorized:      "The request requires user authentication",
-	CodePrevValueRequired: "PrevValue is Required in POST form",
-	CodeTTLNaN:            "The given TTL in POST form is not a number",
-	CodeIndexNaN:          "The given index in POST form is not a number",
-	CodeInvalidField:      "Invalid field",
-	CodeInvalidForm:       "Invalid POST form",
-	CodeRefreshValue:      "Value provided on refresh",
-	CodeRefreshTTLNeeded:  "A TTL must be provided on refresh",
-	CodeRaftInternal:      "Raft Internal Error",
-	CodeWatcherCleared:    "watcher is cleared due to etcd recovery",
-	CodeEventIndexCleared: "The event in requested index is outdated and cleared",
-}
+// Codes that the store never gives. They remain for programs that were written against a release.
+const (
+	CodeUnauthorized      = Code(v2code.Unauthorized)
+	CodePrevValueRequired = Code(v2code.PrevValueRequired)
+	CodeTTLNaN            = Code(v2code.TTLNaN)
+	CodeInvalidForm       = Code(v2code.InvalidForm)
+	CodeRefreshValue      = Code(v2code.RefreshValue)
+	CodeRefreshTTLNeeded  = Code(v2code.RefreshTTLNeeded)
+	CodeWatcherCleared    = Code(v2code.WatcherCleared)
+)
 
-// Error is an error of the etcd v2 API. A refused command is a normal result, not a failure of the
-// store, and gives the same Error on every replica.
+// Error is what the tree refuses. A refused command is a normal result, not a failure of the store,
+// and gives the same Error on every replica.
 type Error struct {
 	Code  Code
 	Cause string
@@ -68,7 +50,7 @@ func (e *Error) AtOp(i int) *Error {
 }
 
 // Message returns the text etcd sends for the code, byte for byte.
-func (e *Error) Message() string { return messages[e.Code] }
+func (e *Error) Message() string { return v2code.Code(e.Code).Message() }
 
 // Error returns the message and the cause.
 func (e *Error) Error() string {

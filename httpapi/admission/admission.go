@@ -11,7 +11,9 @@ import (
 	"github.com/go-chi/httprate"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // Limits are the bounds of one server. 0 means no bound.
@@ -48,17 +50,17 @@ func New(limits Limits, parked func() int) *Limiter {
 func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case httpserver.IsCheck(r.URL.Path):
+		case route.Of(r).Exempt:
 		case httpserver.IsWatch(r):
 			defer l.watches.Add(-1)
 			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
-				refuse(w, r, http.StatusServiceUnavailable, "too many watches are open: --max-watches", l.limits.Watches)
+				refuse(w, r, refusal.Unavailable, "too many watches are open: --max-watches", l.limits.Watches)
 				return
 			}
 		default:
 			address := addressOf(r)
 			if reason, limit := l.enter(address); reason != "" {
-				refuse(w, r, http.StatusServiceUnavailable, reason, limit)
+				refuse(w, r, refusal.Unavailable, reason, limit)
 				return
 			}
 			defer l.leave(address)
@@ -96,7 +98,7 @@ func (l *Limiter) leave(address string) {
 // AllowRate counts a request of user, whose identity has been verified, or of
 // its address if user is "". If it reports false, it has answered the request.
 func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string) bool {
-	if l.limits.Rate == 0 || httpserver.IsCheck(r.URL.Path) {
+	if l.limits.Rate == 0 || route.Of(r).Exempt {
 		return true
 	}
 	who := "user " + user
@@ -106,7 +108,7 @@ func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string)
 	if !l.rate.OnLimit(w, r, who) {
 		return true
 	}
-	refuse(w, r, http.StatusTooManyRequests, who+" sends too many requests per second: --max-request-rate", l.limits.Rate)
+	refuse(w, r, refusal.TooManyRequests, who+" sends too many requests per second: --max-request-rate", l.limits.Rate)
 	return false
 }
 
@@ -117,12 +119,11 @@ func addressOf(r *http.Request) string {
 	return r.RemoteAddr[:max(strings.LastIndexByte(r.RemoteAddr, ':'), 0)]
 }
 
-func refuse(w http.ResponseWriter, r *http.Request, status int, reason string, limit int) {
+func refuse(w http.ResponseWriter, r *http.Request, kind refusal.Kind, reason string, limit int) {
 	cause := fmt.Sprintf("%s is %d; nothing was done, send the request again later", reason, limit)
 	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
 		httpserver.RetryEventStream(w, cause)
 		return
 	}
-	w.Header().Set("Retry-After", "1")
-	httpserver.WriteError(w, status, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
+	reply.Refuse(w, r, refusal.New(kind, cause).Retry(time.Second))
 }

@@ -11,40 +11,70 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/v3compat"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // handler returns the root handler. It serves the gateway's own routes and forwards all others.
 func (g *Gateway) handler() http.Handler {
-	onlyGet := httpserver.Allow(http.MethodGet)
-	own := map[string]http.Handler{
-		"/v2/config/local/proxy": onlyGet(http.HandlerFunc(g.showEndpoints)),
-		"/livez":                 onlyGet(http.HandlerFunc(httpserver.Live)),
-		"/readyz":                onlyGet(http.HandlerFunc(g.showReady)),
-		"/metrics":               onlyGet(http.HandlerFunc(g.config.Observer.ServeMetrics)),
-		"/config/local/log":      httpserver.Allow(http.MethodPut)(httpserver.RefuseUnsupported(http.HandlerFunc(g.setLogLevel))),
-	}
+	own := g.ownRoutes()
 	limiter := admission.New(g.config.Admission, func() int { return 0 }) // a gateway parks no watches
-	forward := limiter.Concurrency(http.HandlerFunc(g.forward))
-	received := g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	limited := func(h http.Handler) http.Handler {
+		h = limiter.Concurrency(h)
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if limiter.AllowRate(w, r, "") { // only members can verify a user
+				h.ServeHTTP(w, r)
+			}
+		})
+	}
+	hosts := httpserver.Hosts(g.config.Hosts)
+	forward := limited(http.HandlerFunc(g.forward))
+	http1 := hosts.Allow(g.admit(g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case len(g.config.CORS) > 0 && r.Method == http.MethodOptions:
 			w.WriteHeader(http.StatusOK)
 		case own[r.URL.Path] != nil:
 			own[r.URL.Path].ServeHTTP(w, r)
 		case g.config.ReadOnly && r.Method != http.MethodGet && r.Method != http.MethodHead:
-			httpserver.WriteError(w, http.StatusNotImplemented, &store.Error{
-				Code: store.CodeInvalidField, Cause: "this gateway is for reading only (--proxy readonly): send a " + r.Method + " to a member",
-			})
-		case limiter.AllowRate(w, r, ""): // only members can verify a user
+			reply.Refuse(w, r, refusal.Newf(refusal.Unimplemented, "this gateway is for reading only (--proxy readonly): send a %s to a member", r.Method))
+		default:
 			forward.ServeHTTP(w, r)
 		}
-	}))
+	}))))
+	http2 := g.admit(limited(v3compat.Wrap(hosts.Allow(http.HandlerFunc(g.forward)))))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if route.Of(r).Protocol == route.HTTP1 {
+			http1.ServeHTTP(w, r)
+		} else {
+			http2.ServeHTTP(w, r)
+		}
+	})
+}
+
+// ownRoutes returns the handlers of the rows of route.Table that a gateway does not forward.
+func (g *Gateway) ownRoutes() map[string]http.Handler {
+	own := map[string]http.Handler{
+		"/v2/config/local/proxy": http.HandlerFunc(g.showEndpoints),
+		"/livez":                 http.HandlerFunc(httpserver.Live),
+		"/readyz":                http.HandlerFunc(g.showReady),
+		"/metrics":               http.HandlerFunc(g.config.Observer.ServeMetrics),
+		"/config/local/log":      httpserver.RefuseUnsupported(http.HandlerFunc(g.setLogLevel)),
+	}
+	for pattern, h := range own {
+		own[pattern] = httpserver.Allow(strings.Split(route.Named(pattern).Methods, ",")...)(h)
+	}
+	return own
+}
+
+// admit sets the CORS headers, and passes a request to next unless the drainer refuses it.
+func (g *Gateway) admit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httpserver.CORS(g.config.CORS).Allow(w.Header(), r)
 		if g.drainer.Admit(w, r) {
-			received.ServeHTTP(w, r)
+			next.ServeHTTP(w, r)
 		}
 	})
 }
@@ -53,8 +83,8 @@ func (g *Gateway) handler() http.Handler {
 // and a slow client does not occupy a member.
 func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	if slices.ContainsFunc(r.Header["Via"], func(via string) bool { return strings.Contains(via, g.name) }) {
-		refuse(w, http.StatusLoopDetected, "proxy: this request has come back to where it was: "+
-			"a member tells the gateway's address as its own; correct its --advertise-client-urls")
+		reply.Refuse(w, r, refusal.New(refusal.Loop, "proxy: this request has come back to where it was: "+
+			"a member tells the gateway's address as its own; correct its --advertise-client-urls"))
 		return
 	}
 	if httpserver.IsWatch(r) {
@@ -94,9 +124,3 @@ func (g *Gateway) upstreamContext(r *http.Request) (ctx context.Context, done fu
 // halfCloseGrace is how long a watch continues after its client has closed its side. A client that
 // still reads gets the header and past events in that time.
 const halfCloseGrace = time.Second
-
-// refuse responds with error code 300, like a member whose cluster is unavailable, so
-// that clients retry.
-func refuse(w http.ResponseWriter, status int, cause string) {
-	httpserver.WriteError(w, status, &store.Error{Code: store.CodeRaftInternal, Cause: cause})
-}

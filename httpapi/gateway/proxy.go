@@ -13,6 +13,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // newProxy returns the reverse proxy. BenchmarkForward compares its cost with that of a minimal
@@ -73,16 +75,16 @@ func (g *Gateway) handleError(w http.ResponseWriter, r *http.Request, err error)
 	case httpserver.AcceptsEventStream(r):
 		httpserver.RetryEventStream(w, err.Error())
 	case errors.Is(err, errNoEndpoints):
-		refuse(w, http.StatusServiceUnavailable, err.Error())
+		reply.Refuse(w, r, refusal.New(refusal.Unavailable, err.Error()))
 	case errors.As(err, &unreachable), errors.As(err, &unknown):
-		refuse(w, http.StatusBadGateway, err.Error())
+		reply.Refuse(w, r, refusal.New(refusal.Unreachable, err.Error()))
 	case g.closing.Err() != nil:
-		refuse(w, http.StatusServiceUnavailable, "proxy: the gateway is shutting down")
+		reply.Refuse(w, r, refusal.New(refusal.Unavailable, "proxy: the gateway is shutting down"))
 	case r.Context().Err() != nil:
 		panic(http.ErrAbortHandler) // the client is gone
 	default:
 		g.log.Error().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Msg("a request was not forwarded")
-		refuse(w, http.StatusBadGateway, "proxy: the request cannot be forwarded")
+		reply.Refuse(w, r, refusal.New(refusal.Unreachable, "proxy: the request cannot be forwarded"))
 	}
 }
 

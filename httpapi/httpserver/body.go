@@ -3,7 +3,6 @@ package httpserver
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -12,7 +11,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/budget"
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // MaxBodyBytes is the default limit of a request body (docs/internals/v2-contract.md §1.3).
@@ -64,7 +64,8 @@ func (rc *Receiver) Receive(next http.Handler) http.Handler {
 			b.share = rc.Memory.Share()
 		}
 		if err := rc.receive(b, w, r); err != nil {
-			refuseBody(w, r, len(b.text), err)
+			w.Header().Set("Connection", "close")
+			reply.Refuse(w, r, explainBody(r, len(b.text), err))
 			return
 		}
 		// Restore the original body afterwards; net/http closes it.
@@ -157,27 +158,22 @@ func (b *body) readSome(from io.Reader) (int, error) {
 	return n, err
 }
 
-// refuseBody responds with an error of receive, and has the connection closed.
-func refuseBody(w http.ResponseWriter, r *http.Request, received int, err error) {
-	w.Header().Set("Connection", "close")
+// explainBody returns the refusal for an error of receive.
+func explainBody(r *http.Request, received int, err error) *refusal.Error {
 	const undone = "; nothing was done, send the request again"
 	switch {
 	case errors.Is(err, errTooLarge):
-		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidForm, Cause: err.Error()})
+		return refusal.New(refusal.Malformed, err.Error())
 	case errors.Is(err, budget.ErrExhausted):
-		w.Header().Set("Retry-After", RetryAfter)
-		WriteError(w, http.StatusServiceUnavailable, &store.Error{Code: store.CodeRaftInternal, Cause: err.Error()})
+		return refusal.New(refusal.Unavailable, err.Error()).Retry(reply.MemoryRetry)
 	case errors.Is(err, errTooSlow):
-		WriteError(w, http.StatusRequestTimeout, &store.Error{Code: store.CodeInvalidField, Cause: err.Error() + undone})
+		return refusal.New(refusal.TooSlow, err.Error()+undone)
 	case errors.Is(err, io.ErrUnexpectedEOF) && r.ContentLength > 0:
-		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
-			"the body of the request did not arrive: %d bytes of the announced %d came%s", received, r.ContentLength, undone)})
+		return refusal.Newf(refusal.Invalid, "the body of the request did not arrive: %d bytes of the announced %d came%s", received, r.ContentLength, undone)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
-			"the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", received, undone)})
-	default:
-		WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidField, Cause: "the body of the request cannot be read: " + err.Error() + undone})
+		return refusal.Newf(refusal.Invalid, "the body of the request did not arrive: it broke off after %d bytes, before its last chunk%s", received, undone)
 	}
+	return refusal.New(refusal.Invalid, "the body of the request cannot be read: "+err.Error()+undone)
 }
 
 // ReceivedBody returns the body of a request that has passed a Receiver. The bytes are valid until

@@ -5,7 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // refusalTime is how long a server refuses requests before it closes.
@@ -41,16 +43,13 @@ func (d *Drainer) Admit(w http.ResponseWriter, r *http.Request) bool {
 		return true
 	}
 	w.Header().Set("Connection", "close")
-	if !d.refusing.Load() || IsCheck(r.URL.Path) {
+	if !d.refusing.Load() || route.Of(r).Exempt {
 		return true
 	}
 	if AcceptsEventStream(r) {
 		RetryEventStream(w, "the server is shutting down")
 		return false
 	}
-	w.Header().Set("Retry-After", "1")
-	WriteError(w, http.StatusServiceUnavailable, &store.Error{
-		Code: store.CodeRaftInternal, Cause: "the server is shutting down and has done nothing; send the request to another one",
-	})
+	reply.Refuse(w, r, refusal.New(refusal.Unavailable, "the server is shutting down and has done nothing; send the request to another one").Retry(time.Second))
 	return false
 }

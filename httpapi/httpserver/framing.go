@@ -5,7 +5,8 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // refuseAmbiguousLength is middleware that refuses a request whose body has no clear end, and closes
@@ -16,7 +17,7 @@ func refuseAmbiguousLength(next http.Handler) http.Handler {
 			if c, ok := ConnOf(r).(Conn); ok {
 				if cause := c.Lengths().fault(r); cause != "" {
 					w.Header().Set("Connection", "close")
-					WriteError(w, http.StatusBadRequest, &store.Error{Code: store.CodeInvalidForm, Cause: cause})
+					reply.Refuse(w, r, refusal.New(refusal.Malformed, cause))
 					return
 				}
 			}

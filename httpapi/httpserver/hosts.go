@@ -1,13 +1,13 @@
 package httpserver
 
 import (
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // Hosts lists host names. No names, or "*" among them, means all.
@@ -30,7 +30,7 @@ func (hosts Hosts) Allow(next http.Handler) http.Handler {
 			return
 		}
 		w.Header().Set("Connection", "close") // the body is not read
-		WriteError(w, http.StatusMisdirectedRequest, &store.Error{Code: store.CodeInvalidField, Cause: fmt.Sprintf(
-			"the host %.255q is not in --host-whitelist; use a name that is, add this one, or connect with TLS", host)})
+		reply.Refuse(w, r, refusal.Newf(refusal.WrongHost,
+			"the host %.255q is not in --host-whitelist; use a name that is, add this one, or connect with TLS", host))
 	})
 }

@@ -4,9 +4,10 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"path"
 	"strconv"
 	"strings"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // NextParameter returns the first parameter of a query or form body, and the rest of text. Only "&"
@@ -42,10 +43,8 @@ func IsWatch(r *http.Request) bool {
 	if r.Method != http.MethodGet || r.URL.RawQuery == "" || !BoolParameter(r, "wait") {
 		return false
 	}
-	if _, ok := KeyPath(r.URL.Path); ok {
-		return !BoolParameter(r, "quorum")
-	}
-	return path.Clean(r.URL.Path) == "/v2/events"
+	waits := route.Of(r).Waits
+	return waits == route.InHandler || waits == route.Parked && !BoolParameter(r, "quorum")
 }
 
 // BoolParameter reports whether a query parameter is true. An invalid value counts as false; the

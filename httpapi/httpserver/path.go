@@ -1,31 +1,7 @@
 package httpserver
 
-import "strings"
+import "github.com/witan-kv/witan/httpapi/internal/route"
 
 // KeyPath returns the part after /v2/keys of a percent-decoded request path, and whether the path
-// is below /v2/keys at all.
-//
-// An unclean path is accepted. etcd redirects it, which turns a PUT into a GET in most clients
-// (docs/internals/v2-contract.md §1.1). The path is resolved from the left, and once it reaches /v2/keys the rest is a
-// key. So ".." in a key never leads to another route.
-func KeyPath(decoded string) (rest string, ok bool) {
-	if rest, ok = strings.CutPrefix(decoded, "/v2/keys"); ok && (rest == "" || rest[0] == '/') {
-		return rest, true
-	}
-	var seen []string
-	for more := true; more; {
-		var part string
-		part, decoded, more = strings.Cut(decoded, "/")
-		switch part {
-		case "", ".":
-		case "..":
-			seen = seen[:max(len(seen)-1, 0)]
-		default:
-			seen = append(seen, part)
-		}
-		if len(seen) == 2 && seen[0] == "v2" && seen[1] == "keys" {
-			return "/" + decoded, true
-		}
-	}
-	return "", false
-}
+// is below /v2/keys at all. An unclean path is accepted, and ".." in a key never leads to another route.
+func KeyPath(decoded string) (rest string, ok bool) { return route.KeyPath(decoded) }

@@ -4,7 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // Check is the result of one condition of /livez or /readyz.
@@ -73,5 +74,5 @@ func Checks(h http.Handler) http.Handler {
 
 // IsCheck reports whether path is a health check, /version or /metrics.
 func IsCheck(path string) bool {
-	return slices.Contains([]string{"/health", "/livez", "/readyz", "/version", "/metrics"}, path)
+	return route.Named(path).Exempt
 }

@@ -9,18 +9,17 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-
-	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
 // New returns a server for h whose request contexts derive from base. Its connections must
-// implement Conn; see CountLengths. limits must come from Limits.WithDefaults.
+// implement Conn; see CountLengths. limits must come from Limits.WithDefaults. h also gets the
+// requests over HTTP/2; v3compat.Wrap answers those.
 func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
 	return &http.Server{
-		Handler:   v3compat.Wrap(refuseAmbiguousLength(h)),
+		Handler:   refuseAmbiguousLength(h),
 		Protocols: protocols,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: 4, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 64 << 10, WriteByteTimeout: limits.WriteTimeout,

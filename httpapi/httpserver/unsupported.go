@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // RefuseUnsupported is middleware that refuses a change with a header that alters its meaning and
@@ -14,11 +15,11 @@ import (
 func RefuseUnsupported(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut || r.Method == http.MethodPost || r.Method == http.MethodDelete {
-			if status, cause := unsupported(r); status != 0 {
-				if status == http.StatusUnsupportedMediaType {
+			if e := unsupported(r); e != nil {
+				if e.Kind == refusal.UnknownEncoding {
 					w.Header().Set("Accept-Encoding", "identity") // RFC 9110 §12.5.3
 				}
-				WriteError(w, status, &store.Error{Code: store.CodeInvalidField, Cause: cause})
+				reply.Refuse(w, r, e)
 				return
 			}
 		}
@@ -26,23 +27,23 @@ func RefuseUnsupported(next http.Handler) http.Handler {
 	})
 }
 
-// unsupported returns the status and the cause with which r is refused, or 0.
-func unsupported(r *http.Request) (status int, cause string) {
+// unsupported returns why r is refused, or nil.
+func unsupported(r *http.Request) *refusal.Error {
 	h, size := r.Header, len(ReceivedBody(r))
 	if coding := contentCoding(h); coding != "" && size > 0 {
-		return http.StatusUnsupportedMediaType, fmt.Sprintf("a body with Content-Encoding %.40q cannot be read: send it uncompressed, "+
+		return refusal.Newf(refusal.UnknownEncoding, "a body with Content-Encoding %.40q cannot be read: send it uncompressed, "+
 			"or without that header to store its bytes with raw=true", coding)
 	}
 	for _, part := range h["Content-Range"] { // RFC 9110 §14.5
 		if part != fmt.Sprintf("bytes 0-%d/%d", size-1, size) {
-			return http.StatusBadRequest, `a write cannot be resumed or sent in parts: send the whole body, without "Content-Range"`
+			return refusal.New(refusal.Invalid, `a write cannot be resumed or sent in parts: send the whole body, without "Content-Range"`)
 		}
 	}
 	if name := ignoredCondition(r); name != "" {
-		return http.StatusBadRequest, fmt.Sprintf("%q cannot be checked here, so nothing was done: a PUT or DELETE of a key "+
+		return refusal.Newf(refusal.Invalid, "%q cannot be checked here, so nothing was done: a PUT or DELETE of a key "+
 			"takes If-Match, and an operation of a batch takes prevIndex, prevValue or prevExist", name)
 	}
-	return 0, ""
+	return nil
 }
 
 // plainCodings leave the bytes of a body as they are. Only the first is a content coding, but

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 func (o *Observer) Wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := recorders.Get().(*recorder)
-		rec.ResponseWriter, rec.route, rec.method = w, routeOf(r.URL.Path), methodOf(r.Method)
+		rec.ResponseWriter, rec.route, rec.method = w, route.LabelOf(r), methodOf(r.Method)
 		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // nothing is logged here
 		if rec.logged || r.Header[httpserver.HeaderRequestID] != nil {
 			rec.id = httpserver.RequestID(w, r)
@@ -87,7 +88,7 @@ func SetMethod(w http.ResponseWriter, m Method) {
 // must not be used after the handler returns.
 type recorder struct {
 	http.ResponseWriter
-	route  int
+	route  string
 	method Method
 	status int // 0 until the response begins
 	bytes  int

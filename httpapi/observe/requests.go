@@ -4,32 +4,12 @@ import (
 	"maps"
 	"net/http"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
-
-// routes are the values of the route label. Each stands for a path and all
-// below it. The list is fixed, so that clients cannot create series.
-var routes = [...]string{
-	"/v2/keys", "/v2/batch", "/v2/events", "/v2/search", "/v2/history", "/v2/members", "/v2/machines", "/v2/stats",
-	"/v2/auth", "/v2/backup", "/v2/config", "/health", "/livez", "/readyz", "/version", "/metrics", "/config", "/debug", "/docs",
-	"other",
-}
-
-// routeOf returns the index in routes of a request's path.
-func routeOf(path string) int {
-	const other = len(routes) - 1
-	for i, route := range routes[:other] {
-		if rest, ok := strings.CutPrefix(path, route); ok && (rest == "" || rest[0] == '/') {
-			return i
-		}
-	}
-	return other
-}
 
 // Method is a value of the method label: an HTTP method, or a kind of GET.
 type Method int
@@ -69,12 +49,18 @@ func methodOf(name string) Method {
 const requestDurations = "witan_http_request_duration_seconds"
 
 // requestMetrics is the histogram of requests, with a cache that finds a series
-// without a lock and without hashing strings.
+// without a lock.
 type requestMetrics struct {
 	durations *prometheus.HistogramVec
 
-	mu     sync.Mutex                                  // held to replace series
-	series atomic.Pointer[map[int]prometheus.Observer] // a stored map is never changed
+	mu     sync.Mutex                                        // held to replace series
+	series atomic.Pointer[map[seriesKey]prometheus.Observer] // a stored map is never changed
+}
+
+type seriesKey struct {
+	route  string
+	method Method
+	status int
 }
 
 func newRequestMetrics() *requestMetrics {
@@ -83,15 +69,15 @@ func newRequestMetrics() *requestMetrics {
 		Help:    "Time from a request's head to its answer. For a plain watch on a member, until it begins to wait.",
 		Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 	}, []string{"route", "method", "code"})}
-	m.series.Store(&map[int]prometheus.Observer{})
+	m.series.Store(&map[seriesKey]prometheus.Observer{})
 	return m
 }
 
-func (m *requestMetrics) observe(route int, method Method, status int, took time.Duration) {
-	key := status<<16 | route<<8 | int(method)
+func (m *requestMetrics) observe(route string, method Method, status int, took time.Duration) {
+	key := seriesKey{route, method, status}
 	series, ok := (*m.series.Load())[key]
 	if !ok {
-		series = m.durations.WithLabelValues(routes[route], method.String(), strconv.Itoa(status))
+		series = m.durations.WithLabelValues(route, method.String(), strconv.Itoa(status))
 		m.mu.Lock()
 		all := maps.Clone(*m.series.Load())
 		all[key] = series

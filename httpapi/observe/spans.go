@@ -10,26 +10,26 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // startSpan begins the server span of a request, below the client's span if it
 // names one. It returns the request with the span in its context and in its
 // traceparent header, which a gateway passes on. Probes and scrapes are not traced.
 func (o *Observer) startSpan(rec *recorder, r *http.Request) *http.Request {
-	if httpserver.IsCheck(r.URL.Path) {
+	if route.Of(r).Exempt {
 		return r
 	}
 	var w3c propagation.TraceContext
 	headers := propagation.HeaderCarrier(r.Header)
-	route := routes[rec.route]
-	ctx, span := o.config.Tracer.Start(w3c.Extract(r.Context(), headers), rec.method.String()+" "+route, trace.WithSpanKind(trace.SpanKindServer))
+	ctx, span := o.config.Tracer.Start(w3c.Extract(r.Context(), headers), rec.method.String()+" "+rec.route, trace.WithSpanKind(trace.SpanKindServer))
 	w3c.Inject(ctx, headers)
 	if span.IsRecording() {
 		rec.span = span
 		client, _, _ := net.SplitHostPort(r.RemoteAddr)
 		span.SetAttributes(
 			attribute.String("http.request.method", truncate(r.Method)),
-			attribute.String("http.route", route),
+			attribute.String("http.route", rec.route),
 			attribute.String("url.path", truncate(r.URL.Path)),
 			attribute.String("client.address", client),
 			attribute.String("witan.request_id", httpserver.RequestID(rec, r)),

@@ -26,13 +26,22 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
 	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
-	{"httpapi", "admission apidocs audit budget httpserver longpoll observe password v3compat " +
-		"cluster auth store store/backup watch openapi loglimit", "it knows a member through Backend and the types in it"},
-	{"httpapi/gateway", "admission httpserver observe tlsconn store durable tlserror", "it sees members from outside; of store it uses Error"},
-	{"httpapi/longpoll", "httpserver tlsconn store watch", "it moves events from watchers to connections"},
-	{"httpapi/admission", "httpserver store", "members and gateways share it"},
-	{"httpapi/observe", "httpserver", "members and gateways share it"},
-	{"httpapi/httpserver", "budget v3compat store", "members and gateways share it"},
+	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
+		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
+	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
+		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
+	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
+		"cluster auth store store/backup openapi refusal", "it knows no keys"},
+	{"httpapi/internal/access", "failure reply route audit httpserver longpoll password auth store watch loglimit refusal", "all APIs share it"},
+	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
+	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
+	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
+	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
+	{"httpapi/gateway", "admission httpserver observe tlsconn v3compat reply route durable tlserror refusal", "it sees members from outside"},
+	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
+	{"httpapi/admission", "httpserver reply route refusal", "members and gateways share it"},
+	{"httpapi/observe", "httpserver route", "members and gateways share it"},
+	{"httpapi/httpserver", "budget reply route refusal store v2code", "members and gateways share it; only the released WriteError names store"},
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
@@ -60,7 +69,7 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"watch", "store", "it needs only events, keys and the history"},
 
-	{"store", "store/... envelope", "it returns what happened and calls nothing above it"},
+	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
@@ -71,6 +80,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi", "", "it is a document"},
 	{"openapi/client/...", "openapi/client/... freeport", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
+	{"internal/refusal", "", "it knows no wire format"},
+	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/stored", "", "it knows only JSON"},
 	{"internal/envelope", "", "it is only a type"},

@@ -1,0 +1,136 @@
+package access
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/store"
+)
+
+// maxAuditText is the longest client-supplied field of an audit entry, in bytes.
+const maxAuditText = 512
+
+// Record collects the audit entry of a request, and wraps the response to capture its status.
+// It is nil for a request that is not audited; the methods that set fields then do nothing.
+type Record struct {
+	http.ResponseWriter
+	entry audit.Entry
+}
+
+type auditKey struct{}
+
+// RecordOf returns the Record of a request, or nil.
+func RecordOf(ctx context.Context) *Record {
+	a, _ := ctx.Value(auditKey{}).(*Record)
+	return a
+}
+
+// Audit returns a handler that records the requests to next, whether auth is enabled or not. For
+// route.Public, and without an audit log, it is next itself.
+func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
+	if g.config.Audit == nil || need == route.Public {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		a := &Record{ResponseWriter: w, entry: audit.Entry{
+			Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
+			Certificate: certificateName(r), Address: r.RemoteAddr, ForwardedFor: Clip(forwardedFor(r)),
+			Method: Clip(r.Method), Path: Clip(route.Path(r.URL.Path)),
+			Status: http.StatusOK, Outcome: "aborted", // if the handler panics
+		}}
+		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
+			a.SetKey(store.ParseKey(key))
+		}
+		defer func() {
+			if !servedAgain(w) {
+				g.config.Audit.Record(&a.entry)
+			}
+		}()
+		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))
+		a.entry.Outcome = outcomeOf(a.entry.Status)
+		a.entry.Index, _ = strconv.ParseUint(w.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
+	})
+}
+
+// servedAgain reports whether w belongs to a discarded trial of package longpoll. net/http then
+// serves the request a second time.
+func servedAgain(w http.ResponseWriter) bool {
+	for {
+		switch t := w.(type) {
+		case interface{ Discarded() bool }:
+			return t.Discarded()
+		case interface{ Unwrap() http.ResponseWriter }:
+			w = t.Unwrap()
+		default:
+			return false
+		}
+	}
+}
+
+func outcomeOf(status int) string {
+	switch {
+	case status < http.StatusBadRequest:
+		return "ok"
+	case status == http.StatusUnauthorized:
+		return "denied"
+	case status < http.StatusInternalServerError:
+		return "refused"
+	}
+	return "failed"
+}
+
+// Clip shortens a text of the client for an audit entry or a log line.
+func Clip(text string) string { return clip(text, maxAuditText) }
+
+func clip(text string, limit int) string { return text[:min(len(text), limit)] }
+
+func (a *Record) setUser(name string) {
+	if a != nil {
+		a.entry.User = name
+	}
+}
+
+func (a *Record) setClaimedUser(name string) {
+	if a != nil {
+		a.entry.ClaimedUser = name
+	}
+}
+
+// SetChange records a change of members, users or roles.
+func (a *Record) SetChange(c *audit.Change) {
+	if a != nil {
+		a.entry.Change = c
+	}
+}
+
+// SetKey records the key that is read or written.
+func (a *Record) SetKey(k store.Key) {
+	if a != nil {
+		a.entry.Key = clip(k.String(), store.MaxKeyBytes)
+	}
+}
+
+// SetBatch records the keys of a batch.
+func (a *Record) SetBatch(ops []store.Command) {
+	if a == nil {
+		return
+	}
+	for i := range ops {
+		a.entry.Keys = append(a.entry.Keys, ops[i].Key.String())
+	}
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (a *Record) WriteHeader(status int) {
+	a.entry.Status = status
+	a.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap lets http.ResponseController and package longpoll reach the connection.
+func (a *Record) Unwrap() http.ResponseWriter { return a.ResponseWriter }

@@ -1,0 +1,153 @@
+package access
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// Caller is the authenticated sender of a request. It holds no permissions: they are looked up at
+// each use, because they can change while a request waits.
+type Caller struct {
+	auth.Caller
+	users Users
+	slash bool // the request names its one key with a trailing slash
+}
+
+// endsKeyWithSlash reports whether r is for /v2/keys/KEY/.
+func endsKeyWithSlash(r *http.Request) bool {
+	key, ok := route.KeyPath(r.URL.Path)
+	return ok && strings.HasSuffix(key, "/")
+}
+
+// Grant is what one request may do. etcd matches patterns against the path as it is written,
+// so "/app/*" covers the key /app itself if it is written "/app/" (docs/internals/v2-contract.md §4.8).
+type Grant struct {
+	auth.Grant
+	slash bool
+}
+
+// Reads returns what may be read at and below k.
+func (g Grant) Reads(k store.Key) auth.Coverage { return g.widen(g.Grant.Reads(k)) }
+
+// Writes returns what may be written at and below k.
+func (g Grant) Writes(k store.Key) auth.Coverage { return g.widen(g.Grant.Writes(k)) }
+
+func (g Grant) widen(c auth.Coverage) auth.Coverage {
+	c.Node = c.Node || c.Below && g.slash
+	return c
+}
+
+// callerKey is the context key of a *Caller. Requests of guests may have none.
+type callerKey struct{}
+
+// UserOf returns the verified user of a request that has passed Guard.Authorize. It is "" for
+// guests, on public routes, and while auth is disabled.
+func UserOf(ctx context.Context) string {
+	if c, ok := ctx.Value(callerKey{}).(*Caller); ok {
+		return c.User
+	}
+	return ""
+}
+
+// CallerOf returns the caller of a request, which is the guest if it has no user.
+func (g *Guard) CallerOf(ctx context.Context) *Caller {
+	if c, ok := ctx.Value(callerKey{}).(*Caller); ok {
+		return c
+	}
+	return g.guest
+}
+
+// Grant returns the caller's current permissions.
+func (c *Caller) Grant(ctx context.Context) (Grant, error) {
+	table, err := c.users.Auth(ctx)
+	if err != nil {
+		return Grant{}, err
+	}
+	return c.grantUnder(table), nil
+}
+
+func (c *Caller) grantUnder(table *auth.Table) Grant {
+	return Grant{table.Grant(c.Caller), c.slash}
+}
+
+// Check implements watch.Guard.
+func (c *Caller) Check(scope store.Scope) watch.Access {
+	table, current := c.users.LocalAuth()
+	reads := c.grantUnder(table).Reads(scope.Key)
+	switch {
+	case !MayRead(reads, scope.Recursive):
+		return watch.Denied
+	case !current:
+		return watch.Undecided
+	case !reads.Node:
+		return watch.AllowedBelow
+	}
+	return watch.Allowed
+}
+
+// authenticate identifies the sender of r. An Authorization header takes precedence over a
+// certificate, and a wrong one never falls back to guest (docs/internals/v2-contract.md §4.8).
+func (g *Guard) authenticate(r *http.Request, table *auth.Table) (auth.Caller, error) {
+	header := r.Header["Authorization"]
+	if len(header) == 0 || len(header) == 1 && header[0] == "" {
+		return g.certificateUser(r, table), nil
+	}
+	name, secret, ok := r.BasicAuth()
+	if !ok || len(header) > 1 {
+		return auth.Caller{}, password.ErrWrong
+	}
+	hash := table.Users[name].Hash
+	err := g.config.Passwords.Check(r.Context(), password.Attempt{
+		User: name, Password: secret, Hash: hash, RemoteAddr: r.RemoteAddr, ForwardedFor: forwardedFor(r),
+	})
+	if err != nil {
+		if hash != "" { // an unknown name may be a password that was typed in the wrong place
+			RecordOf(r.Context()).setClaimedUser(name)
+		}
+		return auth.Caller{}, err
+	}
+	// name shares its memory with the password, which must not be retained.
+	return auth.Caller{User: strings.Clone(name), Hash: hash}, nil
+}
+
+// certificateUser returns the user named by the common name of the client's own
+// verified certificate, if there is one. The certificate of a proxy is not that
+// of its clients, so a forwarded request never has such a user.
+func (g *Guard) certificateUser(r *http.Request, table *auth.Table) auth.Caller {
+	if !g.config.CertUsers || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 || isForwarded(r) {
+		return auth.Caller{}
+	}
+	name := r.TLS.VerifiedChains[0][0].Subject.CommonName
+	if _, ok := table.Users[name]; !ok {
+		return auth.Caller{}
+	}
+	return auth.Caller{User: name}
+}
+
+// isForwarded reports whether r came through a proxy. A gateway always adds Via.
+func isForwarded(r *http.Request) bool {
+	return r.Header["Via"] != nil || r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil
+}
+
+// forwardedFor returns the client's address as reported by the nearest proxy, or "".
+func forwardedFor(r *http.Request) string {
+	values := r.Header["X-Forwarded-For"]
+	if len(values) == 0 {
+		return ""
+	}
+	last := values[len(values)-1]
+	return strings.TrimSpace(last[strings.LastIndexByte(last, ',')+1:])
+}
+
+// MayRead reports whether a read or a watch may begin. Whether a read returns a
+// file or a directory is not known yet.
+func MayRead(reads auth.Coverage, recursive bool) bool {
+	return reads.Below || reads.Node && !recursive
+}

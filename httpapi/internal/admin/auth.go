@@ -1,0 +1,170 @@
+package admin
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/password"
+)
+
+// This file and those of users and roles serve /v2/auth (docs/internals/v2-contract.md §4.8).
+
+// maxAuthBytes is the longest body of a request to change a user or a role.
+const maxAuthBytes = 64 << 10
+
+// authHandler serves a request below /v2/auth. If it returns an error, it has written no response.
+type authHandler func(http.ResponseWriter, *http.Request) error
+
+// collection serves a list at the route's prefix and its items one segment below.
+func collection(list, item http.Handler) http.HandlerFunc {
+	list, item = httpserver.Allow("GET")(list), httpserver.Allow("GET", "PUT", "DELETE")(item)
+	return func(w http.ResponseWriter, r *http.Request) {
+		switch name := itemName(r); {
+		case name == "":
+			list.ServeHTTP(w, r)
+		case strings.Contains(name, "/"):
+			reply.Message(w, http.StatusBadRequest, "Invalid path")
+		default:
+			item.ServeHTTP(w, r)
+		}
+	}
+}
+
+// itemName returns the name of the user or role in the path.
+func itemName(r *http.Request) string { return strings.TrimSuffix(route.Rest(r), "/") }
+
+// authList returns a handler that answers GET with a view of the table.
+func (s *Server) authList(view func(*http.Request, *auth.Table) any) http.HandlerFunc {
+	return s.authResource(func(w http.ResponseWriter, r *http.Request) error {
+		table, err := s.backend.Auth(r.Context())
+		if err == nil {
+			reply.JSON(w, http.StatusOK, view(r, table), "\n")
+		}
+		return err
+	}, nil, nil)
+}
+
+// authResource dispatches by method. A handler may be nil if its route does not allow the method.
+func (s *Server) authResource(get, put, remove authHandler) http.HandlerFunc {
+	handlers := map[string]authHandler{http.MethodGet: get, http.MethodHead: get, http.MethodPut: put, http.MethodDelete: remove}
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+		w.Header()[reply.HeaderContentType] = reply.JSONType // also for empty responses, as in etcd
+		if err := handlers[r.Method](w, r); err != nil {
+			s.writeAuthError(w, r, err)
+		}
+	}
+}
+
+// badBodyError says what is wrong with the body of a request.
+type badBodyError string
+
+func (e badBodyError) Error() string { return string(e) }
+
+var authStatus = map[auth.Kind]int{
+	auth.Invalid:   http.StatusBadRequest,
+	auth.Forbidden: http.StatusForbidden,
+	auth.NotFound:  http.StatusNotFound,
+	auth.Conflict:  http.StatusConflict,
+}
+
+func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err error) {
+	var refused *auth.Error
+	switch {
+	case errors.As(err, &refused):
+		reply.Message(w, authStatus[refused.Kind], refused.Error())
+	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrUnusable):
+		reply.Message(w, http.StatusBadRequest, err.Error())
+	default:
+		reply.RefuseWithMessage(w, r, s.config.Failures.Refusal(r, err))
+	}
+}
+
+// readAuthBody decodes the body into v, whatever its Content-Type says. The error
+// does not quote the body, which may hold a password.
+func readAuthBody(r *http.Request, v any) error {
+	body := httpserver.ReceivedBody(r)
+	if len(body) > maxAuthBytes {
+		return badBodyError(fmt.Sprintf("The body is longer than %d bytes. Grant in several requests.", maxAuthBytes))
+	}
+	if !utf8.Valid(body) { // encoding/json would store U+FFFD, and so a password that nobody has typed
+		return badBodyError("The body is not UTF-8. Names, passwords and patterns must be.")
+	}
+	if json.Unmarshal(body, v) != nil {
+		return badBodyError("Invalid JSON in request body.")
+	}
+	return nil
+}
+
+// changeAuth applies a change to users or roles and records it.
+func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
+	change := describeAuthChange(cmd)
+	access.RecordOf(r.Context()).SetChange(change)
+	before, after, err = s.backend.ChangeAuth(r.Context(), cmd)
+	if after != nil {
+		if cmd.Op == auth.OpEnable { // cmd.Grant applies only if there was no role guest
+			change.GrantRead, change.GrantWrite = after.Roles[auth.Guest].Read, after.Roles[auth.Guest].Write
+		}
+		s.logAuthChange(r, change)
+	}
+	return before, after, err
+}
+
+// showEnabled serves GET /v2/auth/enable. It reads the local table, so it works without a quorum.
+func (s *Server) showEnabled(w http.ResponseWriter, _ *http.Request) error {
+	table, _ := s.backend.LocalAuth()
+	reply.JSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled}, "\n")
+	return nil
+}
+
+func (s *Server) enableAuth(_ http.ResponseWriter, r *http.Request) error {
+	_, after, err := s.changeAuth(r, &auth.Command{Op: auth.OpEnable, Grant: guestPermissions(s.config.AuthGuest)})
+	if after != nil {
+		s.warnOfOpenGuest(after)
+	}
+	return err
+}
+
+func (s *Server) disableAuth(_ http.ResponseWriter, r *http.Request) error {
+	_, _, err := s.changeAuth(r, &auth.Command{Op: auth.OpDisable})
+	return err
+}
+
+// guestPermissions returns the permissions for a value of Config.AuthGuest.
+func guestPermissions(setting string) auth.Permissions {
+	switch setting {
+	case "", "all":
+		return auth.Everything()
+	case "read":
+		return auth.Permissions{Read: auth.Everything().Read, Write: []string{}}
+	}
+	return auth.Permissions{Read: []string{}, Write: []string{}}
+}
+
+// showCaller returns the response body of GET /v2/auth/whoami.
+func (s *Server) showCaller(r *http.Request, table *auth.Table) any {
+	c := s.config.Guard.CallerOf(r.Context())
+	method := "none"
+	if c.Hash != "" {
+		method = "password"
+	} else if c.User != "" {
+		method = "certificate"
+	}
+	grant := table.Grant(c.Caller)
+	return struct {
+		Enabled     bool            `json:"enabled"`
+		User        string          `json:"user"`
+		Method      string          `json:"method"`
+		Roles       []string        `json:"roles"`
+		Permissions permissionsJSON `json:"permissions"`
+	}{table.Enabled, c.User, method, grant.Roles(), permissionsJSON{grant.Permissions()}}
+}

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"io"
+	"net/http"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/openapi"
+)
+
+// index is the response body of GET /: the main paths of the API.
+type index struct {
+	Name    string `json:"name"`
+	API     string `json:"api"`
+	Docs    string `json:"docs"`
+	OpenAPI string `json:"openapi"`
+	Keys    string `json:"keys"`
+	Members string `json:"members"`
+	Health  string `json:"health"`
+	Version string `json:"version"`
+}
+
+// handleIndex sends a browser to the API pages, and tells other clients the main paths.
+func handleIndex(w http.ResponseWriter, r *http.Request) {
+	w.Header().Add("Vary", "Accept")
+	if httpserver.Accepts(r, "text/html") {
+		redirectToDocs(w, r)
+		return
+	}
+	reply.JSON(w, http.StatusOK, index{
+		Name: "witan", API: "etcd v2", Docs: "/docs/", OpenAPI: "/openapi.yaml",
+		Keys: route.Keys, Members: route.Members, Health: "/health", Version: "/version",
+	}, "\n")
+}
+
+// redirectToDocs answers / and /docs. The location is relative, so that it is
+// also right below a path of a reverse proxy.
+func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Location", "docs/")
+	w.Header().Set(reply.HeaderContentLength, "0")
+	w.WriteHeader(http.StatusFound)
+}
+
+// handleDocument serves the OpenAPI document in YAML, its source form.
+func handleDocument(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set(reply.HeaderContentType, "application/yaml")
+	_, _ = io.WriteString(w, openapi.YAML())
+}
+
+// handleDocumentJSON serves the OpenAPI document in JSON.
+func handleDocumentJSON(w http.ResponseWriter, _ *http.Request) {
+	w.Header()[reply.HeaderContentType] = reply.JSONType
+	_, _ = io.WriteString(w, openapi.JSON())
+}

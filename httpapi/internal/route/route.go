@@ -1,0 +1,94 @@
+// Package route is the table of the client port's routes.
+//
+// A row of [Table] says all that is not the handler's own business: methods, who may call, the
+// label in metrics, and how limits and the start of a member apply. Members compose each route's
+// chain from its row. The rows name no handlers, because gateways read them too.
+package route
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// Route is one row of the table.
+type Route struct {
+	Protocol Protocol
+
+	// Pattern is a pattern of chi, which for HTTP/1 is matched against the result of Path. It is
+	// empty in the route of all other requests of a protocol.
+	Pattern string
+
+	// Methods is the Allow header of a 405, in etcd's order (docs/internals/v2-contract.md §1.1).
+	// GET implies HEAD. If it is empty, the handler checks the method.
+	Methods string
+
+	// Read is who may use GET and HEAD while auth is enabled, and Write who may use the other
+	// methods. Requests are audited unless they are Public.
+	Read, Write Access
+
+	// Label names the route in metrics and spans. Empty means Other.
+	Label string
+
+	Waits    Waits
+	Starting Starting
+
+	// Streams leaves the request's body to the handler. Otherwise it is in memory before the
+	// handler runs.
+	Streams bool
+
+	// Exempt requests are not refused for load or during a shutdown, and are not traced.
+	Exempt bool
+
+	// Index is the row's position in Table.
+	Index int
+}
+
+// Allows reports whether a request with the method reaches the handler.
+func (rt *Route) Allows(method string) bool {
+	listed := strings.Split(rt.Methods, ",")
+	return rt.Methods == "" || slices.Contains(listed, method) || method == http.MethodHead && slices.Contains(listed, http.MethodGet)
+}
+
+// Protocol is how a request is framed. It also decides the shape of a refusal.
+type Protocol uint8
+
+// The protocols of the client port.
+const (
+	HTTP1 Protocol = iota
+	GRPC
+	HTTP2 // other than gRPC
+)
+
+// Access is the class of callers that may use a route while auth is enabled.
+type Access uint8
+
+// The classes of callers. The zero value is the strictest.
+const (
+	Root      Access = iota // callers with the role root
+	ByKey                   // the handler's backend decides for each key
+	AnyCaller               // guests, and users with valid credentials
+	Public                  // everybody; credentials are not checked
+)
+
+// Waits says whether a GET with wait=true is a watch: a request without a time limit, which counts
+// against the limit of watches instead of that of requests in flight.
+type Waits uint8
+
+// The ways to wait.
+const (
+	Never     Waits = iota
+	InHandler       // it waits in its handler
+	Parked          // unless it has quorum=true; a plain one waits in package longpoll
+)
+
+// Starting is the answer of a member that has not started yet.
+type Starting uint8
+
+// The answers of a member that is starting.
+const (
+	Refused   Starting = iota // 503 with the reason
+	Served                    // the handler needs no cluster
+	Unhealthy                 // Refused, with the field that health checks written for etcd expect
+	NotReady                  // a failed probe
+)

@@ -1,0 +1,187 @@
+package v2api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// authBackend checks the caller's permissions on every call that reads or writes keys. Handlers
+// have no other Backend, so the key that is checked is the key that the store gets, however the
+// request spelled it.
+//
+// A request is allowed or refused as a whole. Results are not filtered, so counts and cursors
+// cannot reveal keys outside the grant.
+type authBackend struct {
+	Backend
+	guard *access.Guard
+}
+
+// Get implements Backend. A value or a history requires read permission on its key, and a directory
+// on everything below it.
+func (b *authBackend) Get(ctx context.Context, r cluster.Read) (cluster.Answer, error) {
+	access.RecordOf(ctx).SetKey(r.Key)
+	grant, err := b.guard.CallerOf(ctx).Grant(ctx)
+	if err != nil {
+		return cluster.Answer{}, err
+	}
+	reads := grant.Reads(r.Key)
+	if !access.MayRead(reads, r.Recursive) || r.History != nil && !reads.Node {
+		return cluster.Answer{}, denied()
+	}
+	a, err := b.Backend.Get(ctx, r)
+	if err != nil || r.History != nil {
+		return a, err
+	}
+	if dir := a.Event.Node.Dir; dir && !reads.Below || !dir && !reads.Node {
+		closeTree(a)
+		return cluster.Answer{}, denied()
+	}
+	return a, nil
+}
+
+// WaitIndex implements Backend. It fails at once if the read that follows would be denied.
+func (b *authBackend) WaitIndex(ctx context.Context, key store.Key, index uint64, timeout time.Duration) error {
+	grant, err := b.guard.CallerOf(ctx).Grant(ctx)
+	if err != nil {
+		return err
+	}
+	if !access.MayRead(grant.Reads(key), false) {
+		return denied()
+	}
+	return b.Backend.WaitIndex(ctx, key, index, timeout)
+}
+
+// Watch registers a watcher that ends when its caller loses the permission.
+func (b *authBackend) Watch(ctx context.Context, req watch.Request) (*watch.Watcher, cluster.Answer, error) {
+	access.RecordOf(ctx).SetKey(req.Key)
+	c := b.guard.CallerOf(ctx)
+	grant, err := c.Grant(ctx)
+	if err != nil {
+		return nil, cluster.Answer{}, err
+	}
+	if !access.MayRead(grant.Reads(req.Key), req.Recursive) {
+		return nil, cluster.Answer{}, denied()
+	}
+	req.Guard = c
+	w, a, err := b.Backend.Watch(ctx, req)
+	if err == nil && c.Check(store.Scope{Key: req.Key, Recursive: req.Recursive}) == watch.Denied {
+		w.Close() // revoked just now, perhaps before the hub knew the watcher
+		return nil, cluster.Answer{}, denied()
+	}
+	return w, a, err
+}
+
+// Do implements Backend. A caller who may write but not read gets no stored values back.
+func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
+	access.RecordOf(ctx).SetBatch(cmd.Batch)
+	c := b.guard.CallerOf(ctx)
+	grant, err := c.Grant(ctx)
+	if err != nil {
+		return cluster.Answer{}, err
+	}
+	cmd.User = c.User
+	if grant.IsRoot() {
+		return b.Backend.Do(ctx, cmd, seen)
+	}
+	if err := b.checkCommand(ctx, grant, &cmd); err != nil {
+		return cluster.Answer{}, err
+	}
+	a, err := b.Backend.Do(ctx, cmd, seen)
+	a.Event = redact(grant, a.Event)
+	a.Batch = slices.Clone(a.Batch) // the store shares it with the watchers
+	for i, e := range a.Batch {
+		a.Batch[i] = redact(grant, e)
+	}
+	return a, err
+}
+
+// checkCommand is checkWrite for a command or for all operations of a batch.
+func (b *authBackend) checkCommand(ctx context.Context, grant access.Grant, cmd *store.Command) error {
+	if cmd.Op != store.OpBatch {
+		return b.checkWrite(ctx, grant, cmd, nil)
+	}
+	for i := range cmd.Batch {
+		err := b.checkWrite(ctx, grant, &cmd.Batch[i], cmd.Batch[:i])
+		if refused, ok := errors.AsType[*reply.V2Error](err); ok {
+			return refused.AtOp(i)
+		}
+		if refused, ok := errors.AsType[*store.Error](err); ok {
+			return refused.AtOp(i)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkWrite returns an error unless grant allows all that cmd can do after the
+// earlier operations of its batch.
+func (b *authBackend) checkWrite(ctx context.Context, grant access.Grant, cmd *store.Command, earlier []store.Command) error {
+	writes := grant.Writes(cmd.Key)
+	allowed := writes.Node
+	switch {
+	case cmd.Op == store.OpCheck:
+		allowed = grant.Reads(cmd.Key).Node
+	case (cmd.PrevValue != "" || cmd.PrevEmpty) && !grant.Reads(cmd.Key).Node: // a comparison reveals the value
+		allowed = false
+	case cmd.Op == store.OpCreateInOrder:
+		allowed = writes.Node || writes.Below
+	case cmd.Recursive, cmd.Dir && cmd.HasTTL: // a directory expires with all that is in it
+		allowed = writes.Node && writes.Below
+	case cmd.Op == store.OpUpdate && cmd.HasTTL && cmd.Value == "" && writes.Node && !writes.Below:
+		return b.denyDirectory(ctx, cmd.Key, earlier) // for the same reason
+	}
+	if !allowed {
+		return denied()
+	}
+	return nil
+}
+
+// denyDirectory returns an error if there is a directory at key, or if the earlier
+// operations can make one.
+func (b *authBackend) denyDirectory(ctx context.Context, key store.Key, earlier []store.Command) error {
+	for i := range earlier {
+		op := &earlier[i]
+		creates := op.Op == store.OpSet || op.Op == store.OpCreate || op.Op == store.OpCreateInOrder
+		if creates && key.Contains(op.Key) && (op.Key != key || op.Dir || op.Op == store.OpCreateInOrder) {
+			return denied()
+		}
+	}
+	a, err := b.Backend.Get(ctx, cluster.Read{Key: key, Quorum: true})
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeKeyNotFound {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	closeTree(a)
+	if a.Event.Node.Dir {
+		return denied()
+	}
+	return nil
+}
+
+// redact removes from the event of a write the stored values that the writer may not read. The
+// value that the writer sent is kept.
+func redact(grant access.Grant, e *store.Event) *store.Event {
+	if e == nil || e.Prev == nil || grant.Reads(e.Node.Key).Node {
+		return e
+	}
+	shown := e.WithoutValues()
+	if !e.Refresh && !e.Action.Removes() {
+		shown.Node = e.Node
+	}
+	return shown
+}
+
+// denied returns the error for a caller who lacks a permission.
+func denied() *reply.V2Error { return reply.V2(access.Denied()) }

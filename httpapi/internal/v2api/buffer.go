@@ -1,0 +1,40 @@
+package v2api
+
+import (
+	"sync"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+)
+
+// buffer is scratch space for one request.
+type buffer struct{ b []byte }
+
+// maxPooled is the largest buffer kept for later requests.
+const maxPooled = 128 << 10
+
+// buffers pools empty buffers.
+var buffers = sync.Pool{New: func() any { return new(buffer) }}
+
+func takeBuffer() *buffer { return buffers.Get().(*buffer) }
+
+// release returns the buffer to the pool. Its bytes must not be used afterwards.
+func (b *buffer) release() {
+	if cap(b.b) <= maxPooled {
+		b.b = b.b[:0]
+		buffers.Put(b)
+	}
+}
+
+// charge reserves in share the bytes by which the buffer has grown beyond *charged, and updates
+// *charged. Buffers below reply.Chunk are not counted.
+func (b *buffer) charge(share *budget.Share, charged *int) error {
+	if len(b.b) < reply.Chunk || cap(b.b) == *charged {
+		return nil
+	}
+	if !share.Take(cap(b.b) - *charged) {
+		return budget.ErrExhausted
+	}
+	*charged = cap(b.b)
+	return nil
+}

@@ -1,0 +1,90 @@
+package v2api
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/watch"
+)
+
+// eventsIndexWait is how long /v2/events waits for changes that this member has
+// applied to become visible to watchers of the root (docs/internals/design.md §3).
+const eventsIndexWait = 500 * time.Millisecond
+
+// handleEvents responds with one page of the changes below a prefix.
+func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
+	if longpoll.IsTrial(w) {
+		return
+	}
+	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+	f := parseForm(r)
+	req := watch.Request{Key: f.key(paramPrefix), Recursive: true, Stream: true}
+	if f.given[paramSince] {
+		req.From = max(f.uint(paramSince), 1)
+	}
+	wait, o := f.bool(paramWait), f.readOptions()
+	if wait && r.Method != http.MethodGet {
+		f.fail(v2code.InvalidField, `"wait" can only be used with GET requests`)
+	}
+	if f.err != nil {
+		s.writeError(w, r, f.err)
+		return
+	}
+	if wait {
+		observe.SetMethod(w, observe.Watch)
+	}
+	sub, err := s.subscribe(r, req, &o)
+	if err != nil {
+		s.writeError(w, r, err)
+		return
+	}
+	defer sub.close()
+	// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
+	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsIndexWait)
+	if err := s.writeEvents(w, sub, wait, &o); err != nil {
+		s.writeError(w, r, err)
+	}
+}
+
+// writeEvents responds with one page of the available events. If wait is set, it waits
+// for at least one.
+func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool, o *readOptions) error {
+	e, err := sub.poll()
+	if wait && e == nil && err == nil {
+		e, err = sub.next(nil)
+	}
+	buf, share, charged := takeBuffer(), s.config.Memory.Share(), 0
+	defer buf.release()
+	defer share.Close()
+	for count := 1; e != nil; count++ {
+		if count > 1 {
+			buf.b = append(buf.b, ',')
+		}
+		buf.b = appendEventAs(buf.b, e, o.base64)
+		buf.b = buf.b[:len(buf.b)-len(newline)]
+		if err := buf.charge(&share, &charged); err != nil {
+			return err
+		}
+		if count == cmp.Or(o.limit, defaultLimit) || len(buf.b) >= o.pageBytes() {
+			break
+		}
+		e, err = sub.poll()
+	}
+	if err != nil && !errors.Is(err, watch.ErrEnded) {
+		return err
+	}
+	sub.answer.Index = sub.position()
+	sub.watcher.Close() // so that no events queue up during a slow write
+	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.answer.Index)...)
+	buf.b = append(buf.b, "]}\n"...)
+	writeAnswer(w, http.StatusOK, sub.answer, buf.b)
+	return nil
+}

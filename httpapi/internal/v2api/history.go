@@ -1,0 +1,88 @@
+package v2api
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/store"
+)
+
+// handleHistory responds with one page of the changes of a key, newest first.
+func (s *Server) handleHistory(w http.ResponseWriter, r *http.Request) {
+	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+	if err := s.serveHistory(w, r); err != nil {
+		s.writeError(w, r, err)
+	}
+}
+
+func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
+	key := store.ParseKey(strings.TrimPrefix(route.Path(r.URL.Path), route.History))
+	f := parseForm(r)
+	o := readOptions{
+		base64: f.base64(), limit: cmp.Or(f.number(paramLimit, maxLimit), defaultLimit),
+		minIndex: f.uint(paramMinIndex), timeout: f.duration(paramTimeout),
+	}
+	read := cluster.Read{
+		Key: key, Quorum: f.bool(paramQuorum), Seen: f.seen(r.Header),
+		History: &store.RevisionQuery{Before: f.uint(paramAfter), Limit: o.limit},
+	}
+	if f.err != nil {
+		return f.err
+	}
+	if err := s.awaitIndex(r, key, &o); err != nil {
+		return err
+	}
+	share := s.config.Memory.Share()
+	defer share.Close()
+	if !share.Take(streamBytes) {
+		return budget.ErrExhausted
+	}
+	defer longpoll.CancelOnDisconnect(r)()
+	answer, err := s.backend.Get(r.Context(), read)
+	if err != nil {
+		return err
+	}
+	page := answer.History
+	for _, revision := range page.Revisions {
+		share.Force(eventSizeHint(revision.Event))
+	}
+	if page.Next != 0 {
+		linkOlder(w.Header(), page.Next, &o)
+	}
+	s.writeEventList(w, answer, "", len(page.Revisions), func(b []byte, i int) []byte {
+		return appendOpenRevision(b, page.Revisions[i], o.base64)
+	})
+	return nil
+}
+
+// linkOlder sets the headers that link to the next page. The link has minIndex, so the page is also
+// complete on a member that lags.
+func linkOlder(h http.Header, next uint64, o *readOptions) {
+	after := strconv.FormatUint(next, 10)
+	query := url.Values{"after": {after}, "minIndex": {after}, "limit": {strconv.Itoa(o.limit)}}
+	if o.base64 {
+		query.Set("encoding", "base64")
+	}
+	setNextPage(h, query.Encode(), after)
+}
+
+// appendOpenRevision is appendOpenEvent with the time and the user, where they are known.
+func appendOpenRevision(b []byte, r store.Revision, base64 bool) []byte {
+	b = appendOpenEvent(b, r.Event, base64)
+	if r.Time != 0 {
+		b = append(time.UnixMilli(r.Time).UTC().AppendFormat(append(b, `,"time":"`...), time.RFC3339Nano), '"')
+	}
+	if r.User != "" {
+		b = reply.AppendString(append(b, `,"user":`...), r.User)
+	}
+	return b
+}

@@ -1,0 +1,173 @@
+package v2api
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/v2code"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// eventStreamHeartbeat is below the idle time-outs of the usual proxies.
+const eventStreamHeartbeat = 15 * time.Second
+
+var newline = []byte("\n")
+
+// watchWithOptions serves a watch that uses more than v2's parameters.
+func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
+	req := watch.Request{Key: key, Recursive: p.recursive, Stream: p.stream || p.read.eventStream, From: p.waitIndex}
+	sub, err := s.subscribe(r, req, &p.read)
+	switch {
+	case err != nil && p.read.eventStream:
+		s.refuseEventStream(w, r, err)
+		return
+	case err != nil:
+		s.writeError(w, r, err)
+		return
+	}
+	defer sub.close()
+	if req.Stream || p.read.timeout == 0 {
+		st := stream{server: s, w: w, sub: sub, options: p.read}
+		st.serve()
+	} else if err := s.awaitEvent(w, sub, p.read.base64); err != nil {
+		s.writeError(w, r, err)
+	}
+}
+
+// awaitEvent serves a long poll with a timeout. The status depends on the outcome, so the header is
+// not sent in advance.
+func (s *Server) awaitEvent(w http.ResponseWriter, sub *subscription, base64 bool) error {
+	e, err := sub.next(nil)
+	if errors.Is(err, watch.ErrEnded) {
+		sub.answer.Index = sub.position()
+		writeEmpty(w, http.StatusNoContent, sub.answer)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	share := s.config.Memory.Share()
+	defer share.Close()
+	line, err := encodeWatched(e, base64, &share)
+	if err == nil {
+		writeAnswer(w, http.StatusOK, sub.answer, line)
+	}
+	return err
+}
+
+// refuseEventStream reports an error so that a browser's EventSource can act on it.
+func (s *Server) refuseEventStream(w http.ResponseWriter, r *http.Request, err error) {
+	switch e := s.config.Failures.V2(r, err); {
+	case e.Code == v2code.EventIndexCleared:
+		httpserver.StartEventStream(w)
+		reply.Body(w, append(e.Append([]byte("event: cleared\ndata: ")), '\n'))
+	case e.Status >= http.StatusInternalServerError:
+		httpserver.RetryEventStream(w, e.Cause)
+	default:
+		e.Write(w)
+	}
+}
+
+// stream sends events as they happen, as lines of JSON or as server-sent events.
+type stream struct {
+	server  *Server
+	w       http.ResponseWriter
+	sub     *subscription
+	options readOptions
+	err     error // the first failure to send; it ends the stream
+}
+
+// serve returns when the watch ends, the timeout is over or the client is gone.
+func (st *stream) serve() {
+	defer st.setDeadline() // for the end of the body
+	st.start()
+	for st.err == nil {
+		e, err := st.next()
+		switch {
+		case errors.Is(err, watch.ErrEnded):
+			return
+		case err != nil:
+			st.server.config.Logger.Warn().Err(err).Msg("a watch failed")
+			return
+		case e != nil:
+			st.sendEvent(e)
+		case st.options.eventStream:
+			st.sendPosition(": heartbeat\n")
+		default:
+			st.write(newline)
+		}
+		if deadline := st.sub.deadline; !deadline.IsZero() && time.Now().After(deadline) {
+			return // a busy stream never reaches the timeout in next
+		}
+	}
+}
+
+func (st *stream) start() {
+	startAnswer(st.w.Header(), st.sub.answer, -1)
+	st.w.Header()["X-Accel-Buffering"] = noBuffering
+	if !st.options.eventStream {
+		st.w.WriteHeader(http.StatusOK)
+		return
+	}
+	st.options.heartbeat = cmp.Or(st.options.heartbeat, eventStreamHeartbeat)
+	httpserver.StartEventStream(st.w)
+	st.sendPosition(httpserver.EventStreamRetry)
+}
+
+// next returns the next event, or nil when a heartbeat is due. It flushes only before it waits, so
+// a backlog is sent in large writes.
+func (st *stream) next() (*store.Event, error) {
+	if e, err := st.sub.poll(); e != nil || err != nil {
+		return e, err
+	}
+	client := http.NewResponseController(st.w)
+	st.setDeadline()
+	if client.Flush() != nil {
+		return nil, watch.ErrEnded
+	}
+	_ = client.SetWriteDeadline(time.Time{}) // unsupported without a connection
+	if st.options.heartbeat == 0 {
+		return st.sub.next(nil)
+	}
+	return st.sub.next(time.After(st.options.heartbeat))
+}
+
+// sendPosition sends a line and an id without an event. A browser resumes from
+// that id, even if it has had no event yet or its last one has left the history.
+func (st *stream) sendPosition(line string) {
+	st.write(fmt.Appendf(nil, "%sid: %d\n\n", line, st.sub.position()))
+}
+
+func (st *stream) sendEvent(e *store.Event) {
+	share := st.server.config.Memory.Share()
+	defer share.Close()
+	var line []byte
+	if line, st.err = encodeWatched(e, st.options.base64, &share); st.options.eventStream {
+		st.write(fmt.Appendf(nil, "id: %d\nevent: %s\ndata: ", e.Index, e.Action), line, newline)
+	} else {
+		st.write(line)
+	}
+}
+
+// write sends the parts, unless the stream has failed.
+func (st *stream) write(parts ...[]byte) {
+	for _, part := range parts {
+		for chunk := range slices.Chunk(part, reply.Chunk) {
+			if st.err == nil {
+				st.setDeadline()
+				_, st.err = st.w.Write(chunk)
+			}
+		}
+	}
+}
+
+func (st *stream) setDeadline() {
+	_ = http.NewResponseController(st.w).SetWriteDeadline(time.Now().Add(st.server.config.WriteTimeout)) // unsupported without a connection
+}

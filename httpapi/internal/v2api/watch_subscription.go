@@ -1,0 +1,125 @@
+package v2api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch"
+)
+
+// subscription is a watch that its handler serves, because it needs timers or
+// its own encoding. Plain v2 watches are served by package longpoll, at less cost.
+type subscription struct {
+	watcher  *watch.Watcher
+	answer   cluster.Answer // the positions when the watch began
+	wake     chan struct{}
+	last     uint64    // index of the last event returned
+	deadline time.Time // when the client's timeout is over; zero without one
+	done     <-chan struct{}
+	cancel   context.CancelFunc
+	request  *http.Request // nil once OnDisconnect was called
+}
+
+// subscribe starts a watch. The caller closes it.
+func (s *Server) subscribe(r *http.Request, req watch.Request, o *readOptions) (*subscription, error) {
+	sub := &subscription{wake: make(chan struct{}, 1), request: r}
+	if o.timeout > 0 {
+		sub.deadline = time.Now().Add(o.timeout)
+	}
+	err := s.awaitIndex(r, req.Key, o)
+	if err != nil {
+		return nil, err
+	}
+	req.Hidden = o.hidden
+	if sub.watcher, sub.answer, err = s.backend.Watch(r.Context(), req); err != nil {
+		return nil, err
+	}
+	ctx, cancel := s.untilClose(r)
+	sub.done, sub.cancel = ctx.Done(), cancel
+	return sub, nil
+}
+
+func (sub *subscription) close() {
+	sub.cancel()
+	sub.watcher.Close()
+}
+
+// Wake implements watch.Waker.
+func (sub *subscription) Wake() {
+	select {
+	case sub.wake <- struct{}{}:
+	default:
+	}
+}
+
+// poll returns the next available event, or nil, without waiting. The error is also watch.ErrEnded
+// when the client has left or the server closes.
+func (sub *subscription) poll() (*store.Event, error) {
+	for {
+		select {
+		case <-sub.done:
+			return nil, watch.ErrEnded
+		default:
+		}
+		e, err := sub.watcher.Poll(sub)
+		if e != nil {
+			sub.last = e.Index
+		}
+		if e != nil || err != nil {
+			return e, err
+		}
+		select {
+		case <-sub.wake: // there is more history to read
+		default:
+			return nil, nil
+		}
+	}
+}
+
+// next waits for an event. It returns nil when idle fires, which may be nil, and
+// watch.ErrEnded when the timeout is over.
+func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
+	var timeout <-chan time.Time
+	if !sub.deadline.IsZero() {
+		timeout = time.After(time.Until(sub.deadline))
+	}
+	for {
+		if e, err := sub.poll(); e != nil || err != nil {
+			return e, err
+		}
+		if sub.request != nil { // only now: a client that has half-closed still gets past events
+			sub.cancel, sub.request = longpoll.OnDisconnect(sub.request, sub.cancel), nil
+		}
+		select {
+		case <-sub.wake:
+		case <-sub.done:
+		case <-timeout:
+			return nil, watch.ErrEnded
+		case <-idle:
+			return nil, nil
+		}
+	}
+}
+
+// position returns the index up to which all events were returned.
+func (sub *subscription) position() uint64 { return max(sub.last, sub.watcher.Position()) }
+
+// encodeWatched returns an event as a line of JSON. A large one is charged to share.
+func encodeWatched(e *store.Event, base64 bool, share *budget.Share) ([]byte, error) {
+	var line []byte
+	if base64 {
+		line = appendEventAs(nil, e, true)
+	} else {
+		line = e.Encoded(EncodeEvent)
+	}
+	if len(line) > reply.Chunk && !share.Take(len(line)) {
+		return nil, budget.ErrExhausted
+	}
+	return line, nil
+}
