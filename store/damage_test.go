@@ -97,6 +97,9 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 	value := func(n int) string {
 		rng := rand.New(rand.NewPCG(1, uint64(n))) //nolint:gosec // must be repeatable
 		b := make([]byte, 512)
+		if n%500 == 0 {
+			b = make([]byte, 2*badgerguard.ValueThreshold)
+		}
 		for i := range b {
 			b[i] = 'a' + byte(rng.IntN(26))
 		}

@@ -94,9 +94,6 @@ func (r *bitRotRun) damageAll(ctx context.Context) error {
 	n := 0
 	for range r.opt.rounds {
 		for _, file := range fault.FileKinds() {
-			if r.Config.Members == 1 && file.Name == "store value log" {
-				continue // found only on a later read; restoring the copy then would lose new writes
-			}
 			if len(asked) > 0 && !slices.ContainsFunc(asked, func(a string) bool { return strings.Contains(file.Name, a) }) {
 				continue
 			}

@@ -35,13 +35,13 @@ func NewBulk() *Bulk { return &Bulk{sums: map[string]string{}} }
 // Len returns the number of keys that Verify reads.
 func (b *Bulk) Len() int { return len(b.sums) }
 
-// WriteBulk writes values of 16 KiB, and in each directory one that is large enough for Badger's
+// WriteBulk writes values that Badger keeps in its tables, and in each directory one that goes to the
 // value log.
 func (d *Driver) WriteBulk(ctx context.Context) (*Bulk, error) {
 	b := NewBulk()
 	for dir := range bulkDirs {
 		for n := range bulkPerDir {
-			size := 16 << 10
+			size := 3 << 10
 			if n == 0 {
 				size = 1 << 20
 			}

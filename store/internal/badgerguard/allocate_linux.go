@@ -7,12 +7,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 	_ "unsafe" // for go:linkname
 
 	"golang.org/x/sys/unix"
-
-	"github.com/witan-kv/witan/internal/dirglob"
 )
 
 // Badger creates sparse files and writes them through memory maps. On a full disk such a write
@@ -49,12 +48,13 @@ var openDirs sync.Map
 
 // openDir is the directory of an open database.
 type openDir struct {
-	dir  os.FileInfo
-	room func() // Options.Room
+	dir      os.FileInfo
+	room     func()        // Options.Room
+	overflow *atomic.Int64 // valueLogs.overflow
 }
 
 // registerDir creates dir and enables the hook for its files until unregister is called.
-func registerDir(dir string, room func()) (unregister func(), err error) {
+func registerDir(dir string, room func(), overflow *atomic.Int64) (unregister func(), err error) {
 	installMmapHook()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
@@ -70,7 +70,7 @@ func registerDir(dir string, room func()) (unregister func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	openDirs.Store(resolved, openDir{info, room})
+	openDirs.Store(resolved, openDir{info, room, overflow})
 	return func() { openDirs.Delete(resolved) }, nil
 }
 
@@ -93,7 +93,7 @@ func allocateForMmap(fd int, length int64) error {
 	case ".mem":
 		length = min(length, memtableStep)
 	case ".vlog":
-		length = min(length, valueLogBlocks)
+		length = min(length, valueLogBlocks+p.overflow.Load())
 	}
 	return allocate(fd, length, p.room)
 }
@@ -115,10 +115,8 @@ const (
 	// memtableBlocks exceeds the size of any memtable log, because a memtable accepts no request
 	// after it has reached 8 MB.
 	memtableBlocks = 10 << 20
-	// valueLogBlocks covers the header. Most value logs stay empty.
+	// valueLogBlocks covers the header. The rest is allocated before each request.
 	valueLogBlocks = 4096
-	// largestKey exceeds Badger's limit for a key.
-	largestKey = 1 << 16
 )
 
 // allocate waits up to 10 s for free space. The owner of the store usually stops it sooner.
@@ -195,9 +193,9 @@ func (d *DB) allocateFile(path string, flag int, length int64) error {
 
 // allocateValueLog allocates space in the active value log for size more bytes.
 func (d *DB) allocateValueLog(size int) error {
-	logs, err := dirglob.Glob(d.dir, "*.vlog")
-	if err != nil || len(logs) == 0 {
-		return err
+	v := &d.values
+	for inUse((v.active + 1).path(d.dir)) {
+		v.active++
 	}
-	return d.allocateFile(logs[len(logs)-1], 0, d.valueLogEnd()+int64(size)+largestKey)
+	return d.allocateFile(v.active.path(d.dir), 0, d.valueLogEnd()+int64(size))
 }

@@ -28,15 +28,17 @@ type DB struct {
 
 	// Constant after Open.
 	dir          string
-	room         func() // Options.Room
-	unregister   func() // undoes registerDir
-	memtableSize int64  // in bytes
-	oversized    bool   // memtableSize is larger than requested
-	threshold    int    // values of at least this size go to the value log
-	tableAtOpen  uint64 // highest table number in the manifest before Badger opened it
+	room         func()       // Options.Room
+	headroom     func() int64 // Options.Headroom
+	unregister   func()       // undoes registerDir
+	memtableSize int64        // in bytes
+	oversized    bool         // memtableSize is larger than requested
+	threshold    int          // values of at least this size go to the value log
+	tableAtOpen  uint64       // highest table number in the manifest before Badger opened it
 
 	failure     *firstError
 	compactions *compactionGuard
+	valueWrites *valueWrites
 	highWater   *highWater
 	poll        pollState
 	rewrites    atomic.Int64 // value logs rewritten since the last Rotate
@@ -45,8 +47,8 @@ type DB struct {
 	takenOver  bool       // Badger's compactors are stopped; guarded by compacting
 
 	// Used only by the goroutine that writes.
-	active      activeMemtable
-	uncollected int64 // bytes written to the value log since its last garbage collection
+	active activeMemtable
+	values valueLogs
 }
 
 // Dir returns the directory of the database.
@@ -64,7 +66,8 @@ func (d *DB) Failed() <-chan struct{} { return d.failure.done }
 func (d *DB) ReadErr() error { return d.compactions.err() }
 
 // Close closes the database. If a table was lost, it returns that error and leaves Badger open
-// with its compactions blocked, so that the files needed for the rollback are kept.
+// with its compactions blocked, so that the files needed for the rollback are kept. It also leaves
+// Badger open after a failed fsync of new values.
 func (d *DB) Close() error {
 	err := d.stop()
 	if err == nil {
@@ -82,8 +85,11 @@ func (d *DB) Destroy() error {
 	return errors.Join(d.stop(), d.releaseFiles(), os.RemoveAll(d.dir))
 }
 
-// stop closes Badger unless a table was lost.
+// stop closes Badger unless a table was lost or its writer is held.
 func (d *DB) stop() (err error) {
+	if d.valueWrites.isHeld() {
+		return d.Err()
+	}
 	if d.compactions.beforeClose() {
 		err = d.closeBadger()
 		d.compactions.afterClose()

@@ -118,14 +118,14 @@ func (d *DB) tablesOf(level int) (tables []*table.Table) {
 	return tables
 }
 
-// declareLogsFull makes the next request start a new memtable, and a new value log if the active one
-// has a value. Only the goroutine that writes may call it.
-func (d *DB) declareLogsFull() {
+// declareLogsFull makes the next request start a new memtable. With valueLog it also starts a new
+// value log, if the active one has a value. Only the goroutine that writes may call it.
+func (d *DB) declareLogsFull(valueLog bool) {
 	lock := field[sync.RWMutex](d.Badger, "lock")
 	lock.Lock()
 	defer lock.Unlock()
 	*field[int64](d.Badger, "mt", "opt", "MemTableSize") = 0
-	if d.valueLogEnd() > logHeader {
+	if valueLog && d.valueLogEnd() > logHeader {
 		*field[uint32](d.Badger, "vlog", "numEntriesWritten") = d.Badger.Opts().ValueLogMaxEntries + 1
 	}
 }
@@ -143,9 +143,8 @@ func (d *DB) valueLogEnd() int64 {
 	return int64(field[atomic.Uint32](d.Badger, "vlog", "writableLogOffset").Load())
 }
 
-// worstValueLog returns the number of the value log with the most known garbage, and its bytes.
-func (d *DB) worstValueLog() (file uint32, garbage int64) {
-	return private(d.Badger, "vlog", "discardStats").Interface().(interface{ MaxDiscard() (uint32, int64) }).MaxDiscard()
+func (d *DB) garbageCounts() garbageCounts {
+	return private(d.Badger, "vlog", "discardStats").Interface().(garbageCounts)
 }
 
 // discardTs returns the argument of the last call of SetDiscardTs.

@@ -39,11 +39,15 @@ type logger struct {
 	log         zerolog.Logger
 	failure     *firstError
 	compactions *compactionGuard
+	valueWrites *valueWrites
 }
 
 func (l logger) Errorf(format string, args ...any) {
 	l.detectFailure(format, args)
 	l.write(l.log.Error(), format, args)
+	if strings.HasPrefix(format, logValueLogSyncFailed) {
+		l.valueWrites.syncFailed()
+	}
 }
 
 func (l logger) Warningf(format string, args ...any) {

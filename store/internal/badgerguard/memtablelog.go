@@ -36,36 +36,36 @@ func verifyMemtables(dir string) error {
 const logHeader = 20
 
 // verifyMemtable verifies that a log consists of valid entries followed by zeros.
-func verifyMemtable(path string) (err error) {
+func verifyMemtable(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
+	_, err = readLog(f, func([]byte, int) error { return nil })
+	return errors.Join(err, f.Close())
+}
+
+// readLog calls each with the key, including its version, and the size of every entry of a memtable
+// log or value log. It returns the size of the file, and ErrDamaged unless the entries are valid and
+// followed only by zeros.
+func readLog(f *os.File, each func(key []byte, size int) error) (size int64, err error) {
 	info, err := f.Stat()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	in := logReader{in: bufio.NewReaderSize(f, 1<<18), left: info.Size()}
-	if in.take(min(logHeader, in.left)); in.err != nil {
-		return in.err
-	}
-	for in.entry() {
-	}
-	if in.err != nil {
-		return in.err
-	}
-	for in.left > 0 {
-		for _, b := range in.take(min(in.left, 1<<16)) {
-			if b != 0 {
-				return fmt.Errorf("something follows its end: %w", ErrDamaged)
-			}
-		}
-		if in.err != nil {
-			return in.err
+	in.take(min(logHeader, in.left))
+	for key := in.entry(); key != nil; key = in.entry() {
+		if err := each(key, len(in.buf)); err != nil {
+			return 0, err
 		}
 	}
-	return nil
+	for in.left > 0 && in.err == nil {
+		if slices.ContainsFunc(in.take(min(in.left, 1<<16)), func(b byte) bool { return b != 0 }) {
+			return 0, fmt.Errorf("something follows its end: %w", ErrDamaged)
+		}
+	}
+	return info.Size(), in.err
 }
 
 // logReader reads log entries. An entry is a header, a key, a value, and their CRC-32C (4 bytes,
@@ -95,14 +95,15 @@ func (r *logReader) take(n int64) []byte {
 // maxEntryHeader is the largest size of an entry's header: two bytes and three varints.
 const maxEntryHeader = 22
 
-// entry reads an entry, and reports whether there may be another one.
-func (r *logReader) entry() bool {
+// entry reads an entry and returns its key, which is valid until the next call. It returns nil at
+// the end and after an error.
+func (r *logReader) entry() (key []byte) {
 	head, err := r.in.Peek(int(min(maxEntryHeader, r.left)))
 	if err != nil {
 		r.err = err
 	}
 	if r.err != nil || len(head) < 4 || head[2] == 0 { // no key: the end
-		return false
+		return nil
 	}
 	size := 2
 	var lengths [3]uint64
@@ -110,18 +111,21 @@ func (r *logReader) entry() bool {
 		n, width := binary.Uvarint(head[size:])
 		if width <= 0 {
 			r.err = fmt.Errorf("an entry cannot be read: %w", ErrDamaged)
-			return false
+			return nil
 		}
 		lengths[i], size = n, size+width
 	}
 	content := uint64(size) + lengths[0] + lengths[1]
 	if lengths[0] > uint64(r.left) || lengths[1] > uint64(r.left) {
 		r.err = fmt.Errorf("an entry is cut off: %w", ErrDamaged)
-		return false
+		return nil
 	}
 	b := r.take(int64(content) + 4)
 	if r.err == nil && wire.Checksum(b[:content]) != binary.BigEndian.Uint32(b[content:]) {
 		r.err = fmt.Errorf("the checksum of an entry is wrong: %w", ErrDamaged)
 	}
-	return r.err == nil
+	if r.err != nil {
+		return nil
+	}
+	return b[size:][:lengths[0]]
 }

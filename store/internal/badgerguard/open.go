@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"syscall"
 
@@ -22,6 +23,9 @@ type Options struct {
 	// Room may free disk space. It is called before a compaction creates a table and when the
 	// disk is full, from several goroutines. If it is nil, a full disk is an immediate error.
 	Room func()
+	// Headroom returns how many bytes the collection of value logs may write to the disk now, before
+	// it frees any. Nil means no limit.
+	Headroom func() int64
 }
 
 const (
@@ -30,8 +34,9 @@ const (
 	valueLogSize      = 16 << 20 // at this size Badger starts a new value log
 )
 
-// BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, but
-// must not enlarge the memtables or change the compression: the guards depend on them.
+// BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, the
+// value threshold as far as ValueThreshold. It must not enlarge the memtables or change the
+// compression: the guards depend on them.
 //
 // Tables are small because a compaction holds about twenty of them in memory, uncompressed.
 // Badger's default size doubles the memory of the process, and is no faster.
@@ -57,6 +62,10 @@ func BadgerOptions(dir string) badger.Options {
 // from Badger that is not a disk error is reported as ErrDamaged.
 func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	d := &DB{dir: o.Dir, room: opt.Room, threshold: int(o.ValueThreshold), failure: newFirstError()}
+	d.valueWrites = newValueWrites()
+	if d.headroom = opt.Headroom; d.headroom == nil {
+		d.headroom = func() int64 { return math.MaxInt64 }
+	}
 	defer func() {
 		if r := recover(); r != nil { // Badger panics on some kinds of damage
 			err = classifyOpenError(d.dir, fmt.Errorf("%v", r))
@@ -68,7 +77,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if d.tableAtOpen, err = recoverFiles(d.dir, opt.Logger); err != nil {
 		return nil, err
 	}
-	if d.unregister, err = registerDir(d.dir, opt.Room); err != nil {
+	if d.unregister, err = registerDir(d.dir, opt.Room, &d.values.overflow); err != nil {
 		return nil, err
 	}
 	if o.MemTableSize < maxMemtableSize && largerMemtable(d.dir, o.MemTableSize) {
@@ -76,12 +85,16 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	}
 	d.memtableSize = o.MemTableSize
 	d.compactions = newCompactionGuard(d.dir, d.failure, opt.Room)
-	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions}
+	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions, valueWrites: d.valueWrites}
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
 		return nil, classifyOpenError(d.dir, err)
 	}
 	d.compactions.afterOpen(d.Badger)
 	d.active.file = newestMemtable(d.dir)
+	d.values.rotateAt, d.values.excluded = o.ValueLogFileSize, map[valueLog]bool{}
+	if d.values.uncounted, d.values.active, err = listValueLogs(d.dir); err != nil {
+		return nil, errors.Join(fmt.Errorf("store: %w", err), d.Badger.Close())
+	}
 	if d.highWater, err = openHighWater(d.dir); err != nil {
 		return nil, errors.Join(err, d.Badger.Close())
 	}
@@ -89,17 +102,18 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 }
 
 // VerifyComplete returns ErrDamaged if the database has lost a memtable, the end of its newest
-// log, or the end of its manifest. lastCommit is the highest version written by Commit that the
-// caller can read. It must be called before the first write to an existing database.
+// log, the end of its manifest, or a value. lastCommit is the highest version written by Commit that
+// the caller can read. It must be called before the first write to an existing database.
 func (d *DB) VerifyComplete(lastCommit uint64) error {
 	found := progress{commit: lastCommit, table: d.tableAtOpen}
-	return errors.Join(d.highWater.verify(found), d.verifyMarks())
+	_, lost := d.verifyValues(nil, math.MaxInt64)
+	return errors.Join(d.highWater.verify(found), d.verifyMarks(), lost)
 }
 
 // recoverFiles repairs the effects of a crash and verifies the files. It returns the highest
 // table number in the manifest.
 func recoverFiles(dir string, log zerolog.Logger) (lastTable uint64, err error) {
-	if err := cleanOrphans(dir); err != nil {
+	if err := errors.Join(cleanOrphans(dir), dropDamagedCounts(dir)); err != nil {
 		return 0, fmt.Errorf("store: open %s: %w", dir, err)
 	}
 	restored, err := rollBackCompactions(dir)

@@ -30,7 +30,7 @@ func TestOpenWithEmptyLogFiles(t *testing.T) {
 func TestEmptyValueLogsAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	d := mustOpen(t, dir)
-	big := strings.Repeat("x", d.ValueThreshold())
+	big := strings.Repeat("x", d.threshold)
 	d.set("/a", big)
 	d.mustClose()
 

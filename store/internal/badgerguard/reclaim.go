@@ -22,20 +22,24 @@ func (d *DB) UnflushedBytes() int64 {
 // Rotate ends the active memtable and value log, so that compactions can reach their content. Badger
 // then writes the memtable to a table in the background. If that needs more than room bytes, Rotate
 // does nothing and returns false.
-func (d *DB) Rotate(room int64) (done bool, err error) {
+func (d *DB) Rotate(room int64) (done bool, err error) { return d.rotate(room, true) }
+
+// rotate is Rotate with a choice whether the value log ends too.
+func (d *DB) rotate(room int64, valueLog bool) (done bool, err error) {
 	if d.UnflushedBytes()+memtableStep > room {
 		return false, nil
 	}
 	if err := errors.Join(d.markMemtable(), d.allocateSpare()); err != nil {
 		return false, fmt.Errorf("store: start a new memtable: %w", err)
 	}
-	d.declareLogsFull()
+	d.declareLogsFull(valueLog)
 	if err := d.writeMark(); err != nil { // it is the first request into the new memtable
 		return false, fmt.Errorf("store: start a new memtable: %w", err)
 	}
 	d.followMemtables()
 	d.active.marked = true
 	d.rewrites.Store(0)
+	d.values.unrotated = 0
 	return true, nil
 }
 

@@ -151,7 +151,7 @@ func TestCompactWithin(t *testing.T) {
 }
 
 // Rewriting a value log copies the pointer of a deleted value above its tombstone.
-func TestRewrittenValueStaysDeleted(t *testing.T) {
+func TestReclaimAfterRewrite(t *testing.T) {
 	d := openSmall(t, t.TempDir())
 	defer d.mustClose()
 	random := rand.NewChaCha8([32]byte{})

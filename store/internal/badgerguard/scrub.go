@@ -15,8 +15,11 @@ const PollInterval = 100 * time.Millisecond
 // Intervals in calls of Poll.
 const (
 	recordEvery = 10  // the newest table is recorded even if the manifest seems unchanged
-	scrubEvery  = 200 // one table is verified
+	scrubEvery  = 200 // one table and scrubValueBytes are verified
 )
+
+// scrubValueBytes is how much of the entries one step of the scrub reads in order to verify their values.
+const scrubValueBytes = 4 << 20
 
 // pollState is the state that Poll keeps between calls.
 type pollState struct {
@@ -25,11 +28,12 @@ type pollState struct {
 	manifestSize int64
 	justChanged  bool   // the previous call saw a new manifestSize
 	scrubbed     uint64 // number of the table that was verified last
+	nextValue    []byte // key from which values are verified next
 }
 
 // Poll does the periodic checks: it records new tables in the high-water mark, and every 20
-// seconds it scrubs one table, that is, verifies it again to find bit rot. It returns Err, or
-// ErrDamaged for a damaged table.
+// seconds it scrubs one table and some values, that is, verifies them again to find bit rot. It
+// returns Err, or ErrDamaged for a damaged table or value.
 func (d *DB) Poll() error {
 	if err := d.Err(); err != nil {
 		return err
@@ -41,10 +45,14 @@ func (d *DB) Poll() error {
 	if p.manifestChangedLocked(d.dir) || p.calls%recordEvery == 0 {
 		d.recordProgress(progress{table: d.newestTable()})
 	}
-	if p.calls%scrubEvery == 0 {
-		return d.scrubLocked()
+	if p.calls%scrubEvery != 0 {
+		return nil
 	}
-	return nil
+	err := d.scrubLocked()
+	if err == nil && !d.Badger.IsClosed() {
+		p.nextValue, err = d.verifyValues(p.nextValue, scrubValueBytes)
+	}
+	return err
 }
 
 // manifestChangedLocked reports each change of the manifest in two consecutive calls, because

@@ -28,8 +28,26 @@ func (e *Entry) addTo(batch *badger.WriteBatch) error {
 type Writer struct {
 	d     *DB
 	batch *badger.WriteBatch
-	size  int
-	count int
+	queued
+}
+
+// queued is an upper estimate of the size of a request.
+type queued struct {
+	count      int
+	inMemtable int // bytes
+	inValueLog int // bytes
+}
+
+// with returns the size of the request after a further entry.
+func (q queued) with(key string, value []byte, threshold int) queued {
+	q.count++
+	q.inMemtable += len(key) + entryOverhead
+	if len(value) >= threshold {
+		q.inValueLog += len(key) + len(value) + entryOverhead
+	} else {
+		q.inMemtable += len(value)
+	}
+	return q
 }
 
 // NewWriter returns an empty Writer. The caller should defer Cancel.
@@ -38,9 +56,10 @@ func (d *DB) NewWriter() *Writer { return &Writer{d: d} }
 // Limits of a request for a memtable of maxMemtableSize. Badger's own limits are 15 % of the
 // memtable (1.2 MB) and 13,107 entries.
 const (
-	requestBytes   = 1 << 20
-	requestEntries = 10_000
-	entryOverhead  = 128
+	requestBytes      = 1 << 20
+	requestEntries    = 10_000
+	entryOverhead     = 128
+	requestValueBytes = 4 << 20 // in the value log; Badger has no such limit
 )
 
 // memtableStep exceeds the space of one request in the log of a memtable.
@@ -52,21 +71,18 @@ func (d *DB) scaled(n int) int { return int(int64(n) * d.memtableSize / maxMemta
 // Add queues an entry. If the current request is full, Add writes it first. The caller must not
 // change e.Value afterwards.
 func (w *Writer) Add(e Entry) error {
-	size := len(e.Key) + len(e.Value) + entryOverhead
-	if w.count > 0 && (w.size+size > w.d.scaled(requestBytes) || w.count >= w.d.scaled(requestEntries)) {
+	d := w.d
+	q := w.with(e.Key, e.Value, d.threshold)
+	if q.inMemtable > d.scaled(requestBytes) || q.inValueLog > d.scaled(requestValueBytes) || q.count > d.scaled(requestEntries) {
 		if err := w.Flush(); err != nil {
 			return err
 		}
-	}
-	if len(e.Value) >= w.d.threshold {
-		if err := w.d.allocateValueLog(w.size + size); err != nil {
-			return err
-		}
+		q = w.with(e.Key, e.Value, d.threshold)
 	}
 	if w.batch == nil {
-		w.batch = w.d.Badger.NewManagedWriteBatch()
+		w.batch = d.Badger.NewManagedWriteBatch()
 	}
-	w.size, w.count = w.size+size, w.count+1
+	w.queued = q
 	return e.addTo(w.batch)
 }
 
@@ -75,16 +91,34 @@ func (w *Writer) Flush() error {
 	if w.batch == nil {
 		return nil
 	}
-	if err := w.d.allocateMemtable(w.size); err != nil {
-		return err
+	batch, q := w.batch, w.queued
+	err := w.d.request(q.inMemtable, q.inValueLog, batch.Flush)
+	if !w.d.valueWrites.isHeld() { // Cancel would wait for the request
+		batch.Cancel()
 	}
-	batch := w.batch
-	defer batch.Cancel()
-	w.batch, w.size, w.count = nil, 0, 0
-	if err := batch.Flush(); err != nil {
+	w.batch, w.queued = nil, queued{}
+	if err != nil {
 		return err
 	}
 	return w.d.markMemtable()
+}
+
+// request allocates the given bytes in the two logs, and calls write.
+func (d *DB) request(inMemtable, inValueLog int, write func() error) error {
+	if err := d.allocateMemtable(inMemtable); err != nil {
+		return err
+	}
+	if inValueLog == 0 {
+		return write()
+	}
+	if err := d.allocateValueLog(inValueLog); err != nil {
+		return err
+	}
+	d.values.unrotated += int64(inValueLog)
+	if done, err := d.valueWrites.run(write); done {
+		return err
+	}
+	return d.Err()
 }
 
 // Cancel discards the queued entries. After a successful Flush it does nothing.
@@ -97,15 +131,16 @@ func (w *Writer) Cancel() {
 // Commit writes the record that declares all earlier writes complete, in a transaction of its
 // own, and raises the high-water mark to version. Each call must use a higher version.
 func (d *DB) Commit(key string, value []byte, version uint64) error {
-	if err := d.allocateMemtable(len(value) + entryOverhead); err != nil {
-		return err
-	}
-	txn := d.Badger.NewTransactionAt(math.MaxUint64, true)
-	defer txn.Discard()
-	if err := txn.Set([]byte(key), value); err != nil {
-		return err
-	}
-	if err := txn.CommitAt(version, nil); err != nil {
+	q := queued{}.with(key, value, d.threshold)
+	err := d.request(q.inMemtable, q.inValueLog, func() error {
+		txn := d.Badger.NewTransactionAt(math.MaxUint64, true)
+		defer txn.Discard()
+		if err := txn.Set([]byte(key), value); err != nil {
+			return err
+		}
+		return txn.CommitAt(version, nil)
+	})
+	if err != nil {
 		return err
 	}
 	d.recordProgress(progress{commit: version})

@@ -26,7 +26,11 @@ type BulkWriter struct {
 // holds up to 16 of them in memory. The caller must call Close.
 func NewBulkWriter(dir string, o DBOptions, tableBytes int64) (*BulkWriter, error) {
 	// Tables of the last level have 32 times the base size.
-	db, err := open(o.Memory.badgerOptions(dir).WithSyncWrites(false).WithBaseTableSize(tableBytes/32), o)
+	options := o.Memory.badgerOptions(dir).WithSyncWrites(false).WithBaseTableSize(tableBytes / 32)
+	// Values stay in the tables as far as Badger allows, because only those get their blocks in advance
+	// here. It limits a request to 15 % of the memtable, and one must hold a value and the longest key.
+	const longestKey = 96 << 10
+	db, err := open(options.WithValueThreshold(min(1<<20, options.MemTableSize*15/100-longestKey)), o)
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,9 @@ import (
 func (d *DB) get(key []byte, at, end uint64) (Version, error) {
 	for {
 		v, ok, oldest, err := d.probe(key, at, end)
+		if errors.Is(err, badgerguard.ErrValueLost) { // or it was moved just now
+			v, ok, oldest, err = d.probe(key, at, end)
+		}
 		if err != nil || ok {
 			return v, err
 		}
@@ -65,7 +68,7 @@ func itemIndex(item *badger.Item) uint64 { return item.Version() - firstVersion 
 
 // itemValue returns the value of an entry, the newest one if it is a pack.
 func itemValue(item *badger.Item) (value string, err error) {
-	err = item.Value(func(b []byte) error {
+	err = badgerguard.ReadValue(item, func(b []byte) error {
 		if item.UserMeta() == metaPack {
 			n, size := binary.Uvarint(b)
 			if size <= 0 || n > uint64(len(b)-size) {
@@ -96,7 +99,7 @@ func itemVersions(item *badger.Item, each func(Version) bool) error {
 		}
 		return err
 	}
-	err := item.Value(func(b []byte) error {
+	err := badgerguard.ReadValue(item, func(b []byte) error {
 		return decodePack(unsafe.String(unsafe.SliceData(b), len(b)), itemIndex(item), each)
 	})
 	if err != nil {

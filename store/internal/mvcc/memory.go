@@ -30,14 +30,10 @@ func (m Memory) maxBacklog() int64 { return m.scale(16<<20, 2<<20) }
 // badgerOptions returns Badger's options, with synchronous writes and scaled buffers.
 func (m Memory) badgerOptions(dir string) badger.Options {
 	full := badgerguard.BadgerOptions(dir)
-	memtable := m.scale(full.MemTableSize, 1<<20)
-	// An inline value and the longest key must fit into one request, which Badger limits to 15 % of
-	// its memtable. Longer values go to the value log.
-	const longestKey = 96 << 10
 	return full.
 		WithSyncWrites(true).
-		WithMemTableSize(memtable).
-		WithValueThreshold(min(full.ValueThreshold, memtable*15/100-longestKey)).
+		WithMemTableSize(m.scale(full.MemTableSize, 1<<20)).
+		WithValueThreshold(badgerguard.ValueThreshold).
 		WithBlockCacheSize(m.scale(full.BlockCacheSize, 1<<20)).
 		WithIndexCacheSize(m.scale(full.IndexCacheSize, 1<<20)).
 		WithBaseTableSize(m.scale(full.BaseTableSize, 256<<10))

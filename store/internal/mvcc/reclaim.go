@@ -53,30 +53,46 @@ func (e *Engine[H]) Reclaim(v *View, l badgerguard.Limits) (complete bool, err e
 	if complete, err = compact(); err != nil {
 		return false, err
 	}
-	for rewrites := 0; ; rewrites++ {
-		var rewritten bool
-		err := e.asFlusher(v, func() (err error) {
-			rewritten, err = guard.RewriteValueLog(worthCollecting, l.Room())
-			return err
-		})
-		switch err = errors.Join(err, l.Interrupted()); {
-		case err != nil:
-			return false, err
-		case rewritten:
-		case rewrites == 0:
-			return complete, nil
-		default:
-			return compact() // brings the new pointers down to the tombstones that hide them
-		}
+	rewritten, err := e.rewriteValueLogs(v, l)
+	if err != nil || !rewritten {
+		return complete && err == nil, err
 	}
+	return compact() // brings the new pointers down to the tombstones that hide them
 }
 
-// ReleaseMemtable frees the log of Badger's memtable, which is not compressed, if it has at least
-// the given size and room suffices for its table.
-func (e *Engine[H]) ReleaseMemtable(v *View, size, room int64) error {
+// rewriteValueLogs frees the garbage in the value logs that compactions have found, and reports
+// whether there was any. Between two logs the flusher gets its turn.
+func (e *Engine[H]) rewriteValueLogs(v *View, l badgerguard.Limits) (rewritten bool, err error) {
+	repeat := func(step func() (again bool, err error)) (err error) {
+		for again := true; again && err == nil; {
+			err = e.asFlusher(v, func() (err error) {
+				again, err = step()
+				return err
+			})
+			err = errors.Join(err, l.Interrupted())
+		}
+		return err
+	}
+	if err := repeat(v.db.Guard.RecountValueLog); err != nil {
+		return false, err
+	}
+	err = repeat(func() (bool, error) {
+		done, err := v.db.Guard.RewriteValueLog(worthCollecting, l.Room())
+		rewritten = rewritten || done
+		return done, err
+	})
+	return rewritten, err
+}
+
+// ReleaseLogs is the part of Reclaim that needs no compaction. It rewrites value logs, and frees the
+// log of Badger's memtable, which is not compressed, if that has at least the given size.
+func (e *Engine[H]) ReleaseLogs(v *View, size int64, l badgerguard.Limits) error {
+	if _, err := e.rewriteValueLogs(v, l); err != nil {
+		return err
+	}
 	return e.asFlusher(v, func() (err error) {
 		if v.db.Guard.UnflushedBytes() >= size {
-			_, err = v.db.Guard.Rotate(room)
+			_, err = v.db.Guard.Rotate(l.Room())
 		}
 		return err
 	})

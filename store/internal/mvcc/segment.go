@@ -32,6 +32,12 @@ type event struct {
 // segmentBytes is the average total size of the events of a segment.
 const segmentBytes = 1 << segmentBits
 
+const (
+	eventOverhead = 4 // the usual size of an encoded event beside its value, rounded up
+	// maxSegmentBytes limits the encoding of a segment of several events.
+	maxSegmentBytes = badgerguard.ValueThreshold - binary.MaxVarintLen64
+)
+
 // The average sizes of segments and windows, as powers of two.
 const (
 	segmentBits = 15
@@ -58,19 +64,21 @@ func indexHash(index uint64, bits int) uint64 { return index * 0x9e3779b97f4a7c1
 
 // cutSegments divides events into segments and calls each for them.
 func cutSegments(events []event, each func(segment []event) error) error {
-	begin := 0
+	begin, encoded := 0, 0
 	for i := range events {
-		if events[i].size >= segmentBytes && i > begin { // a large event gets its own segment
+		// A large event gets its own segment. Segments stay out of the value log, which is not compressed.
+		size := len(events[i].value) + eventOverhead
+		if encoded += size; i > begin && (events[i].size >= segmentBytes || encoded >= maxSegmentBytes) {
 			if err := each(events[begin:i]); err != nil {
 				return err
 			}
-			begin = i
+			begin, encoded = i, size
 		}
 		if events[i].endsSegment() || i == len(events)-1 {
 			if err := each(events[begin : i+1]); err != nil {
 				return err
 			}
-			begin = i + 1
+			begin, encoded = i+1, 0
 		}
 	}
 	return nil
@@ -79,7 +87,7 @@ func cutSegments(events []event, each func(segment []event) error) error {
 func encodeSegment(segment []event) []byte {
 	var n int
 	for i := range segment {
-		n += len(segment[i].value) + 4
+		n += len(segment[i].value) + eventOverhead
 	}
 	b := make([]byte, 0, n+binary.MaxVarintLen64)
 	var last uint64

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"fmt"
+	"unsafe"
 
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
@@ -17,24 +18,7 @@ func (d *DB) write(t *Memtable, trim []uint64) error {
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("store: write: %w", err)
 	}
-	return d.collectValueLog(t)
-}
-
-// collectValueLog reports how much of a memtable went to Badger's value log, which may trigger a
-// garbage collection of that log.
-func (d *DB) collectValueLog(t *Memtable) error {
-	if t.bytes < int64(d.Guard.ValueThreshold()) {
-		return nil
-	}
-	var big int64
-	for _, c := range t.chains {
-		for _, v := range c.versions {
-			if len(v.Value) >= d.Guard.ValueThreshold() {
-				big += int64(len(v.Value))
-			}
-		}
-	}
-	return d.Guard.CollectValueLog(big)
+	return d.Guard.CollectValueLog()
 }
 
 // entries calls each for the Badger entries of a flush, except the checkpoint.
@@ -65,5 +49,6 @@ func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) er
 }
 
 func versionEntry(key string, v Version) badgerguard.Entry {
-	return badgerguard.Entry{Key: key, Version: firstVersion + v.Index, Value: []byte(v.Value), Delete: v.Tombstone}
+	value := unsafe.Slice(unsafe.StringData(v.Value), len(v.Value)) // Badger only reads it
+	return badgerguard.Entry{Key: key, Version: firstVersion + v.Index, Value: value, Delete: v.Tombstone}
 }

@@ -73,7 +73,7 @@ func (o *Options) Validate() error {
 
 func (o *Options) dbOptions() mvcc.DBOptions {
 	return mvcc.DBOptions{
-		Options: badgerguard.Options{Logger: o.Logger, Room: o.Room},
+		Options: badgerguard.Options{Logger: o.Logger, Room: o.Room, Headroom: o.Headroom},
 		Memory:  mvcc.Memory(o.MemoryBytes),
 	}
 }

@@ -84,7 +84,7 @@ func (s *Store[H]) reclaim(v *mvcc.View, h H, o *ReclaimOptions) (dropped int, e
 	if garbage.Below(lowest) >= min(max(garbage.Total/garbageDivisor, leastGarbage), ampleGarbage) {
 		complete, err = s.Engine.Reclaim(v, s.compactionLimits(o.Stop))
 	} else {
-		err = s.Engine.ReleaseMemtable(v, leastMemtable, s.opt.Headroom())
+		err = s.Engine.ReleaseLogs(v, leastMemtable, s.compactionLimits(o.Stop))
 	}
 	if complete && err == nil {
 		s.reclaimed = state
