@@ -15,5 +15,5 @@
 //	bin/bench -h                                all flags
 //
 // workload.go lists the rows, session.go runs them, and report.go makes the table. sizing.go has
-// the rows and tables of --sizing.
+// the rows and tables of --sizing, and pages.go writes tables into the manual.
 package main

@@ -77,5 +77,5 @@ func measure(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	if err := errors.Join(err, os.RemoveAll(dir)); err != nil || !o.write {
 		return err
 	}
-	return r.writeFile(reportFile)
+	return r.writePages()
 }

@@ -55,7 +55,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
 	fs.StringVar(&o.dir, "dir", "", "the `directory` for the servers' data, on the disk to measure (default the system's for temporary files)")
 	fs.BoolVar(&o.json, "json", false, "print a JSON line for each sample, no table")
-	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too")
+	fs.BoolVar(&o.write, "write", false, "write the table to "+reportFile+" too, and its headline figures to "+readmeFile)
 	fs.DurationVar(&o.timeout, "timeout", 45*time.Minute, "give up after this time")
 	if err := fs.Parse(args); err != nil {
 		return o, err

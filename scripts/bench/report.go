@@ -1,16 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 )
-
-// reportFile is the page in which --write replaces a section.
-const reportFile = "docs/performance.md"
 
 // report formats the results of a run.
 type report struct {
@@ -162,37 +157,4 @@ func marked(text string, loss bool) string {
 		return "**" + text + "**"
 	}
 	return text
-}
-
-// splitPage returns the text of the page at path before and after a section, its marks included.
-func splitPage(path, section string) (before, after string, err error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return "", "", err
-	}
-	begin, end := "<!-- begin "+section+": written by scripts/bench -->\n", "<!-- end "+section+" -->\n"
-	before, rest, _ := strings.Cut(string(text), begin)
-	_, after, found := strings.Cut(rest, end)
-	if !found {
-		return "", "", fmt.Errorf("%s lacks the lines %q and %q", path, begin, end)
-	}
-	return before + begin, end + after, nil
-}
-
-// writeFile replaces a section of the page at path with the table and the facts.
-func (r report) writeFile(path string) error {
-	before, after, err := splitPage(path, r.options.section())
-	if err != nil {
-		return err
-	}
-	b := bytes.NewBufferString(before + "\n")
-	for _, t := range r.tables() {
-		t.markdown(b)
-		b.WriteString("\n")
-	}
-	for _, line := range r.facts() {
-		fmt.Fprintf(b, "- %s: %s\n", line[0], line[1])
-	}
-	b.WriteString("\n" + after)
-	return os.WriteFile(path, b.Bytes(), 0o644)
 }

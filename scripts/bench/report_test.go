@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"os"
 	"path/filepath"
@@ -62,16 +63,21 @@ func sampleReport(t *testing.T, args ...string) report {
 	}
 }
 
+func writePage(t *testing.T, path, text string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestWriteReplacesOnlyItsSection(t *testing.T) {
+	t.Chdir(t.TempDir())
 	const above, below = "above\n<!-- begin result: written by scripts/bench -->\n", "<!-- end result -->\nbelow\n"
-	path := filepath.Join(t.TempDir(), "performance.md")
-	if err := os.WriteFile(path, []byte(above+"old\n"+below), 0o644); err != nil {
+	writePage(t, reportFile, above+"old\n"+below)
+	if err := sampleReport(t, "--against", "old", "--keys", "10").writePages(); err != nil {
 		t.Fatal(err)
 	}
-	if err := sampleReport(t, "--against", "old", "--keys", "10").writeFile(path); err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(path)
+	got, err := os.ReadFile(reportFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +101,30 @@ func TestWriteReplacesOnlyItsSection(t *testing.T) {
 	}
 }
 
-func TestPageHasItsMarks(t *testing.T) {
+func TestWriteFillsTheReadme(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writePage(t, reportFile, "<!-- begin result: written by scripts/bench -->\n<!-- end result -->\n")
+	writePage(t, readmeFile, "<!-- begin headline: written by scripts/bench -->\n<!-- end headline -->\n")
+	r := sampleReport(t)
+	r.samples = nil
+	for _, w := range workloads() {
+		r.samples = append(r.samples, sample{Workload: w.name, Server: etcdName, Cost: 2048}, sample{Workload: w.name, Server: witanName, Cost: 1024})
+	}
+	if err := r.writePages(); err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(readmeFile)
+	for _, want := range []string{"|  | witan | etcd |", "write, 64 connections | 1,024 µs | 2,048 µs |", "watch | 1.0 KiB | 2.0 KiB |"} {
+		if !strings.Contains(string(got), want) {
+			t.Errorf("%q is not in:\n%s%v", want, got, err)
+		}
+	}
+}
+
+func TestPagesHaveTheirMarks(t *testing.T) {
+	if _, _, err := splitPage("../../"+readmeFile, headlineSection); err != nil {
+		t.Error(err)
+	}
 	for _, o := range []options{{}, {sizing: true}} {
 		if _, _, err := splitPage("../../"+reportFile, o.section()); err != nil {
 			t.Error(err)
