@@ -9,7 +9,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
@@ -134,8 +133,7 @@ func (s *Server) limitRate(next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// A trial may be served again and would then count twice, so it is left to net/http.
-		if !longpoll.IsTrial(w) && s.limiter.AllowRate(w, r, access.UserOf(r.Context())) {
+		if s.limiter.AllowRate(w, r, access.UserOf(r.Context())) {
 			next.ServeHTTP(w, r)
 		}
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/admin"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
@@ -159,6 +160,7 @@ func newServer(c Config) *Server {
 	s.cancelRequests = cancel
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	s.longPolls = longpoll.New(longpoll.Config{
+		Takes:         v2api.IsPlainWatch,
 		Handler:       handler,
 		Context:       base,
 		Encode:        v2api.EncodeEvent,
@@ -170,7 +172,7 @@ func newServer(c Config) *Server {
 	})
 	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
 	s.http = httpserver.New(handler, base, c.Limits, s.log)
-	longpoll.ConfigureServer(s.http)
+	clientconn.ConfigureServer(s.http)
 	return s
 }
 

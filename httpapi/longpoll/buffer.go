@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"syscall"
+
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 )
 
 // requestBytes is the size of a read from a client. Longer requests are left to net/http.
@@ -101,7 +103,7 @@ func (b *buffer) tryPart(c *conn, part []byte) (int, error) {
 
 // writeNow is the callback for syscall.RawConn.Write. It makes one attempt to write b.out.
 func (b *buffer) writeNow(fd uintptr) bool {
-	n, err := ignoringInterrupts(transmit, fd, b.out)
+	n, err := ignoringInterrupts(clientconn.Transmit, fd, b.out)
 	if errors.Is(err, syscall.EAGAIN) {
 		err = nil
 	}

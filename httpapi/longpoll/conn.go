@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/watch"
 )
@@ -80,16 +81,13 @@ func (p *Pool) hijack(w http.ResponseWriter, r *http.Request) (*conn, error) {
 		pipelined, _ = rw.Peek(n)
 		pipelined = bytes.Clone(pipelined) // do not keep net/http's buffer alive
 	}
-	if bc := bufferedConnOf(nc); bc != nil {
-		bc.monitor.close()
-		nc, pipelined = bc.Conn, append(pipelined, bc.buffered...)
-	}
+	nc, unread := clientconn.TakeBack(nc)
 	c := p.newConn(nc)
 	c.remote = r.RemoteAddr
 	c.chunked = r.ProtoAtLeast(1, 1)
 	c.keepAlive = c.chunked && !r.Close && r.ContentLength == 0
 	if c.keepAlive {
-		c.pipelined = pipelined
+		c.pipelined = append(pipelined, unread...)
 	}
 	return c, nil
 }
@@ -110,6 +108,19 @@ func (c *conn) park(head *buffer, watcher *watch.Watcher, stream bool) {
 	c.pool.running.Add(1)
 	go c.readLoop()
 	c.deliverLocked(head)
+}
+
+// awaitRequest makes the connection idle after a response that was not parked.
+func (c *conn) awaitRequest() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pool.closing.Load() { // Close may already have passed this connection
+		c.close()
+		return
+	}
+	_ = c.net.SetReadDeadline(time.Now().Add(c.pool.config.IdleTimeout))
+	c.pool.running.Add(1)
+	go c.readLoop()
 }
 
 // end ends the watch or, on an idle connection, interrupts readLoop.

@@ -17,9 +17,9 @@
 // disconnect.
 //
 // The pool is not a second HTTP server. A request that looks like a plain watch is parsed by
-// http.ReadRequest and passed to the server's own handler as a trial. If the handler parks it, the
-// connection stays in the pool. Otherwise the result is discarded, and the connection is handed off
-// to net/http with the bytes already read. It returns when a handler calls [Pool.Park].
+// http.ReadRequest. If [Config.Takes] agrees, the server's own handler parks or refuses it, and the
+// connection stays in the pool. Otherwise the connection is handed off to net/http with the bytes
+// already read, before any handler has run. It returns when a handler calls [Pool.Park].
 //
 // # Writing
 //

@@ -71,6 +71,7 @@ func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 		}
 	})
 	c.Handler, c.Context, c.Logger = http.HandlerFunc(s.handle), t.Context(), zerolog.Nop()
+	c.Takes = func(r *http.Request) bool { return r.URL.Query().Get("wait") == "true" }
 	if c.Encode == nil {
 		c.Encode = encode
 	}
@@ -151,8 +152,8 @@ func (l bareListener) Accept() (net.Conn, error) {
 	return struct{ net.Conn }{c}, nil
 }
 
-// handle watches the path if wait=true, panics at /panic, reads no body at /refused, and otherwise
-// echoes the request.
+// handle watches the path if wait=true, panics at /panic, refuses /gone, reads no body at
+// /refused, and otherwise echoes the request.
 func (s *fixture) handle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Date", "now")
 	q := r.URL.Query()
@@ -164,6 +165,8 @@ func (s *fixture) handle(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/refused":
 		w.Header().Set("Connection", "close")
 		http.Error(w, "no", http.StatusRequestEntityTooLarge)
+	case r.URL.Path == "/gone":
+		http.Error(w, "gone", http.StatusGone)
 	case q.Get("wait") == "true" && r.Method == http.MethodGet:
 		from, _ := strconv.ParseUint(q.Get("from"), 10, 64)
 		stream := q.Get("stream") == "true"

@@ -17,13 +17,13 @@ import (
 
 // referenceServer shows how net/http's server parses a sequence of bytes.
 type referenceServer struct {
-	listener *handoffListener
-	served   []*http.Request // on the current connection
-	closed   chan struct{}   // signals the end of a connection
+	conns  chan net.Conn   // it is its own listener
+	served []*http.Request // on the current connection
+	closed chan struct{}   // signals the end of a connection
 }
 
 func newReferenceServer(tb testing.TB) *referenceServer {
-	ref := &referenceServer{listener: newHandoffListener(), closed: make(chan struct{}, 1)}
+	ref := &referenceServer{conns: make(chan net.Conn), closed: make(chan struct{}, 1)}
 	s := &http.Server{
 		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -37,7 +37,7 @@ func newReferenceServer(tb testing.TB) *referenceServer {
 		},
 	}
 	done := make(chan error, 1)
-	go func() { done <- s.Serve(ref.listener) }()
+	go func() { done <- s.Serve(ref) }()
 	tb.Cleanup(func() {
 		_ = s.Close()
 		if err := <-done; !errors.Is(err, http.ErrServerClosed) {
@@ -47,10 +47,20 @@ func newReferenceServer(tb testing.TB) *referenceServer {
 	return ref
 }
 
+func (ref *referenceServer) Accept() (net.Conn, error) {
+	if c, ok := <-ref.conns; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (ref *referenceServer) Close() error   { close(ref.conns); return nil }
+func (ref *referenceServer) Addr() net.Addr { return &net.TCPAddr{} }
+
 // requests returns the requests that net/http finds in text.
 func (ref *referenceServer) requests(text []byte) []*http.Request {
 	ref.served = nil
-	ref.listener.conns <- &scriptedConn{text: bytes.NewReader(text)}
+	ref.conns <- &scriptedConn{text: bytes.NewReader(text)}
 	<-ref.closed
 	return ref.served
 }

@@ -14,14 +14,18 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
 
-// Config configures a Pool. All fields are required.
+// Config configures a Pool. All fields but Takes are required.
 type Config struct {
-	// Handler serves the requests that look like watches, as trials; see IsTrial. A GET that it
-	// does not park is served twice, and so must have no side effects.
+	// Takes reports whether Handler will either park a GET with wait=true or refuse it. The pool
+	// serves those requests itself, and leaves all others to net/http. Nil means none.
+	Takes func(*http.Request) bool
+
+	// Handler serves the requests that the pool takes. Its ResponseWriter cannot flush.
 	Handler http.Handler
 
 	// Context is the parent of those requests' contexts.
@@ -48,7 +52,7 @@ type Config struct {
 // Pool holds the connections of waiting watches. It is safe for concurrent use.
 type Pool struct {
 	config  Config
-	handoff *handoffListener
+	handoff *clientconn.Listener
 	closing atomic.Bool  // set under mu
 	watches atomic.Int64 // connections that have a watcher
 
@@ -70,7 +74,7 @@ type Pool struct {
 func New(c Config) *Pool {
 	return &Pool{
 		config:  c,
-		handoff: newHandoffListener(),
+		handoff: clientconn.NewListener(),
 		conns:   map[*conn]struct{}{},
 		queue:   sendQueue{idle: runtime.GOMAXPROCS(0)},
 		backlog: backlog{queued: map[*conn]bool{}, idle: max(1, runtime.GOMAXPROCS(0)/2)},
@@ -117,8 +121,8 @@ func (l *interceptListener) Accept() (net.Conn, error) {
 // or, if stream is set, all events until the client leaves or the watcher ends. It takes ownership
 // of watcher. It does not wait for events, and the handler must return right after it.
 func (p *Pool) Park(w http.ResponseWriter, r *http.Request, watcher *watch.Watcher, stream bool) {
-	if trial := trialWriterOf(w); trial != nil {
-		trial.park(watcher, stream)
+	if own := responseWriterOf(w); own != nil {
+		own.park(watcher, stream)
 		return
 	}
 	if !stream {

@@ -3,6 +3,7 @@ package longpoll_test
 import (
 	"fmt"
 	"io"
+	"net/http"
 	"runtime"
 	"strings"
 	"sync"
@@ -433,4 +434,33 @@ func TestCatchUpWhileParked(t *testing.T) {
 	}
 	s.set("/a", "v")
 	c.expect(chunk("604 v\n"))
+}
+
+// A refused watch leaves its connection usable, unless the handler closes it.
+func TestRefusedWatch(t *testing.T) {
+	for _, by := range transports {
+		t.Run(string(by), func(t *testing.T) {
+			s := newFixture(t, longpoll.Config{}, by)
+			c := s.dial(t)
+			refused := func(path string, status int, text string) {
+				t.Helper()
+				c.send(get(path + "?wait=true"))
+				resp, err := http.ReadResponse(c.r, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if body, err := io.ReadAll(resp.Body); resp.StatusCode != status || string(body) != text || err != nil {
+					t.Fatalf("%s: %s %q, %v", path, resp.Status, body, err)
+				}
+			}
+			refused("/gone", http.StatusGone, "gone\n")
+			c.send(get("/a?wait=true"))
+			c.expect(chunkedHead)
+			s.set("/a", "v4")
+			c.expect(chunk("4 v4\n") + lastChunk)
+			refused("/gone", http.StatusGone, "gone\n")
+			refused("/refused", http.StatusRequestEntityTooLarge, "no\n")
+			c.expectEnd()
+		})
+	}
 }

@@ -4,11 +4,9 @@ import (
 	"errors"
 	"io"
 	"syscall"
-)
 
-// maxPipelined is how many bytes a client may send while its watch waits. They must be read and
-// buffered, because a disconnect is only visible after them.
-const maxPipelined = 16 << 10
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+)
 
 // readLoop reads from the client until it disconnects or there is a request to serve.
 func (c *conn) readLoop() {
@@ -37,7 +35,7 @@ func (c *conn) handleRead(in *buffer, err error) (goOn bool) {
 		in.release() // the connection closes after this response
 	}
 	switch {
-	case c.watcher != nil && (err != nil || len(c.pipelined) > maxPipelined):
+	case c.watcher != nil && (err != nil || len(c.pipelined) > clientconn.MaxPipelined):
 		// Requests pipelined behind an abandoned watch are dropped.
 		c.disconnected, c.pipelined = true, nil
 		c.watcher.Close() // wakes c, and a sender finishes the response
@@ -76,7 +74,7 @@ func (c *conn) read() (*buffer, error) {
 // otherwise sets c.in or c.inErr.
 func (c *conn) readNow(fd uintptr) bool {
 	b := takeBuffer()
-	n, err := ignoringInterrupts(receive, fd, b.b[:cap(b.b)])
+	n, err := ignoringInterrupts(clientconn.Receive, fd, b.b[:cap(b.b)])
 	if errors.Is(err, syscall.EAGAIN) {
 		b.release()
 		return false

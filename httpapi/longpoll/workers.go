@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// workers is a pool of goroutines that run trials and send events. They are reused for their grown
+// workers is a pool of goroutines that serve requests and send events. They are reused for their grown
 // stacks: with new goroutines, stack growth took a fifth of the CPU time.
 type workers struct {
 	jobs chan job      // unbuffered; idle workers receive from it

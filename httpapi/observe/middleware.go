@@ -42,16 +42,9 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 	})
 }
 
-// tentative is a ResponseWriter whose response may be thrown away. The request is
-// then served again, and is recorded that second time. See package longpoll.
-type tentative interface{ Discarded() bool }
-
 // finish records a request and releases rec.
 func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
 	defer rec.release()
-	if t, ok := rec.ResponseWriter.(tentative); ok && t.Discarded() {
-		return
-	}
 	took := time.Since(o.epoch) - start
 	if rec.status == 0 {
 		rec.status = http.StatusInternalServerError

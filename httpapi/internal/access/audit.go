@@ -47,30 +47,11 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
 			a.SetKey(store.ParseKey(key))
 		}
-		defer func() {
-			if !servedAgain(w) {
-				g.config.Audit.Record(&a.entry)
-			}
-		}()
+		defer g.config.Audit.Record(&a.entry)
 		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))
 		a.entry.Outcome = outcomeOf(a.entry.Status)
 		a.entry.Index, _ = strconv.ParseUint(w.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
 	})
-}
-
-// servedAgain reports whether w belongs to a discarded trial of package longpoll. net/http then
-// serves the request a second time.
-func servedAgain(w http.ResponseWriter) bool {
-	for {
-		switch t := w.(type) {
-		case interface{ Discarded() bool }:
-			return t.Discarded()
-		case interface{ Unwrap() http.ResponseWriter }:
-			w = t.Unwrap()
-		default:
-			return false
-		}
-	}
 }
 
 func outcomeOf(status int) string {

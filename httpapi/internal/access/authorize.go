@@ -29,7 +29,7 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 		if table, _ := g.config.Users.LocalAuth(); table.Enabled {
 			c, err := g.admitCaller(r, need)
 			if err != nil {
-				g.logRefusedLogin(w, r, err)
+				g.logRefusedLogin(r, err)
 				g.refuse(w, r, need, g.explain(r, err))
 				return
 			}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/password"
 )
 
@@ -35,9 +34,9 @@ func Sender(r *http.Request) func(*zerolog.Event) {
 
 // logRefusedLogin logs a wrong password or a throttled attempt. Lines are limited per cause, address
 // and user, so that one client with an old password does not hide another that guesses.
-func (g *Guard) logRefusedLogin(w http.ResponseWriter, r *http.Request, err error) {
+func (g *Guard) logRefusedLogin(r *http.Request, err error) {
 	throttled := errors.Is(err, password.ErrThrottled)
-	if !throttled && !errors.Is(err, password.ErrWrong) || longpoll.IsTrial(w) { // a refused trial is served again
+	if !throttled && !errors.Is(err, password.ErrWrong) {
 		return
 	}
 	name, _, _ := r.BasicAuth()

@@ -1,6 +1,7 @@
 package reply
 
 import (
+	"net/http"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -72,6 +73,14 @@ func TestStatusOfEveryCode(t *testing.T) {
 		}
 		if got := statusOf(code); got != want {
 			t.Errorf("code %d: got %d, want %d", code, got, want)
+		}
+	}
+}
+
+func TestEveryKindHasItsShapes(t *testing.T) {
+	for kind, shape := range shapes {
+		if shape.status < http.StatusBadRequest || shape.v2.Message() == "" || shape.grpc == 0 {
+			t.Errorf("kind %d: %+v", kind, shape)
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/internal/v2code"
 	"github.com/witan-kv/witan/store"
 )
@@ -42,7 +42,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	if !share.Take(reply.Chunk) {
 		return budget.ErrExhausted
 	}
-	defer longpoll.CancelOnDisconnect(r)()
+	defer clientconn.CancelOnDisconnect(r)()
 	answer, err := s.backend.Do(r.Context(), cmd, seen)
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/v2code"
 	"github.com/witan-kv/witan/watch"
@@ -21,9 +20,6 @@ const eventsIndexWait = 500 * time.Millisecond
 
 // handleEvents responds with one page of the changes below a prefix.
 func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
-	if longpoll.IsTrial(w) {
-		return
-	}
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	f := parseForm(r)
 	req := watch.Request{Key: f.key(paramPrefix), Recursive: true, Stream: true}

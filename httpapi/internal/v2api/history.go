@@ -10,9 +10,9 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -46,7 +46,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	if !share.Take(streamBytes) {
 		return budget.ErrExhausted
 	}
-	defer longpoll.CancelOnDisconnect(r)()
+	defer clientconn.CancelOnDisconnect(r)()
 	answer, err := s.backend.Get(r.Context(), read)
 	if err != nil {
 		return err

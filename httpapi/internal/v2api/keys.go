@@ -5,7 +5,6 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/store"
 )
@@ -24,14 +23,26 @@ func (s *Server) handleKeys(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		s.write(w, r, key, &p)
-	case p.wait && !p.quorum && p.read == readOptions{}:
+	case p.isPlainWatch():
 		s.watch(w, r, key, &p)
-	case p.wait && longpoll.IsTrial(w): // cannot be parked; net/http will serve it
 	case p.wait && !p.quorum:
 		s.watchWithOptions(w, r, key, &p)
 	default:
 		s.read(w, r, key, &p)
 	}
+}
+
+// isPlainWatch reports whether the request is a watch with only v2's parameters.
+func (p *params) isPlainWatch() bool { return p.wait && !p.quorum && p.read == readOptions{} }
+
+// IsPlainWatch reports whether a GET will be parked in package longpoll, unless it is refused.
+func IsPlainWatch(r *http.Request) bool {
+	if route.Of(r).Waits != route.Parked {
+		return false
+	}
+	var unconfigured Server // only the limits of values depend on it, and a watch with a value is unusual
+	p, err := unconfigured.parseParams(r)
+	return err == nil && p.isPlainWatch()
 }
 
 // classify labels quorum reads and watches, so that the metrics separate them from other GETs.

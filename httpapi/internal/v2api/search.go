@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/internal/v2code"
 	"github.com/witan-kv/witan/store"
 )
@@ -27,9 +26,6 @@ type searchQuery struct {
 
 // handleSearch responds with one page of the nodes below a prefix that match.
 func (s *Server) handleSearch(w http.ResponseWriter, r *http.Request) {
-	if longpoll.IsTrial(w) {
-		return
-	}
 	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
 	f := parseForm(r)
 	query, prefix := f.searchQuery(), f.key(paramPrefix)

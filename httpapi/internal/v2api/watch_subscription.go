@@ -7,8 +7,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -94,7 +94,7 @@ func (sub *subscription) next(idle <-chan time.Time) (*store.Event, error) {
 			return e, err
 		}
 		if sub.request != nil { // only now: a client that has half-closed still gets past events
-			sub.cancel, sub.request = longpoll.OnDisconnect(sub.request, sub.cancel), nil
+			sub.cancel, sub.request = clientconn.OnDisconnect(sub.request, sub.cancel), nil
 		}
 		select {
 		case <-sub.wake:

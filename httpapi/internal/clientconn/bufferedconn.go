@@ -1,4 +1,4 @@
-package longpoll
+package clientconn
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 )
 
 // bufferedConn is a connection that was handed off to net/http. Read first returns the bytes that
-// the pool has already read. The type also avoids two costs that net/http has for every request.
+// were read before. The type also avoids two costs that net/http has for every request.
 //
 // The background read: while a handler runs, net/http reads one byte on another goroutine to detect
 // a disconnect, and interrupts that read afterwards. This takes a system call, two deadline changes
@@ -149,8 +149,8 @@ func (c *bufferedConn) SetWriteDeadline(t time.Time) error {
 	return c.Conn.SetWriteDeadline(t)
 }
 
-// SetDeadline implements net.Conn. It sets the socket's deadlines at once: Hijack calls it, and the
-// pool then uses the socket directly.
+// SetDeadline implements net.Conn. It sets the socket's deadlines at once: Hijack calls it, and
+// package longpoll then uses the socket directly.
 func (c *bufferedConn) SetDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,4 +1,4 @@
-package longpoll
+package clientconn
 
 import (
 	"context"
@@ -18,8 +18,12 @@ import (
 // slowRequest is how long a request runs, at least, before CancelOnDisconnect reads its connection.
 const slowRequest = time.Second
 
-// errPipelineFull means that a client has sent more than maxPipelined bytes ahead.
-var errPipelineFull = errors.New("longpoll: too many pipelined bytes")
+// MaxPipelined is how many bytes a client may send while its request waits. They must be read and
+// buffered, because a disconnect is only visible after them.
+const MaxPipelined = 16 << 10
+
+// errPipelineFull means that a client has sent more than MaxPipelined bytes ahead.
+var errPipelineFull = errors.New("clientconn: too many pipelined bytes")
 
 // ConfigureServer enables CancelOnDisconnect on a server from httpserver.New. Call it before Serve.
 func ConfigureServer(s *http.Server) {
@@ -70,7 +74,7 @@ func (c *bufferedConn) readInBackground(ended func(error)) (stop func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for buf := make([]byte, 256); len(c.buffered) <= maxPipelined; {
+		for buf := make([]byte, 256); len(c.buffered) <= MaxPipelined; {
 			n, err := c.readSocket(buf)
 			if c.buffered = append(c.buffered, buf[:n]...); err != nil {
 				ended(err)

@@ -1,4 +1,4 @@
-package longpoll
+package clientconn
 
 import (
 	"bufio"
@@ -18,7 +18,7 @@ import (
 func serveBufferedConn(t *testing.T, h http.HandlerFunc) net.Conn {
 	t.Helper()
 	client, server := net.Pipe()
-	l := newHandoffListener()
+	l := NewListener()
 	s := &http.Server{Handler: h}
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()

@@ -1,4 +1,4 @@
-package longpoll
+package clientconn
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func TestDisconnectCancelsOnlySlowRequests(t *testing.T) {
 func TestPipeliningBehindASlowRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, client, server := monitoredRequest(t)
-		for _, next := range []string{"next", strings.Repeat("next ", maxPipelined)} {
+		for _, next := range []string{"next", strings.Repeat("next ", MaxPipelined)} {
 			stop := CancelOnDisconnect(r)
 			go func() { _, _ = io.WriteString(client, next) }()
 			time.Sleep(3 * slowRequest)

@@ -1,4 +1,4 @@
-package longpoll
+package clientconn
 
 import (
 	"errors"
@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// directIO reads and writes a connection with receive and transmit, which cost
+// directIO reads and writes a connection with Receive and Transmit, which cost
 // less than its own methods. It leaves errors, the end of the stream and a full
 // send buffer to those methods, so only a reset differs: it reads as io.EOF. The zero value
 // leaves everything to them.
@@ -28,11 +28,11 @@ func (d *directIO) use(raw syscall.RawConn) {
 	d.raw = raw
 	d.in.try = func(fd uintptr) bool {
 		var err error
-		d.in.n, err = receive(int(fd), d.in.p)
+		d.in.n, err = Receive(int(fd), d.in.p)
 		return !errors.Is(err, syscall.EAGAIN)
 	}
 	d.out.try = func(fd uintptr) bool {
-		d.out.n, _ = transmit(int(fd), d.out.p)
+		d.out.n, _ = Transmit(int(fd), d.out.p)
 		return true
 	}
 }

@@ -1,18 +1,19 @@
 //go:build (amd64 || arm64) && !race
 
-package longpoll
+package clientconn
 
 import (
 	"syscall"
 	"unsafe"
 )
 
-// receive and transmit read and write a socket without blocking, so they can use raw system calls.
+// Receive reads a socket without blocking, so it can use a raw system call.
 // An ordinary one notifies the Go scheduler, which wakes its monitor thread and may give the
 // processor to another thread.
-func receive(fd int, p []byte) (int, error) { return socketCall(syscall.SYS_RECVFROM, fd, p, 0) }
+func Receive(fd int, p []byte) (int, error) { return socketCall(syscall.SYS_RECVFROM, fd, p, 0) }
 
-func transmit(fd int, p []byte) (int, error) {
+// Transmit is like Receive, for writes.
+func Transmit(fd int, p []byte) (int, error) {
 	return socketCall(syscall.SYS_SENDTO, fd, p, syscall.MSG_NOSIGNAL)
 }
 

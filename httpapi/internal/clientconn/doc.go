@@ -1,0 +1,7 @@
+// Package clientconn has the connections on which net/http serves the clients of a member.
+//
+// They come from package longpoll, through a [Listener], and avoid what net/http spends on every
+// request: a background read, deadline changes, and system calls that notify the scheduler. In
+// return a handler that waits must ask to learn of a disconnect, with [CancelOnDisconnect] or
+// [OnDisconnect].
+package clientconn
