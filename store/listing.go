@@ -12,6 +12,10 @@ const (
 	// treePage is the approximate number of bytes of one directory that a Tree buffers.
 	treePage = 64 << 10
 
+	// firstPartialPage is the size of the first page if the caller may stop early, as one that wants the
+	// head of a queue. Each further page is twice as large.
+	firstPartialPage = 1 << 10
+
 	// treePages is the number of pages kept for nested directories. Further pages are dropped on
 	// the way down, and read again later.
 	treePages = 4
@@ -37,6 +41,7 @@ type Tree struct {
 	at        uint64
 	sources   []source
 	page      int     // treePage, except in tests
+	partial   int     // 0, or a smaller size for the next page
 	open      []level // the directories that are being read, the innermost last
 	held      int     // bytes buffered in their pages
 	entry     Entry   // the last one returned
@@ -196,6 +201,9 @@ func (t *Tree) fill(r *childCursor, size int) error {
 		return err
 	}
 	r.page, r.taken, r.more = r.page[:0], 0, false
+	if t.partial > 0 {
+		size, t.partial = min(size, t.partial), min(2*t.partial, t.page)
+	}
 	var held, scanned int
 	var failed error
 	since := r.source.view.head.removals.scanHint(mvcc.ParentPath(r.next), t.at)

@@ -30,6 +30,9 @@ type Selection struct {
 // The error is an *Error.
 func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 	t.selection = s
+	if s.Progress {
+		t.partial = firstPartialPage
+	}
 	for i := range t.sources {
 		t.sources[i].view.ScanTombstones = s.Progress
 	}
