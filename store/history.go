@@ -122,11 +122,19 @@ func (s *Store) readEvents(v *view, from, to uint64, limit int) ([]*Event, error
 
 // readEvent reconstructs an event from its reference.
 func (s *Store) readEvent(v *view, index uint64, ref *eventRef) (*Event, error) {
+	e := &Event{Action: ref.action, Index: index, Refresh: ref.refresh}
+	if !ref.action.Removes() { // the newer version first; see mvcc.View.ReadBack
+		now, _, err := v.record(ref.key, index)
+		if err != nil {
+			return nil, err
+		}
+		e.Node = now.node(ref.key, ref.clock)
+		e.Node.ModifiedIndex = index
+	}
 	old, existed, err := v.record(ref.key, index-1)
 	if err != nil {
 		return nil, err
 	}
-	e := &Event{Action: ref.action, Index: index, Refresh: ref.refresh}
 	if existed {
 		e.Prev = old.node(ref.key, ref.clock)
 	}
@@ -135,14 +143,7 @@ func (s *Store) readEvent(v *view, index uint64, ref *eventRef) (*Event, error) 
 		if old.dir {
 			e.removed = s.removedAt(index)
 		}
-		return e, nil
 	}
-	now, _, err := v.record(ref.key, index)
-	if err != nil {
-		return nil, err
-	}
-	e.Node = now.node(ref.key, ref.clock)
-	e.Node.ModifiedIndex = index
 	return e, nil
 }
 

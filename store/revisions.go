@@ -3,6 +3,8 @@ package store
 import (
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // Revision is an event of the history with the time and the user of its command.
@@ -25,10 +27,11 @@ type RevisionPage struct {
 	Next      uint64     // Before of the next page; 0 if the history has no more
 }
 
-// The history can only be read forwards. Revisions reads it in ranges, the newest first.
+// The history can only be read forwards. Revisions reads it in ranges, the newest first. The first
+// range is just large enough for a key that has all events, and each further one is twice as large.
 const (
-	revisionRangeEvents = 1024    // events in a range, on average
-	revisionRanges      = 128     // ranges that one call reads at most
+	revisionRangeEvents = 1024    // events in the largest range, on average
+	revisionRanges      = 136     // ranges that one call reads at most
 	revisionPageBytes   = 1 << 20 // of keys and values; the event that exceeds it is the last of a page
 )
 
@@ -52,6 +55,9 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 		return RevisionPage{}, s.failIfDamaged(err)
 	}
 	page := RevisionPage{Position: Position{Index: v.head.Frontier, RaftIndex: v.head.RaftIndex}, Next: next}
+	if !k.IsRoot() {
+		v.ReadBack(mvcc.NodeKey(k.path), min(len(matches), q.Limit)+1)
+	}
 	size := 0
 	for i, m := range matches {
 		if i == q.Limit || size > revisionPageBytes {
@@ -80,12 +86,13 @@ func (s *Store) newestMatches(v *view, k Key, q RevisionQuery) (matches []match,
 	if q.Before != 0 {
 		end = min(end, q.Before)
 	}
-	width := ((h.Newest-h.Oldest)/uint64(h.Events) + 1) * revisionRangeEvents
+	stride, events := (h.Newest-h.Oldest)/uint64(h.Events)+1, min(q.Limit, revisionRangeEvents)+1
 	for ranges := 0; end > h.Oldest && len(matches) <= q.Limit; ranges++ {
 		if ranges == revisionRanges {
 			return matches, end, nil
 		}
-		from := end - min(width, end-h.Oldest)
+		from := end - min(stride*uint64(events), end-h.Oldest)
+		events = min(2*events, revisionRangeEvents)
 		found, err := s.lastMatches(v, HistoryQuery{From: from, To: end - 1, Scope: Scope{Key: k}, Events: q.Limit + 1 - len(matches)})
 		if err != nil {
 			return nil, 0, err

@@ -18,8 +18,9 @@ type View struct {
 	db       *DB
 	low      uint64 // lowest index that is pinned
 	frontier uint64
-	epoch    uint64 // layers.epoch when the view was taken
-	window   window // cached by searchEnd
+	epoch    uint64      // layers.epoch when the view was taken
+	window   window      // cached by searchEnd
+	run      *versionRun // set by ReadBack
 }
 
 // Release ends the view. It must be called exactly once.
@@ -35,8 +36,7 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 	if ok {
 		return version, !version.Tombstone, nil
 	}
-	// The clone keeps key from escaping, so that callers can build it on their stack.
-	version, err = v.db.get(bytes.Clone(key), at, v.searchEnd(at, miss.flushed))
+	version, err = v.getFromDisk(key, at, miss.flushed)
 	if err == nil {
 		err = v.db.Guard.ReadErr()
 	}
@@ -47,6 +47,20 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 		v.layers.fillCache(key, version, v.db, miss.epoch)
 	}
 	return version, true, nil
+}
+
+// getFromDisk is Get for a version that is in no memtable. See searchEnd for flushed.
+func (v *View) getFromDisk(key []byte, at, flushed uint64) (Version, error) {
+	if v.run == nil || v.run.key != string(key) {
+		// The clone keeps key from escaping, so that callers can build it on their stack.
+		return v.db.get(bytes.Clone(key), at, v.searchEnd(at, flushed))
+	}
+	if version, ok := v.run.at(at); ok {
+		return version, nil
+	}
+	err := v.run.read(v.db, at, v.searchEnd(at, flushed))
+	version, _ := v.run.at(at)
+	return version, err
 }
 
 // ChangedSince reports whether key, which existed at the frontier of an earlier view of the same
