@@ -57,6 +57,10 @@ type Config struct {
 	// for when the others are permanently lost (docs/internals/v2-contract.md §5.7).
 	ForceNewCluster bool
 
+	// MaxClusterVersion keeps the cluster's version from rising above it, so that all members can still
+	// go back to an earlier release. 0 means no limit.
+	MaxClusterVersion int
+
 	ListenPeerURLs      []string
 	AdvertisePeerURLs   []string
 	AdvertiseClientURLs []string
@@ -82,7 +86,7 @@ type Config struct {
 
 	Logger  zerolog.Logger
 	Version string // served on the peer port
-	// ProgramVersion names this build in backups. Without it they name Version.
+	// ProgramVersion names this build in backups and to other members. Without it, Version does.
 	ProgramVersion string
 }
 
@@ -118,6 +122,7 @@ func (c *Config) validate() error {
 	fault(c.Groups < 1 || c.Groups > MaxGroups, "%d groups: must be 1 to %d", c.Groups, MaxGroups)
 	fault(c.EventHistory < 1, "an event history of %d: must be at least 1", c.EventHistory)
 	fault(c.MemoryLimit < 0, "a memory limit of %d bytes: must be at least 0", c.MemoryLimit)
+	fault(c.MaxClusterVersion < 0, "a highest cluster version of %d: must be at least 0", c.MaxClusterVersion)
 	fault(c.SnapshotCount < 1, "a snapshot count of %d: must be at least 1", c.SnapshotCount)
 	fault(!slices.Contains([]JoinMode{"", JoinNew, JoinExisting, JoinAuto}, c.Join), "a join mode of %q: must be new, existing or auto", c.Join)
 	fault(c.Heartbeat <= 0, "a heartbeat interval of %v: must be positive", c.Heartbeat)

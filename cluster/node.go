@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/metrics"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -47,6 +48,7 @@ type Node struct {
 	peers     *membership.Directory
 	members   *membership.Manager
 	authLease *authlease.Lease
+	upgrader  *upgrade.Upgrader
 
 	// The peer port.
 	transport   *peer.Transport

@@ -112,6 +112,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 	n.warnOfIgnoredFlags()
 	n.log.Info().Str("cluster", peer.Target(n.id.ClusterID)).Str("member", peer.Target(n.id.MemberID)).
 		Str("name", n.cfg.Name).Int("groups", n.id.Groups).Bool("restart", n.id.Started).Msg("starting member")
+	n.logWayBack()
 	return nil
 }
 
@@ -129,6 +130,7 @@ func (n *Node) setUpMembership() {
 		Transport: n.transport, Dialer: n.cfg.dialer(), Strict: n.cfg.StrictReconfig, Life: n.life, Log: n.log,
 	}
 	n.authLease = authlease.New(n.members)
+	n.upgrader = n.newUpgrader()
 }
 
 // openStores opens the store of every key group and sets up n.keys.
@@ -178,6 +180,7 @@ func (n *Node) startBackground() {
 	}
 	n.wg.Go(func() { n.members.WatchRemovals(ctx) })
 	n.wg.Go(func() { n.refusals.Run(ctx) })
+	n.wg.Go(func() { n.runUpgrader(ctx) })
 	monitor := healthlog.Monitor{
 		Replicas: n.raftGroups(), Transport: n.transport, FailedDials: n.failedDials,
 		Life: n.life, Started: n.started, ElectionTimeout: n.cfg.ElectionTimeout,

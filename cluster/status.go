@@ -29,6 +29,7 @@ type Status struct {
 	Watchers    int
 	Meta        MetaStatus
 	Groups      []GroupStatus
+	Upgrade     UpgradeStatus
 
 	// Replication traffic, summed over all groups.
 	AppendsReceived, AppendsSent peer.Flow
@@ -69,6 +70,7 @@ func (n *Node) Status() Status {
 	s := Status{
 		ClusterID: n.id.ClusterID, ID: n.id.MemberID, Name: n.cfg.Name,
 		Leader: leader, LeaderSince: n.keys.Groups[0].LeaderInfo().Since, Term: term, StartTime: n.started,
+		Upgrade: n.upgrader.Status(),
 	}
 	s.AppendsReceived, s.AppendsSent = n.transport.AppendFlows()
 	for _, m := range n.meta.Members() {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/internal/replicated"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -24,9 +25,9 @@ type head struct {
 // The first byte of a checkpoint record. Format 2 adds the origin of a copied tree, and format 3
 // the wall clock offset and the removals. The encoder uses the lowest format that is sufficient.
 const (
-	checkpointFormat         = 1
-	checkpointFormatLineage  = 2
-	checkpointFormatRemovals = 3
+	checkpointFormat         = formats.CheckpointPlain
+	checkpointFormatLineage  = formats.CheckpointLineage
+	checkpointFormatRemovals = formats.CheckpointRemovals
 )
 
 // checkpoint is all the state of the tree beside its versions and events.

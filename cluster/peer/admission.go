@@ -22,6 +22,8 @@ var (
 	// ErrOtherFounding means that the two members have the same cluster id, but that their clusters
 	// were founded separately and have different data.
 	ErrOtherFounding = errors.New("another founding of the cluster")
+	// ErrTooOld means that a member's binary does not support the cluster's version.
+	ErrTooOld = errors.New("the binary is too old for the cluster")
 	// ErrNoData means that the process at a member's address has no data, and waits for a cluster.
 	ErrNoData = errors.New("it has no data")
 )
@@ -32,15 +34,19 @@ var refusals = map[int]error{
 	http.StatusConflict:            ErrForeignData,
 	http.StatusMisdirectedRequest:  ErrOtherCluster,
 	http.StatusUnprocessableEntity: ErrOtherFounding,
+	http.StatusUpgradeRequired:     ErrTooOld,
 }
 
 // refuse answers an upgrade request with the status for err.
-func refuse(w http.ResponseWriter, err error) {
+func refuse(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusPreconditionFailed
 	for s, reason := range refusals {
 		if errors.Is(err, reason) {
 			status = s
 		}
+	}
+	if status == http.StatusUpgradeRequired && r.Header.Get(headerRelease) == "" {
+		status = http.StatusConflict // at which e413b1c stops and shows the text; at others it would go on trying
 	}
 	http.Error(w, err.Error(), status)
 }

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Members authenticate each other by the instance numbers of their data directories: random numbers
@@ -46,6 +48,8 @@ type Claim struct {
 	// Founding is its founding id, or 0 if it has sent none. The proofs do not cover it: it guards
 	// against mistakes, and members that do not send it must compute the same proofs.
 	Founding uint64
+	// Release is not covered by the proofs either.
+	Release Release
 
 	transcript transcript
 	own, other string
@@ -95,7 +99,7 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	}
 	s.boots = boots
 	founding, _ := parseTarget(h.Get(headerFounding)) // 0 if it is missing
-	return &Claim{Boots: boots, Founding: founding, transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
+	return &Claim{Boots: boots, Founding: founding, Release: releaseOf(h), transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
 }
 
 // newNonce returns 128 random bits in hexadecimal.
@@ -161,10 +165,15 @@ func (t *Transport) signResponse(sender *caller, h http.Header) {
 	t.describeSelf(h)
 }
 
-// describeSelf adds to a header what the cluster id does not cover: the number of groups, and the
-// founding id if it is known.
+// describeSelf adds to a header what the cluster id does not cover: the number of groups, the
+// release, and the founding id if it is known.
 func (t *Transport) describeSelf(h http.Header) {
 	h.Set(headerGroups, strconv.Itoa(t.cfg.Groups))
+	release := Release{Supported: formats.Cluster}
+	if t.cfg.Release != nil {
+		release = t.cfg.Release()
+	}
+	h.Set(headerRelease, release.encode())
 	if t.cfg.Founding == nil {
 		return
 	}

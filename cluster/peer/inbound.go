@@ -30,11 +30,11 @@ type inbound struct {
 
 // ServeHTTP upgrades the request of an admitted member to a raft connection, and serves it. Other
 // callers get 401 without a proof, 409 with the wrong data directory, 410 if they were removed, 421
-// if they belong to another cluster, 422 if to another founding, and 412 otherwise.
+// if they belong to another cluster, 422 if to another founding, 426 with too old a binary, and 412 otherwise.
 func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in, err := t.authenticate(w, r)
 	if err != nil {
-		refuse(w, err)
+		refuse(w, r, err)
 	}
 	if in == nil {
 		return
@@ -61,12 +61,12 @@ func (t *Transport) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // authenticate checks an upgrade request. It returns nil without an error if it has sent the
 // challenge.
 func (t *Transport) authenticate(w http.ResponseWriter, r *http.Request) (*inbound, error) {
-	if p := r.Header.Get("Upgrade"); p != raftProtocol {
+	if p := r.Header.Get("Upgrade"); !offers(r.Header, raftProtocol) {
 		if strings.HasPrefix(p, "witan-raft/") && t.AllowLog(0) {
 			t.cfg.Logger.Warn().Str("member", r.Header.Get(headerFrom)).Str("speaks", p).Str("expected", raftProtocol).
 				Msg("a member speaks another peer protocol; upgrade all members")
 		}
-		return nil, fmt.Errorf("this is for raft connections with Upgrade: %s, not %q; members of different builds have to be upgraded together", raftProtocol, p)
+		return nil, fmt.Errorf("this is for raft connections with Upgrade: %s, not %q; the two releases have no peer protocol in common", raftProtocol, p)
 	}
 	sender, err := t.challenge(w, r)
 	if sender == nil || err != nil {

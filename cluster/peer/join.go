@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Cluster holds the founding parameters of a cluster, which a joining member needs.
@@ -21,6 +24,8 @@ type Cluster struct {
 	Removed    []uint64  `json:"removed,omitempty"`
 	Seed       string    `json:"seed,omitempty"`
 	Ancestors  []uint64  `json:"ancestors,omitempty"` // the foundings that it was recovered from
+	// FirstVersion is the cluster version with which the meta group's log begins; 0 means 1.
+	FirstVersion int `json:"firstVersion,omitempty"`
 }
 
 // Founder is one of the members a cluster began with.
@@ -37,6 +42,9 @@ type JoinRequest struct {
 	Instance uint64   `json:"instance,string"`   // of its data directory
 	Add      bool     `json:"add,omitempty"`     // add the member if there is none
 	Replace  bool     `json:"replace,omitempty"` // replace the member if it has lost its data
+	// Supported is the newest cluster version that its binary knows. Dialer.Join fills it in, and
+	// e413b1c sends none.
+	Supported int `json:"supported,omitempty"`
 }
 
 // JoinResponse tells an accepted process its member id and its cluster.
@@ -44,6 +52,7 @@ type JoinResponse struct {
 	Member  uint64   `json:"member,string"`
 	Cluster Cluster  `json:"cluster"`
 	Members []Member `json:"members"`
+	Version int      `json:"version,omitempty"` // of the cluster; 0 means 1
 }
 
 // RefusedError is a final refusal of a request to join or for a store. Retrying does not help.
@@ -59,6 +68,7 @@ const joinTimeout = 30 * time.Second
 func (d Dialer) Join(ctx context.Context, peerURL string, j JoinRequest) (JoinResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
+	j.Supported = cmp.Or(j.Supported, formats.Cluster)
 	body, err := json.Marshal(j)
 	if err != nil {
 		return JoinResponse{}, fmt.Errorf("peer: %w", err)

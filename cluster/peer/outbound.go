@@ -10,13 +10,14 @@ import (
 	"time"
 
 	pb "github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // The upgrade request of a raft connection.
 const (
-	raftPath = "/raft"
-	// raftProtocol must change whenever the handshake or the format of log entries changes.
-	raftProtocol = "witan-raft/3"
+	raftPath     = "/raft"
+	raftProtocol = formats.PeerProtocol
 	headerURLs   = "X-Witan-Urls" // the sender's peer URLs, separated by commas
 )
 
@@ -49,17 +50,15 @@ func (t *Transport) dial(ctx context.Context, member uint64, keepalives bool) (*
 // Probe opens a raft connection to a member and closes it again. It returns nil if the member is
 // reachable and both sides admit each other.
 func (t *Transport) Probe(ctx context.Context, member uint64) error {
-	conn, err := t.dial(ctx, member, false)
-	if err != nil {
-		return err
-	}
-	return conn.Close()
+	_, err := t.Ask(ctx, member)
+	return err
 }
 
 // outbound is a raft connection to another member. keepalives says whether that member sends them.
 type outbound struct {
 	net.Conn
 	keepalives bool
+	claim      *Claim
 }
 
 func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keepalives bool) (*outbound, error) {
@@ -71,28 +70,29 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 	if err != nil {
 		return nil, err
 	}
-	if err := t.checkUpgrade(c, member); err != nil {
+	claim, err := t.checkUpgrade(c, member)
+	if err != nil {
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
-	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != ""}, c.conn.SetDeadline(time.Time{})
+	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim}, c.conn.SetDeadline(time.Time{})
 }
 
 // checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
-func (t *Transport) checkUpgrade(c *call, member uint64) error {
+func (t *Transport) checkUpgrade(c *call, member uint64) (*Claim, error) {
 	defer c.resp.Body.Close()
 	if c.resp.StatusCode != http.StatusSwitchingProtocols {
 		err := refusal(c.resp)
 		if refusals[c.resp.StatusCode] != nil && t.cfg.Refused != nil {
 			t.cfg.Refused(member, err)
 		}
-		return err
+		return nil, err
 	}
 	claim, err := c.transcript.claim(c.resp.Header)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return t.admit(member, claim)
+	return claim, t.admit(member, claim)
 }
 
 // messageConn sends message batches to one member. Dragonboat calls it from

@@ -28,13 +28,16 @@ type Config struct {
 	Origin   Origin // this member's data directory
 	// Founding returns the founding id of this member's cluster, or 0 while it is unknown. It may be nil.
 	Founding func() uint64
+	// Release returns what this member says about its binary. If it is nil, the member offers and
+	// promises no newer version.
+	Release func() Release
 	// Instance returns the instance number of a member, or 0 if it is unknown. It may be nil.
 	Instance func(member uint64) uint64
 	// Admit returns nil if raft messages may be exchanged with a member that
-	// claims c, or an error that may be ErrExpelled, ErrForeignData or ErrOtherFounding. nil admits all.
+	// claims c, or an error that may be ErrExpelled, ErrForeignData, ErrOtherFounding or ErrTooOld. nil admits all.
 	Admit func(member uint64, c *Claim) error
 	// Refused is called each time another member refuses this one with ErrExpelled, ErrForeignData,
-	// ErrOtherCluster or ErrOtherFounding. It may be nil.
+	// ErrOtherCluster, ErrOtherFounding or ErrTooOld. It may be nil.
 	Refused func(by uint64, err error)
 	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
 	// and may be nil.

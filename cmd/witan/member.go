@@ -247,6 +247,7 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		ReplaceLostSelf:     c.ReplaceLostSelf,
 		StrictReconfig:      c.StrictReconfig,
 		ForceNewCluster:     c.ForceNewCluster,
+		MaxClusterVersion:   c.MaxClusterVersion,
 		Logger:              log,
 		Version:             etcdVersion,
 		ProgramVersion:      version,

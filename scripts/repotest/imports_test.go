@@ -53,6 +53,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
+	{"cluster/internal/upgrade", "membership peer", "it needs only the meta group and the handshake"},
 	{"cluster/internal/authlease", "membership replica lifecycle auth", "it needs only the meta group"},
 	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth stored", "it knows no keys"},
 	{"cluster/internal/keyspace", "raftgroup proposal replica store watch envelope", "it knows no members"},
@@ -83,6 +84,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/refusal", "", "it knows no wire format"},
 	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
+	{"internal/formats", "", "it is a list of numbers"},
 	{"internal/stored", "", "it knows only JSON"},
 	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
@@ -105,6 +107,9 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/bench", "procs store/backup", "it sees the server from outside, and fills large stores from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
+
+// anyLayer has the packages that every layer may import.
+const anyLayer = "internal/formats"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."
@@ -145,7 +150,7 @@ func TestImportsFollowLayers(t *testing.T) {
 			}
 		}
 		for _, imported := range p.Imports {
-			if own, ok := strings.CutPrefix(imported, module); ok && !matches(allowed, own) {
+			if own, ok := strings.CutPrefix(imported, module); ok && !matches(allowed+" "+anyLayer, own) {
 				t.Errorf("%s must not import %s: %s", path, own, reason)
 			}
 		}

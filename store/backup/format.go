@@ -9,14 +9,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
 const (
-	formatPlain = "witan-backup/1"
+	formatPlain = formats.BackupPlain
 	// formatAuth is the format of a backup with users and roles. It has its own name so that older
 	// versions refuse the file instead of restoring it without access control.
-	formatAuth   = "witan-backup/2"
+	formatAuth   = formats.BackupAuth
 	maxAuthBytes = 16 << 20 // a reader treats a larger size as damage
 
 	blockSize        = 512

@@ -78,7 +78,8 @@ func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	id := datadir.NewIdentity(instance)
 	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true
 	id.Groups, id.FirstIndex, id.Lineage, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
-	id.Ancestors = c.Ancestors
+	id.Ancestors, id.FirstVersion = c.Ancestors, c.FirstVersion
+	id.Require(r.Version)
 	for _, f := range c.Founders {
 		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
 		if f.ID == r.Member {

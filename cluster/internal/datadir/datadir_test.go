@@ -48,7 +48,8 @@ func TestLoadIdentityRefuses(t *testing.T) {
 		intact         bool // the advice must then not be to replace the member
 	}{
 		{"", "", "", true},
-		{`"format":1`, `"format":2,"checksum":"sha256"`, "format 2", true},
+		{`"format":1`, `"format":3,"checksum":"sha256"`, "format 3", true},
+		{`"format":1`, `"format":2,"version":99`, "cluster version 99", true},
 		{`"groups":1`, `"groups":1,"learner":true`, `unknown field "learner"`, true},
 		{`"id":"2"`, `"id":"2","zone":"a"`, `unknown field "zone"`, true},
 		{`"groups":1`, `"groups":1,"auth":{"on":true}`, `unknown field "on"`, true},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
 
@@ -77,6 +78,12 @@ type Identity struct {
 	// without --force-new-cluster since.
 	Forced bool `json:"forced,omitempty"`
 
+	// Version is the cluster version that a binary must support to open the directory. See Require.
+	Version int `json:"version,omitempty"`
+	// FirstVersion is the cluster version with which the meta group's log begins. It is 0 unless the
+	// cluster was recovered after its version had risen.
+	FirstVersion int `json:"firstVersion,omitempty"`
+
 	// Checksum is the CRC-32C of the file with noChecksum in its place, in hex.
 	Checksum string `json:"checksum,omitempty"`
 }
@@ -121,14 +128,23 @@ const (
 	ExecShards = 1 // goroutines that step replicas and write the log
 )
 
-// identityFormat is the version of the data directory's format.
-const identityFormat = 1
+// Require makes binaries that do not support a cluster version refuse the directory, once the identity
+// is saved. e413b1c knows no versions, but refuses every format but the first.
+func (id *Identity) Require(version int) {
+	id.Format, id.Version = formats.IdentityPlain, 0
+	if version > formats.ClusterInitial {
+		id.Format, id.Version = formats.IdentityVersioned, version
+	}
+}
 
-// NewIdentity returns an identity of the current format for a new data directory. The caller fills
-// in the cluster and the member.
+// Required returns the cluster version that a binary must support to open the directory.
+func (id *Identity) Required() int { return max(id.Version, formats.ClusterInitial) }
+
+// NewIdentity returns an identity for a new data directory. The caller fills in the cluster and the
+// member.
 func NewIdentity(instance uint64) *Identity {
 	return &Identity{
-		Format: identityFormat, Instance: instance,
+		Format: formats.IdentityPlain, Instance: instance,
 		LogStore: logStore, LogShards: LogShards, ExecShards: ExecShards,
 	}
 }
@@ -174,14 +190,17 @@ func decodeIdentity(b []byte) (*Identity, error) {
 	switch {
 	case head.Format == 0:
 		return nil, errors.New("it does not say whose data this is")
-	case head.Format != identityFormat: // another format may have another checksum
-		return nil, stored.NotUnderstood(fmt.Errorf("it has format %d, not %d", head.Format, identityFormat))
+	case head.Format != formats.IdentityPlain && head.Format != formats.IdentityVersioned: // another format may have another checksum
+		return nil, stored.NotUnderstood(fmt.Errorf("format %d is unknown (the newest known is %d)", head.Format, formats.IdentityVersioned))
 	case !checksumMatches(b, head.Checksum):
 		return nil, errors.New("its checksum is wrong")
 	}
 	id := new(Identity)
 	if err := stored.Decode(b, id); err != nil {
 		return nil, err
+	}
+	if err := formats.CheckCluster(id.Version); err != nil {
+		return nil, stored.NotUnderstood(err)
 	}
 	if id.ClusterID == 0 || id.MemberID == 0 || id.Groups < 1 || len(id.Members) == 0 {
 		return nil, errors.New("it lacks the cluster, the member, the groups or the founders")

@@ -8,13 +8,14 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
 
-// format is the version of the meta group's log entries and snapshots, with the users and roles in
-// them. A new field or operation, or another meaning of an old one, needs a new format, and may be
-// written only when all members know that format.
-const format = 1
+// newestFormat is the newest format of the meta group's log entries and snapshots, with the users and
+// roles in them. A new field or operation, or another meaning of an old one, needs a new format and a
+// new cluster version. Each entry has the oldest format that can express it.
+const newestFormat = formats.MetaVersioned
 
 // command is one entry of the meta group's log, encoded as JSON. Every command is idempotent, so a
 // proposal without a result can be sent again.
@@ -35,6 +36,9 @@ type command struct {
 	Auth        *auth.Command `json:"auth,omitempty"`
 	AuthVersion uint64        `json:"authVersion,omitempty"`
 	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
+
+	Version  int               `json:"version,omitempty"`  // of the cluster
+	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
 }
 
 type op string
@@ -50,12 +54,22 @@ const (
 	opAuthChange op = "authChange" // apply Auth if the auth table still has AuthVersion
 	opAuthSeen   op = "authSeen"   // record that a member enforces AuthVersion
 	opAuthSeed   op = "authSeed"   // install AuthSeed, after a restore or a recovery
+
+	opRaise op = "raise" // set the cluster's Version, which all members have promised
 )
+
+// format returns the format of an entry with this operation.
+func (o op) format() int {
+	if o == opRaise {
+		return formats.MetaVersioned
+	}
+	return formats.MetaPlain
+}
 
 // decodeCommand reads a log entry. Its error wraps stored.ErrNotUnderstood.
 func decodeCommand(data []byte) (*command, error) {
 	cmd := new(command)
-	if err := stored.DecodeFormat(data, cmd, format); err != nil {
+	if err := stored.DecodeFormat(data, cmd, newestFormat); err != nil {
 		return nil, err
 	}
 	if err := cmd.checkOp(); err != nil {
@@ -68,6 +82,8 @@ func (c *command) checkOp() error {
 	switch c.Op {
 	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed:
 		return nil
+	case opRaise:
+		return formats.CheckCluster(c.Version)
 	case opAuthChange:
 		if c.Auth == nil {
 			return errors.New("a change of users and roles is empty")
@@ -106,6 +122,7 @@ const (
 	otherInstance
 	rolledBack
 	authOutdated
+	promiseMissing
 )
 
 // result is the state machine's answer to a command.
@@ -150,6 +167,8 @@ func (r result) err() error {
 		return ErrRolledBack
 	case authOutdated:
 		return ErrAuthOutdated
+	case promiseMissing:
+		return fmt.Errorf("cluster: member %s has not promised the version since its last start", r.reason)
 	case unsafeChange:
 		return &UnsafeChangeError{r.reason}
 	case changePending:

@@ -13,7 +13,7 @@ import (
 // Join handles the request of a process without data to become a member. The process gets the id of
 // the member that has its peer URLs. With req.Add, that member is added if necessary. A member that
 // has used another data directory is refused or, with req.Replace, removed and added under a new
-// id.
+// id. A binary that does not support the cluster's version is refused before anything changes.
 //
 // The error is a *peer.RefusedError if asking again would not help.
 func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResponse, error) {
@@ -31,6 +31,9 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 	if err := m.MetaGroup.ReadIndex(ctx); err != nil {
 		return peer.JoinResponse{}, err
 	}
+	if err := m.State.checkSupport(req.Supported); err != nil {
+		return peer.JoinResponse{}, &peer.RefusedError{Reason: "cluster: " + err.Error()}
+	}
 	r, err := m.memberFor(ctx, &req)
 	if err != nil {
 		return peer.JoinResponse{}, err
@@ -44,7 +47,11 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 		}
 		return peer.JoinResponse{}, err
 	}
-	return peer.JoinResponse{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers()}, nil
+	// The version may have risen before the claim. After it, the version waits for this member.
+	if err := m.State.checkSupport(req.Supported); err != nil {
+		return peer.JoinResponse{}, &peer.RefusedError{Reason: "cluster: " + err.Error()}
+	}
+	return peer.JoinResponse{Member: r.ID, Cluster: m.clusterInfo(), Members: m.State.PeerMembers(), Version: m.State.ClusterVersion()}, nil
 }
 
 // memberFor finds, adds or replaces the member that the joining process will be.
@@ -98,7 +105,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 func (m *Manager) clusterInfo() peer.Cluster {
 	c := peer.Cluster{
 		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Lineage, Removed: m.Identity.Removed,
-		Ancestors: m.Identity.Ancestors,
+		Ancestors: m.Identity.Ancestors, FirstVersion: m.Identity.FirstVersion,
 	}
 	for _, member := range m.Identity.Members {
 		c.Founders = append(c.Founders, peer.Founder{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})

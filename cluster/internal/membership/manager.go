@@ -73,7 +73,7 @@ func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
 // propose commits a command and waits until this member has applied it. A refusal is returned as an
 // error. Commands are idempotent, so it retries until the request times out.
 func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
-	cmd.Format.Format = format
+	cmd.Format.Format = cmd.Op.format()
 	data, err := json.Marshal(cmd)
 	if err != nil {
 		return result{}, fmt.Errorf("cluster: %w", err)

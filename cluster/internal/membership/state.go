@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
 
@@ -36,7 +37,7 @@ var _ sm.IStateMachine = (*State)(nil)
 // NewState returns the state before the first log entry. It depends only on the parts of the
 // identity that are equal on all members.
 func NewState(id *datadir.Identity) *State {
-	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed)}
+	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed), Version: id.FirstVersion}
 	var ids []uint64
 	for _, im := range id.Members {
 		ids = append(ids, im.ID)
@@ -187,7 +188,7 @@ type snapshot struct {
 func (s *State) SaveSnapshot(w io.Writer, _ sm.ISnapshotFileCollection, _ <-chan struct{}) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if err := json.NewEncoder(w).Encode(snapshot{stored.Format{Format: format}, s.table}); err != nil {
+	if err := json.NewEncoder(w).Encode(snapshot{stored.Format{Format: s.table.metaFormat()}, s.table}); err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
 	}
 	return nil
@@ -198,10 +199,13 @@ func (s *State) RecoverFromSnapshot(r io.Reader, _ []sm.SnapshotFile, _ <-chan s
 	var saved snapshot
 	data, err := io.ReadAll(r)
 	if err == nil {
-		err = stored.DecodeFormat(data, &saved, format)
+		err = stored.DecodeFormat(data, &saved, newestFormat)
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: meta snapshot: %w", err)
+	}
+	if err := formats.CheckCluster(saved.Version); err != nil {
+		return fmt.Errorf("cluster: meta snapshot: %w", stored.NotUnderstood(err))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,7 +16,8 @@ func TestEntriesThatAreNotUnderstood(t *testing.T) {
 		`nothing`:                                  "invalid character",
 		`{"op":7}`:                                 "cannot unmarshal",
 		`{"op":"promote"}`:                         `"promote" is unknown`,
-		`{"format":2,"op":"remove"}`:               "format 2 is unknown",
+		`{"format":3,"op":"remove"}`:               "format 3 is unknown",
+		`{"format":2,"op":"raise","version":99}`:   "cluster version 99 is unknown",
 		`{"op":"add","learner":true}`:              `unknown field "learner"`,
 		`{"op":"authChange"}`:                      "is empty",
 		`{"op":"authChange","auth":{"op":"lock"}}`: `"lock" on users and roles is unknown`,
@@ -37,7 +38,8 @@ func TestSnapshotFormats(t *testing.T) {
 	for text, cause := range map[string]string{
 		`{"members":{},"auth":{"version":3,"enabled":true}}`:            "",
 		`{"format":1,"members":{},"auth":{"version":3,"enabled":true}}`: "",
-		`{"format":2,"members":{}}`:                                     "format 2 is unknown",
+		`{"format":3,"members":{}}`:                                     "format 3 is unknown",
+		`{"format":2,"members":{},"version":99}`:                        "cluster version 99 is unknown",
 		`{"members":{},"users":{"version":3,"enabled":true}}`:           `unknown field "users"`,
 		`{"members":{},"auth":{"version":3,"on":true}}`:                 `unknown field "on"`,
 	} {

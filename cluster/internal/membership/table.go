@@ -27,6 +27,8 @@ type Table struct {
 	Auth *auth.Table `json:"auth,omitempty"`
 	// AuthNonces identifies the latest changes of Auth, newest first.
 	AuthNonces []uint64 `json:"authNonces,omitempty"`
+	// Version is 0 until the cluster's version first rises. Use ClusterVersion.
+	Version int `json:"version,omitempty"`
 }
 
 // change is the addition or removal of a member, until all groups have applied it.
@@ -58,6 +60,8 @@ func (t *Table) apply(cmd *command, index uint64) result {
 		return t.confirmAuth(cmd)
 	case opAuthSeed:
 		return t.seedAuth(cmd)
+	case opRaise:
+		return t.raise(cmd)
 	}
 	panic("membership: decodeCommand has passed the operation " + cmd.Op)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -21,12 +22,12 @@ type Checkpoint[H Head] struct {
 
 // layout is the version of the whole on-disk format. It is stored in the byte before the checkpoint
 // record. A database without that byte begins with 1 or 2, and is refused as too old.
-const layout = 7
+const layout = formats.LayoutHistory
 
 // oldestLayout is the oldest layout that this release reads. The layouts up to the current one
 // differ only in what they may contain: lazy removals from 6 on, and the times, users and batches of
 // the history from 7 on.
-const oldestLayout = 5
+const oldestLayout = formats.LayoutPlain
 
 // errLayout means that a database is intact but has a layout that this release cannot read.
 var errLayout = errors.New("the database was written by another version of this program")
@@ -81,6 +82,9 @@ func PeekCheckpoint(dir string, o DBOptions) (string, error) {
 	}
 	return record, err
 }
+
+// Layout returns the layout that the database had when it was opened, and the one that it gets.
+func (d *DB) Layout() (found, current int) { return int(d.layout), layout }
 
 // UpgradeLayout rewrites the checkpoint if the database has an older layout, so that older
 // releases refuse to open it. It must be called before [Engine.Use].

@@ -115,6 +115,10 @@ func (s *Store[H]) openCurrent() error {
 	}
 	err = removeOthers(s.opt.Dir, seq)
 	if err == nil {
+		if found, current := db.Layout(); found != current {
+			s.opt.Logger.Warn().Int("layout", found).Int("new", current).
+				Msg("the store is converted to a newer layout; the release that wrote it will refuse it, and going back needs a backup")
+		}
 		// An older release would skip log entries that it cannot decode. It must find the new
 		// layout, and refuse to start, before the log has any such entry.
 		err = db.UpgradeLayout(s.machine.Encode(&c))

@@ -15,12 +15,14 @@ package snapshot
 import (
 	"bytes"
 	"errors"
+
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 const (
 	magic     = "WITN"
-	format    = 2
-	oldFormat = 1 // still read; its history has no times, users or batches
+	format    = formats.SnapshotHistory
+	oldFormat = formats.SnapshotPlain // still read; its history has no times, users or batches
 )
 
 // The first byte of a record.

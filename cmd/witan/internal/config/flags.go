@@ -51,8 +51,9 @@ type Config struct {
 
 	_ section `title:"Changes of the cluster" env:"WITAN ETCD"`
 
-	StrictReconfig  bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
-	ForceNewCluster bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
+	StrictReconfig    bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
+	ForceNewCluster   bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
+	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 

@@ -9,12 +9,13 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 // stateFormat is the version of a saved state.
-const stateFormat = 1
+const stateFormat = formats.MirrorState
 
 // state records the progress of a copy. If it exists, the destination belongs to this copy and may
 // be overwritten.

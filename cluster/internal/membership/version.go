@@ -1,0 +1,68 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
+)
+
+// This file has the table's rules for the cluster's version. Package upgrade decides when it rises.
+
+// ClusterVersion returns the version of the cluster.
+func (t *Table) ClusterVersion() int { return max(t.Version, formats.ClusterInitial) }
+
+// ClusterVersion returns the version of the cluster, as far as this member has applied the log.
+func (s *State) ClusterVersion() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.table.ClusterVersion()
+}
+
+// metaFormat returns the format of a snapshot. Below the version that introduces a format, the table has
+// none of its fields.
+func (t *Table) metaFormat() int {
+	if t.ClusterVersion() < formats.ClusterGroups {
+		return formats.MetaPlain
+	}
+	return formats.MetaVersioned
+}
+
+// MayHaveData reports whether a process may be reading the logs as this member. That is not so for an
+// added member until it has joined, and Join checks its version. A founder needs nobody's consent.
+func (r *Record) MayHaveData() bool { return r.AddNonce == 0 || r.Instance != 0 || r.Started() }
+
+// raise sets the cluster's version, if the command has the promise of every member that may have
+// data. A promise names a start of its member, and a later start voids it.
+func (t *Table) raise(cmd *command) result {
+	if cmd.Version <= t.ClusterVersion() {
+		return result{status: done}
+	}
+	for id, r := range t.Members {
+		if boots, ok := cmd.Promises[id]; r.MayHaveData() && (!ok || boots != r.Boots) {
+			return result{status: promiseMissing, reason: peer.Target(id)}
+		}
+	}
+	t.Version = cmd.Version
+	return result{status: done}
+}
+
+// Raise sets the cluster's version. promises maps each member that has promised this version to the
+// boot count of the process that did. The caller must have all of them: a member that does not know
+// the command must never find it in the log.
+func (m *Manager) Raise(ctx context.Context, version int, promises map[uint64]uint64) error {
+	_, err := m.propose(ctx, &command{Op: opRaise, Version: version, Promises: promises})
+	return err
+}
+
+// checkSupport returns an error that wraps peer.ErrTooOld unless a binary that supports the given
+// version can be a member.
+func (s *State) checkSupport(supported int) error {
+	supported = max(supported, formats.ClusterInitial)
+	if version := s.ClusterVersion(); supported < version {
+		return fmt.Errorf("%w: the cluster has version %d, and the binary supports %d; install the release that the other members run",
+			peer.ErrTooOld, version, supported)
+	}
+	return nil
+}

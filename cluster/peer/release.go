@@ -1,0 +1,73 @@
+package peer
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/witan-kv/witan/internal/formats"
+)
+
+// Members of different releases agree in two steps. The header Upgrade lists the protocols that the
+// caller speaks, and the other side picks one. Both then say which cluster versions they support.
+// What they send on the connection depends on the cluster's version, and not on their builds.
+
+// headerRelease holds a Release as a query string, so that a later build can add fields.
+const headerRelease = "X-Witan-Release"
+
+// maxBuild limits Release.Build, in bytes.
+const maxBuild = 64
+
+// Release is what a member says about its binary and the cluster's version. A member that says
+// nothing has no Build, and 1 in the other fields.
+type Release struct {
+	Build     string // the version of the program
+	Supported int    // the newest cluster version that the binary knows
+	Offered   int    // the newest one that its settings let the cluster rise to
+	// Promised is the version without which no binary can open the member's data directory. The
+	// promise holds until the member has published a later start.
+	Promised int
+}
+
+func (r Release) encode() string {
+	return url.Values{
+		"build": {r.Build}, "supported": {strconv.Itoa(r.Supported)}, "offered": {strconv.Itoa(r.Offered)}, "promised": {strconv.Itoa(r.Promised)},
+	}.Encode()
+}
+
+// releaseOf reads a Release from a header. What is missing or malformed counts as not said.
+func releaseOf(h http.Header) Release {
+	fields, _ := url.ParseQuery(h.Get(headerRelease)) // it returns the valid fields in any case
+	version := func(name string) int {
+		v, err := strconv.Atoi(fields.Get(name))
+		if err != nil {
+			return formats.ClusterInitial
+		}
+		return max(v, formats.ClusterInitial)
+	}
+	build := fields.Get("build")
+	return Release{Build: build[:min(len(build), maxBuild)], Supported: version("supported"), Offered: version("offered"), Promised: version("promised")}
+}
+
+// offers reports whether an Upgrade header lists a protocol.
+func offers(h http.Header, protocol string) bool {
+	for _, list := range h.Values("Upgrade") {
+		for offered := range strings.SplitSeq(list, ",") {
+			if strings.TrimSpace(offered) == protocol {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Ask is Probe, and also returns what the member has said about itself.
+func (t *Transport) Ask(ctx context.Context, member uint64) (*Claim, error) {
+	conn, err := t.dial(ctx, member, false)
+	if err != nil {
+		return nil, err
+	}
+	return conn.claim, conn.Close()
+}

@@ -1,0 +1,130 @@
+// Package formats numbers everything that witan stores or sends to other members. The codecs take
+// their constants from here, and docs/internals/formats.md shows the same list.
+//
+// A number never changes its meaning, and every build reads all formats of [All]. To add one, append
+// it there. If members exchange it, or an earlier release would meet it in a data directory, give it
+// a new cluster version and write it only once the cluster has that version.
+package formats
+
+import "fmt"
+
+// Cluster versions. A cluster's version says which formats, commands and groups its members may use.
+// It rises when all members support the next one, and never falls.
+const (
+	// ClusterInitial is the version of a new cluster, and of one whose members know no versions.
+	ClusterInitial = 1
+	// ClusterGroups records the version in the meta group, and lets a running cluster gain groups.
+	ClusterGroups = 2
+
+	// Cluster is the newest version that this build supports.
+	Cluster = ClusterGroups
+)
+
+// CheckCluster returns an error if a cluster version is newer than this build.
+func CheckCluster(version int) error {
+	if version > Cluster {
+		return fmt.Errorf("cluster version %d is unknown (the newest known is %d)", version, Cluster)
+	}
+	return nil
+}
+
+// PeerProtocol names the handshake and the frames between members. e413b1c accepts no other name, so
+// a later protocol must be offered beside this one.
+const PeerProtocol = "witan-raft/3"
+
+// The formats of identity.json.
+const (
+	IdentityPlain     = 1
+	IdentityVersioned = 2
+)
+
+// The formats of the meta group's log entries and snapshots.
+const (
+	MetaPlain     = 1
+	MetaVersioned = 2
+)
+
+// The formats of a command in a key group's log.
+const (
+	CommandAnyDepth     = 1
+	CommandLimitedDepth = 2
+)
+
+// The layouts of a store's database.
+const (
+	LayoutPlain    = 5
+	LayoutRemovals = 6
+	LayoutHistory  = 7
+)
+
+// The formats of a store's checkpoint record.
+const (
+	CheckpointPlain    = 1
+	CheckpointLineage  = 2
+	CheckpointRemovals = 3
+)
+
+// The formats in which a store is sent to another member.
+const (
+	SnapshotPlain   = 1
+	SnapshotHistory = 2
+)
+
+// The formats of the files that users keep.
+const (
+	BackupPlain = "witan-backup/1"
+	BackupAuth  = "witan-backup/2"
+	Dump        = "witan-dump/1"
+	MirrorState = 1
+)
+
+// Format is one version of something that is stored or sent.
+type Format struct {
+	Of      string // what it is the format of
+	Version any    // its constant
+	Release string // the first release that reads it, or Unreleased
+	Cluster int    // the cluster version from which it is written
+	Adds    string // what sets it apart from the one before
+}
+
+// The values of Format.Release. scripts/releases.txt lists the releases.
+const (
+	first      = "8e1d572"
+	second     = "e413b1c"
+	Unreleased = "next"
+)
+
+// All lists the formats in the order in which they came.
+var All = []Format{
+	{"identity", IdentityPlain, first, ClusterInitial, "the cluster, the member and the founders"},
+	{"meta group", MetaPlain, first, ClusterInitial, "members; from e413b1c on, users and roles"},
+	{"command", CommandAnyDepth, first, ClusterInitial, "the operations of the tree"},
+	{"store layout", LayoutPlain, first, ClusterInitial, "versions of keys, and the history"},
+	{"checkpoint", CheckpointPlain, first, ClusterInitial, "indexes, the group clock and deduplication"},
+	{"checkpoint", CheckpointLineage, first, ClusterInitial, "the lineage of a restored store"},
+	{"store snapshot", SnapshotPlain, first, ClusterInitial, "a checkpoint and its records"},
+	{"backup", BackupPlain, first, ClusterInitial, "the tree at one index"},
+
+	{"peer protocol", PeerProtocol, second, ClusterInitial, "members prove their instance numbers"},
+	{"command", CommandLimitedDepth, second, ClusterInitial, "a limit on the depth of keys; batches, times and users"},
+	{"store layout", LayoutRemovals, second, ClusterInitial, "directories that are removed lazily"},
+	{"store layout", LayoutHistory, second, ClusterInitial, "times, users and batches in the history"},
+	{"checkpoint", CheckpointRemovals, second, ClusterInitial, "lazy removals, and the offset of the wall clock"},
+	{"store snapshot", SnapshotHistory, second, ClusterInitial, "times, users and batches in the history"},
+	{"backup", BackupAuth, second, ClusterInitial, "users and roles"},
+	{"dump", Dump, second, ClusterInitial, "keys as JSON or YAML"},
+	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
+
+	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
+	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups"},
+}
+
+// OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
+func OldestRelease(cluster int) (release string) {
+	for _, f := range All {
+		if f.Cluster <= cluster {
+			release = f.Release
+		}
+	}
+	return release
+}
