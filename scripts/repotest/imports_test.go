@@ -58,6 +58,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth stored", "it knows no keys"},
 	{"cluster/internal/keyspace", "raftgroup proposal replica store watch envelope", "it knows no members"},
 	{"cluster/internal/raftgroup", "groupclock proposal replica store envelope", "it knows no keys; of store it uses the errors and ReclaimOptions"},
+	{"cluster/internal/raftgroup/counter", "raftgroup store envelope durable", "it is a state machine for tests"},
 	{"cluster/internal/groupclock", "replica envelope", "it only proposes advances"},
 	{"cluster/internal/proposal", "replica peer envelope stored", "it knows only the envelopes of commands"},
 	{"cluster/internal/replica", "raftlog", "it does not know what entries mean"},
