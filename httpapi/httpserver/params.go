@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
@@ -16,14 +17,51 @@ import (
 func NextParameter(text string) (name, value, rest string, err error) {
 	pair, rest, _ := strings.Cut(text, "&")
 	name, value, _ = strings.Cut(pair, "=")
-	if name, err = url.QueryUnescape(name); err != nil {
+	if name, err = unescape(name); err != nil {
 		return "", "", rest, err
 	}
-	if value, err = url.QueryUnescape(value); err != nil {
+	if value, err = unescape(value); err != nil {
 		return "", "", rest, err
 	}
 	return name, value, rest, nil
 }
+
+// unescape is url.QueryUnescape, and much faster for long texts. It copies only a text with escapes.
+func unescape(text string) (string, error) {
+	if strings.IndexByte(text, '%') < 0 {
+		return strings.ReplaceAll(text, "+", " "), nil
+	}
+	plain := make([]byte, len(text)) // no escape is shorter than its byte
+	n := 0
+	for i := 0; i < len(text); i, n = i+1, n+1 {
+		c := text[i]
+		switch c {
+		case '+':
+			c = ' '
+		case '%':
+			if i+2 >= len(text) || hexValue[text[i+1]]|hexValue[text[i+2]] == notHex {
+				return url.QueryUnescape(text) // for its error
+			}
+			c = hexValue[text[i+1]]<<4 | hexValue[text[i+2]]
+			i += 2
+		}
+		plain[n] = c
+	}
+	return unsafe.String(unsafe.SliceData(plain), n), nil
+}
+
+const notHex = 0xff
+
+// hexValue maps hexadecimal digits to their values, and other bytes to notHex.
+var hexValue = func() (values [256]byte) {
+	for c := range values {
+		values[c] = notHex
+		if n, err := strconv.ParseUint(string(rune(c)), 16, 4); err == nil {
+			values[c] = byte(n)
+		}
+	}
+	return values
+}()
 
 // Parameter returns the first value of name in a query or form body. It skips malformed parameters.
 func Parameter(text, name string) (value string, given bool) {

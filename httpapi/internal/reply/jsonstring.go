@@ -1,6 +1,9 @@
 package reply
 
-import "unicode/utf8"
+import (
+	"math/bits"
+	"unicode/utf8"
+)
 
 // This file encodes JSON strings as the encoding/json that etcd was built with: \u0008 and \u000c are
 // not shortened to \b and \f, as they are since Go 1.22.
@@ -30,12 +33,14 @@ func AppendEscaped(b []byte, s string) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
-			if !jsonSafe[c] {
-				b = append(b, s[done:i]...)
-				b = appendEscape(b, c)
-				done = i + 1
+			if jsonSafe[c] {
+				i += max(safeWords(s[i:]), 1)
+				continue
 			}
+			b = append(b, s[done:i]...)
+			b = appendEscape(b, c)
 			i++
+			done = i
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(s[i:])
@@ -53,6 +58,27 @@ func AppendEscaped(b []byte, s string) []byte {
 		i += size
 	}
 	return append(b, s[done:]...)
+}
+
+// safeWords returns the length of a prefix of s that is safe ASCII. It tests eight bytes at a time,
+// and stops at the first other byte or before the last seven.
+func safeWords(s string) int {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	n := 0
+	for ; len(s) >= 8; s, n = s[8:], n+8 {
+		w := uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+			uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+		// A subtraction sets the top bit of an ASCII byte that is too small. The borrow can falsely mark
+		// only later bytes. " and & differ in one bit, and so do < and >.
+		control := w - ones*' '
+		quoteOrAmpersand := ((w | ones*('"'^'&')) ^ ones*'&') - ones
+		angle := ((w | ones*('<'^'>')) ^ ones*'>') - ones
+		backslash := (w ^ ones*'\\') - ones
+		if marks := (w | control | quoteOrAmpersand | angle | backslash) & tops; marks != 0 {
+			return n + bits.TrailingZeros64(marks)/8
+		}
+	}
+	return n
 }
 
 func appendEscape(b []byte, c byte) []byte {

@@ -2,6 +2,7 @@ package reply
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -20,6 +21,9 @@ func TestEveryByteAndRune(t *testing.T) {
 	for c := range 256 {
 		checkString(t, string([]byte{'x', byte(c), 'y'}))
 		checkString(t, string([]byte{byte(c)}))
+		for at := range 17 { // each place in the words of a long string
+			checkString(t, strings.Repeat("x", at)+string([]byte{byte(c)})+"!#%'=?[]~ ")
+		}
 	}
 	for r := rune(0); r <= 0x10ffff; r += 0x7f {
 		checkString(t, string(r))

@@ -26,6 +26,17 @@ func (b *buffer) release() {
 	}
 }
 
+// answerBuffers pools the buffers for large answers to writes, which hold two values.
+var answerBuffers = sync.Pool{New: func() any { return new(buffer) }}
+
+// releaseAnswer is release for a buffer from answerBuffers.
+func (b *buffer) releaseAnswer() {
+	if cap(b.b) <= 3*maxPooled {
+		b.b = b.b[:0]
+		answerBuffers.Put(b)
+	}
+}
+
 // charge reserves in share the bytes by which the buffer has grown beyond *charged, and updates
 // *charged. Buffers below reply.Chunk are not counted.
 func (b *buffer) charge(share *budget.Share, charged *int) error {

@@ -3,12 +3,17 @@ package v2api
 import (
 	"math"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
+
+// sharedAnswerBytes is the size up to which the answer to a write is the encoding that the watchers
+// get too. The event keeps that in memory, and a large one costs more to allocate than to make twice.
+const sharedAnswerBytes = 2 << 10
 
 // write serves a PUT, POST or DELETE of a key.
 func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p *params) {
@@ -28,12 +33,17 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 		body = []byte(`{"action":"` + event.Action.String() + "\"}\n")
 	case p.base64:
 		body = appendEventAs(nil, event, true)
+	case eventSizeHint(event) > sharedAnswerBytes:
+		buf := answerBuffers.Get().(*buffer)
+		defer buf.releaseAnswer()
+		buf.b = appendEvent(slices.Grow(buf.b, eventSizeHint(event)), event)
+		body = buf.b
 	default:
 		body = event.Encoded(EncodeEvent)
 	}
-	if len(body) > reply.Chunk { // too late to refuse, but it still counts against the budget
+	if cap(body) > reply.Chunk { // too late to refuse, but it still counts against the budget
 		share := s.config.Memory.Share()
-		share.Force(len(body))
+		share.Force(cap(body))
 		defer share.Close()
 	}
 	writeAnswer(w, successStatus(event), answer, body)
