@@ -134,8 +134,11 @@ func (c *Command) flags() uint64 {
 //
 // Encoding and decoding the result gives the same command, but not always the same bytes: Decode
 // also accepts overlong varints, and flags for empty fields.
-func Decode(b []byte) (Command, error) {
-	c, err := decodeCommand(string(b), false)
+func Decode(b []byte) (Command, error) { return DecodeString(string(b)) }
+
+// DecodeString is Decode without a copy: the command, and the events that it causes, refer to s.
+func DecodeString(s string) (Command, error) {
+	c, err := decodeCommand(s, false)
 	if err != nil {
 		return Command{}, fmt.Errorf("store: decode command: %w", err)
 	}

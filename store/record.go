@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -26,8 +27,7 @@ const (
 
 // encode returns the record as the version of the given index.
 func (r *record) encode(index uint64) string {
-	b := make([]byte, 0, 24+len(r.value))
-	b = append(b, 0)
+	b := make([]byte, 1, 1+4*binary.MaxVarintLen64) // on the stack
 	b = binary.AppendUvarint(b, index-r.created)
 	if r.dir {
 		b[0] |= recordDir
@@ -41,7 +41,11 @@ func (r *record) encode(index uint64) string {
 		b = binary.AppendVarint(b, r.deadline)
 		b = binary.AppendVarint(b, r.expiration)
 	}
-	return string(append(b, r.value...))
+	var s strings.Builder
+	s.Grow(len(b) + len(r.value))
+	s.Write(b)
+	s.WriteString(r.value)
+	return s.String()
 }
 
 // decodeRecord is the inverse of encode. The value shares the memory of s.

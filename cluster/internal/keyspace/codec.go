@@ -2,13 +2,15 @@ package keyspace
 
 import (
 	"errors"
+	"unsafe"
 
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store"
 )
 
-// DecodeEntry returns the commands in an entry of a key group's log.
+// DecodeEntry returns the commands in an entry of a key group's log. They may refer to entry, which
+// must not be changed afterwards.
 func DecodeEntry(entry []byte) ([]store.Command, error) {
 	return proposal.DecodeEntry(codec{}, entry, nil)
 }
@@ -26,7 +28,13 @@ func (codec) Append(b []byte, cmd store.Command, id envelope.ID) []byte {
 	return cmd.AppendTo(b)
 }
 
-func (codec) Decode(b []byte) (store.Command, error) { return store.Decode(b) }
+// Decode copies a command that may share its entry, so that its event does not keep the others in memory.
+func (codec) Decode(b []byte) (store.Command, error) {
+	if len(b) < proposal.LargeCommand {
+		return store.Decode(b)
+	}
+	return store.DecodeString(unsafe.String(unsafe.SliceData(b), len(b)))
+}
 
 func (codec) Envelope(cmd *store.Command) (e envelope.Envelope, hasOperation bool) {
 	e.ID = envelope.ID{Origin: cmd.Origin, Boot: cmd.Boot, Seq: cmd.Seq, Settled: cmd.Settled}

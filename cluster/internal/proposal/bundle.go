@@ -31,7 +31,7 @@ type bundle[R any] struct {
 	ready   chan struct{} // closed when the bundle may be sent; nil if it was never queued
 
 	// Guarded by Proposer.mu. entry and proposals do not change once the bundle is sealed.
-	entry      []byte
+	entry      *entryBuffer // nil after Proposer.finish
 	proposals  []*proposal[R]
 	unanswered int  // number of proposals without a result
 	inFlight   bool // counted in pipeline.inFlight
@@ -46,7 +46,7 @@ type bundle[R any] struct {
 }
 
 func newBundle[R any](now time.Time) *bundle[R] {
-	return &bundle[R]{created: now, resendAfter: firstResend}
+	return &bundle[R]{created: now, entry: takeEntryBuffer(), resendAfter: firstResend}
 }
 
 // pipeline decides which bundle a command joins and when a bundle may be sent. A single writer
@@ -60,7 +60,7 @@ type pipeline[R any] struct {
 
 // current returns the bundle for the next command, which may be a new one.
 func (p *pipeline[R]) current(now time.Time) *bundle[R] {
-	if b := p.open; b != nil && len(b.entry) < fullBundle && now.Sub(b.created) < maxOpenTime {
+	if b := p.open; b != nil && len(b.entry.bytes) < fullBundle && now.Sub(b.created) < maxOpenTime {
 		return b
 	}
 	b := newBundle[R](now)

@@ -7,7 +7,7 @@ import "github.com/witan-kv/witan/internal/envelope"
 type Codec[C any] interface {
 	// Append appends the encoding of cmd with the given id to b.
 	Append(b []byte, cmd C, id envelope.ID) []byte
-	// Decode is the inverse of Append. The command shares no memory with b.
+	// Decode is the inverse of Append. The command may refer to b, which is never changed.
 	Decode(b []byte) (C, error)
 
 	// Envelope returns the envelope of cmd, and whether there is an operation in it.

@@ -1,6 +1,7 @@
 package proposal
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -43,11 +44,22 @@ func (notes) Check(n *note) error {
 }
 
 func entryOf(commands ...note) (entry []byte) {
-	var scratch []byte
 	for i := range commands {
-		entry, scratch = appendCommand(notes{}, entry, scratch, &commands[i], commands[i].ID)
+		entry = appendCommand(notes{}, entry, &commands[i], commands[i].ID, len(commands[i].Text))
 	}
 	return entry
+}
+
+// The estimate of the size must not change the entry.
+func TestEntryWithWrongCost(t *testing.T) {
+	n := note{Text: strings.Repeat("v", 300)}
+	encoded := notes{}.Append(nil, n, n.ID)
+	want := append(binary.AppendUvarint([]byte("before"), uint64(len(encoded))), encoded...)
+	for _, size := range []int{0, 300, 100_000} {
+		if got := appendCommand(notes{}, []byte("before"), &n, n.ID, size); string(got) != string(want) {
+			t.Errorf("with a cost of %d the entry is %q", size, got)
+		}
+	}
 }
 
 func TestEntry(t *testing.T) {

@@ -42,7 +42,6 @@ type Proposer[C, R any] struct {
 	pending map[uint64]*proposal[R] // by number
 	failed  uint64                  // count of proposals that ended without a result
 	bundles pipeline[R]
-	scratch []byte // buffer for encoding a command
 }
 
 // Result is the outcome of an applied command.
@@ -93,7 +92,7 @@ func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 		return nil, err
 	}
 	defer func() { <-p.slots }()
-	prop, first := p.enqueue(cmd, alone || size >= LargeCommand)
+	prop, first := p.enqueue(cmd, size, alone || size >= LargeCommand)
 	if first {
 		prop.bundle.release = release
 		p.drive(ctx, prop.bundle)
@@ -122,8 +121,7 @@ func (p *Proposer[C, R]) Tick(ctx context.Context, floor uint64) error {
 // Submit hands raft a command without an operation or a number. It neither waits nor sends again.
 func (p *Proposer[C, R]) Submit(e envelope.Envelope) error {
 	cmd := p.codec.Bare(e)
-	entry, _ := appendCommand(p.codec, nil, nil, &cmd, envelope.ID{})
-	_, err := p.replica.Submit(entry)
+	_, err := p.replica.Submit(appendCommand(p.codec, nil, &cmd, envelope.ID{}, 0))
 	return err
 }
 
@@ -150,7 +148,7 @@ func (p *Proposer[C, R]) acquireSlot(ctx context.Context) error {
 
 // enqueue numbers cmd and adds it to a bundle. If it is the first command of that bundle, the
 // caller must drive the bundle.
-func (p *Proposer[C, R]) enqueue(cmd *C, alone bool) (prop *proposal[R], first bool) {
+func (p *Proposer[C, R]) enqueue(cmd *C, size int, alone bool) (prop *proposal[R], first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	prop = &proposal[R]{seq: p.next, done: make(chan struct{})}
@@ -167,10 +165,7 @@ func (p *Proposer[C, R]) enqueue(cmd *C, alone bool) (prop *proposal[R], first b
 		prop.bundle = p.bundles.current(time.Now())
 	}
 	b := prop.bundle
-	b.entry, p.scratch = appendCommand(p.codec, b.entry, p.scratch, cmd, id)
-	if cap(p.scratch) > 2*LargeCommand {
-		p.scratch = nil // a buffer this large is rarely needed again
-	}
+	b.entry.bytes = appendCommand(p.codec, b.entry.bytes, cmd, id, size)
 	b.proposals = append(b.proposals, prop)
 	b.unanswered++
 	return prop, len(b.proposals) == 1

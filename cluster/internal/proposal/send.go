@@ -89,7 +89,7 @@ func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.T
 		applied = b.proposals[0].done
 	}
 	if b.request == nil {
-		switch request, err := r.Submit(b.entry); {
+		switch request, err := r.Submit(b.entry.bytes); {
 		case err == nil:
 			b.attempts++
 			b.request = request
@@ -142,6 +142,8 @@ func (p *Proposer[C, R]) finish(b *bundle[R], err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.bundles.seal(b)
+	b.entry.release()
+	b.entry = nil
 	for _, prop := range b.proposals {
 		if p.pending[prop.seq] == prop {
 			prop.err = err
