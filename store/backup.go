@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -32,7 +33,7 @@ func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 			return nil, s.unreadable(err)
 		}
 		at, err := v.batchEnd(info.Index)
-		b.pagers = append(b.pagers, &backupPager{store: s, view: v, at: at, from: mvcc.NodesStart, more: true})
+		b.pagers = append(b.pagers, &backupPager{store: s, view: v, at: at, from: treekey.NodesStart, more: true})
 		if err != nil {
 			b.Close()
 			return nil, s.unreadable(err)
@@ -121,7 +122,7 @@ func (p *backupPager) fill(stop <-chan struct{}) error {
 	p.page = p.page[:0]
 	var size int
 	p.more = false
-	err := p.view.scanVisible(p.from, mvcc.NodesEnd, p.at, func(key string, v mvcc.Version) bool {
+	err := p.view.scanVisible(p.from, treekey.NodesEnd, p.at, func(key string, v mvcc.Version) bool {
 		p.page = append(p.page, mvcc.Mutation{Key: key, Version: v})
 		size += len(key) + len(v.Value)
 		p.more = size >= pageBytes || len(p.page) >= pageNodes

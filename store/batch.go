@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // Limits of a batch. They decide what Apply answers, so they are part of the log
@@ -50,7 +51,7 @@ func (s *Store) applyBatch(tx *txn, ops []Command) ([]*Event, *Error) {
 		if r.Err != nil {
 			clear(tx.staged)
 			tx.head, tx.staged = before, tx.staged[:0]
-			s.upcoming = nil // the history is not trimmed after all
+			s.base.ForgetTrim()
 			s.counts.ops[ops[i].Op].count(false)
 			r.Err.Index = before.Frontier
 			return nil, r.Err.AtOp(i)
@@ -71,7 +72,7 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 	r := s.dispatch(tx, op)
 	for _, m := range tx.staged[first:] {
 		tx.batch.count(m.Key, m.Value)
-		if m.Key[0] == mvcc.SpaceNode {
+		if m.Key[0] == treekey.SpaceNode {
 			tx.batch.written.Add(m)
 		}
 	}
@@ -84,7 +85,7 @@ func (s *Store) applyBatchOp(tx *txn, op *Command) Result {
 
 // getInBatch is txn.get with the changes of the batch so far.
 func (tx *txn) getInBatch(k Key) (record, bool) {
-	key := mvcc.NodeKey(k.path)
+	key := treekey.Node(k.path)
 	v, found := tx.batch.written.Newest(key)
 	if !found {
 		var err error

@@ -7,6 +7,7 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/replicated"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // BulkLoader creates a store from the nodes of a backup. The store starts at raft index 0, like
@@ -42,7 +43,7 @@ func NewBulkLoader(o Options) (*BulkLoader, error) {
 func (l *BulkLoader) Add(n *backup.Node) error {
 	h := &l.checkpoint.Head
 	k := ParseKey(n.Key)
-	key := mvcc.NodeKey(k.path)
+	key := treekey.Node(k.path)
 	if n.ModifiedIndex > h.Frontier {
 		return fmt.Errorf("store: bulk load: %s was changed at %d, after %d", n.Key, n.ModifiedIndex, h.Frontier)
 	}
@@ -58,7 +59,7 @@ func (l *BulkLoader) Add(n *backup.Node) error {
 		r.deadline = min(int64(n.Left), math.MaxInt64-1) // the clock starts at 0
 		h.withTTL++
 		l.expiries = append(l.expiries, mvcc.Mutation{
-			Key:     mvcc.ExpiryKey(r.deadline, k.path),
+			Key:     treekey.Expiry(r.deadline, k.path),
 			Version: mvcc.Version{Index: n.ModifiedIndex, Value: expiryValue},
 		})
 	}

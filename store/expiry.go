@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/envelope"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -128,7 +129,7 @@ func (tx *txn) expire(due []dueNode) []*Event {
 	events := make([]*Event, 0, len(due))
 	for i := range due {
 		// An ancestor may have expired earlier in this loop.
-		if n := &due[i]; n.found && !tx.isDeleted(mvcc.NodeKey(n.key.path), n.key) {
+		if n := &due[i]; n.found && !tx.isDeleted(treekey.Node(n.key.path), n.key) {
 			events = append(events, tx.remove(ActionExpire, n.key, n.record))
 		}
 	}
@@ -139,9 +140,9 @@ func (tx *txn) expire(due []dueNode) []*Event {
 // at head.nextDue, because the queue has only tombstones before that.
 func (tx *txn) dueBy(clock int64, limit int) []dueNode {
 	var due []dueNode
-	err := tx.view.scanVisible(mvcc.ExpiryKey(tx.head.nextDue, ""), mvcc.ExpiryKey(clock+1, ""), tx.view.head.Frontier,
+	err := tx.view.scanVisible(treekey.Expiry(tx.head.nextDue, ""), treekey.Expiry(clock+1, ""), tx.view.head.Frontier,
 		func(key string, _ mvcc.Version) bool {
-			deadline, path, ok := mvcc.ParseExpiryKey(key)
+			deadline, path, ok := treekey.ParseExpiry(key)
 			if !ok {
 				tx.fail(wire.ErrMalformed)
 				return false

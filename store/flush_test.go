@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // TestTornFlush cuts the power between the versions and their checkpoint. The versions must stay
@@ -120,7 +120,7 @@ func TestHistoryLeavesTheDisk(t *testing.T) {
 	if left := len(eventsOnDisk(t, s)); left < history || left > history+slack {
 		t.Errorf("%d events are on the disk, %d should be kept", left, history)
 	}
-	if left := countVersions(s, mvcc.SpaceNode); left > history+2000 {
+	if left := countVersions(s, treekey.SpaceNode); left > history+2000 {
 		t.Errorf("%d versions of 5 nodes are on the disk", left)
 	}
 	oldest := s.engine.Head().Oldest

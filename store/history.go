@@ -167,57 +167,12 @@ func (s *Store) removedAt(index uint64) func(Key) bool {
 	}
 }
 
-// trimHistory advances h.Oldest until at most Options.History events remain. staged holds the
-// unpublished mutations. The caller holds applyMu. A later flush deletes the events from disk.
+// trimHistory shortens the history in h to Options.History events. staged holds the unpublished
+// mutations. The caller holds applyMu.
 func (s *Store) trimHistory(v *view, h *head, staged []mvcc.Mutation) error {
-	for h.Events > s.opt.History {
-		next, err := s.nextEvent(v, h, staged)
-		if err != nil {
-			return err
-		}
-		h.Start, h.Oldest, h.Truncated = 0, next, true
-		h.Events--
-	}
+	err := s.base.TrimHistory(&v.View, &h.Bounds, s.opt.History, staged)
 	h.removals = h.removals.needed(h.Base())
-	return nil
-}
-
-// upcomingEvents is how many indexes nextEvent looks up at once.
-const upcomingEvents = 1024
-
-// nextEvent returns the index of the second oldest event, which must exist. If the indexes have no
-// gaps, as with one group, it needs no read.
-func (s *Store) nextEvent(v *view, h *head, staged []mvcc.Mutation) (uint64, error) {
-	stride := uint64(s.opt.Groups)
-	if h.Newest-h.Oldest == uint64(h.Events-1)*stride {
-		return h.Oldest + stride, nil
-	}
-	for len(s.upcoming) > 0 && s.upcoming[0] <= h.Oldest {
-		s.upcoming = s.upcoming[1:]
-	}
-	if len(s.upcoming) == 0 {
-		if err := s.lookUpEvents(v, h.Oldest+1); err != nil {
-			return 0, err
-		}
-	}
-	if len(s.upcoming) > 0 {
-		return s.upcoming[0], nil
-	}
-	for _, m := range staged {
-		if index, ok := mvcc.ParseHistoryKey(m.Key); ok && index > h.Oldest {
-			return index, nil
-		}
-	}
-	return 0, fmt.Errorf("store: no event after %d: %w", h.Oldest, wire.ErrMalformed)
-}
-
-// lookUpEvents reads the indexes of the next published events into s.upcoming.
-func (s *Store) lookUpEvents(v *view, from uint64) error {
-	s.upcoming = s.upcoming[:0]
-	return v.History(from, v.head.Frontier, func(index uint64, _ string) bool {
-		s.upcoming = append(s.upcoming, index)
-		return len(s.upcoming) < upcomingEvents
-	})
+	return err
 }
 
 // shrinkHistory trims the history of a database that was written with a larger Options.History. No

@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -167,6 +167,6 @@ func (k Key) Hidden() bool { return strings.HasPrefix(k.Name(), "_") }
 
 // parseNodeKey returns the Key that is stored under a database key, if it is well-formed.
 func parseNodeKey(key string) (Key, bool) {
-	path, ok := mvcc.ParseNodeKey(key)
+	path, ok := treekey.ParseNode(key)
 	return Key{path: path}, ok && wire.CanonicalPath(path)
 }

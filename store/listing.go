@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -105,7 +106,7 @@ func newTree(sources []source, dir Key, recursive bool, at uint64) *Tree {
 }
 
 func newChildCursor(p *source, dir Key) childCursor {
-	prefix, end := mvcc.ChildRange(dir.path)
+	prefix, end := treekey.ChildRange(dir.path)
 	return childCursor{source: p, prefix: len(prefix), next: prefix, end: end, more: true}
 }
 
@@ -206,7 +207,7 @@ func (t *Tree) fill(r *childCursor, size int) error {
 	}
 	var held, scanned int
 	var failed error
-	since := r.source.view.head.removals.scanHint(mvcc.ParentPath(r.next), t.at)
+	since := r.source.view.head.removals.scanHint(treekey.ParentPath(r.next), t.at)
 	err := r.source.view.scanVisibleSince(r.next, r.end, t.at, since, func(key string, v mvcc.Version) bool {
 		scanned += len(key) + len(v.Value) + keyWork
 		listed := !v.Tombstone && (key[r.prefix] != '_' || t.selection.Hidden)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -107,7 +108,7 @@ func (r *removals) masks(key string, index, at uint64) bool {
 	if index >= r.newest() {
 		return false
 	}
-	m := r.last(mvcc.ParentPath(key), at)
+	m := r.last(treekey.ParentPath(key), at)
 	return m != nil && index < m.index
 }
 
@@ -125,7 +126,7 @@ type descendant struct {
 func (tx *txn) removeBelow(dir Key, index uint64) func(Key) bool {
 	nodes, all := tx.listBelow(dir)
 	if !all {
-		from, _ := mvcc.DescendantRange(dir.path, len(dir.path))
+		from, _ := treekey.DescendantRange(dir.path, len(dir.path))
 		tx.head.removals = tx.head.removals.with(removal{dir: dir, index: index, next: from})
 		if tx.deleted != nil {
 			tx.maskedDirs = append(tx.maskedDirs, dir)
@@ -147,7 +148,7 @@ func (tx *txn) listBelow(dir Key) (nodes []descendant, all bool) {
 	limit := tx.store.opt.limits
 	size := 0
 	for lengths := []int{len(dir.path)}; len(lengths) > 0; lengths = lengths[1:] {
-		from, to := mvcc.DescendantRange(dir.path, lengths[0])
+		from, to := treekey.DescendantRange(dir.path, lengths[0])
 		all = true
 		tx.scanBelow(dir, from, to, func(key string, v mvcc.Version) bool {
 			k, ok := parseNodeKey(key)

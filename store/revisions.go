@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // Revision is an event of the history with the time and the user of its command.
@@ -56,7 +56,7 @@ func (s *Store) Revisions(k Key, q RevisionQuery) (RevisionPage, error) {
 	}
 	page := RevisionPage{Position: Position{Index: v.head.Frontier, RaftIndex: v.head.RaftIndex}, Next: next}
 	if !k.IsRoot() {
-		v.ReadBack(mvcc.NodeKey(k.path), min(len(matches), q.Limit)+1)
+		v.ReadBack(treekey.Node(k.path), min(len(matches), q.Limit)+1)
 	}
 	size := 0
 	for i, m := range matches {

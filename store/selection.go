@@ -3,7 +3,7 @@ package store
 import (
 	"strings"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // The fixed costs of reading, in the unit of Tree.Work.
@@ -44,7 +44,7 @@ func (t *Tree) Select(s Selection) (entered []*Node, err error) {
 		name, _, _ := strings.Cut(s.After.path[len(dir.dir.path)+1:], "/")
 		child := dir.dir.Child(name)
 		for i := range dir.cursors {
-			dir.cursors[i].next = mvcc.NodeKey(child.path) + "\x00"
+			dir.cursors[i].next = treekey.Node(child.path) + "\x00"
 		}
 		if !t.descends() || child.Hidden() && !s.Hidden {
 			return entered, nil

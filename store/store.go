@@ -20,10 +20,9 @@ type Store struct {
 	counts counts
 	filter *historyFilter
 
-	// applyMu is base.WriteLock, where the lock order is described. It guards the fields below.
-	applyMu  *sync.Mutex
-	upcoming []uint64        // cached indexes of the events after the oldest; see nextEvent
-	staged   []mvcc.Mutation // buffer that transactions reuse
+	// applyMu is base.WriteLock, where the lock order is described. It guards staged.
+	applyMu *sync.Mutex
+	staged  []mvcc.Mutation // buffer that transactions reuse
 
 	sweeperWake chan struct{}
 	closing     <-chan struct{} // base.Closing
@@ -67,7 +66,6 @@ func Open(o Options) (*Store, error) {
 
 // resume continues from a database that was opened or restored.
 func (s *Store) resume() error {
-	s.upcoming = nil
 	s.wakeSweeper()
 	return s.shrinkHistory()
 }

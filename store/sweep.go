@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // sweepPause is the pause between two steps of the sweeper. A step takes a few milliseconds.
@@ -51,7 +52,7 @@ func (s *Store) sweep() (more bool) {
 	if !ok {
 		return false
 	}
-	if m.next >= mvcc.ExpiryEnd {
+	if m.next >= treekey.ExpiryEnd {
 		return s.finishSweep(m)
 	}
 	found, err := s.findMasked(m)
@@ -84,7 +85,7 @@ func (s *Store) findMasked(m removal) (*sweepBatch, error) {
 	}
 	defer v.Release()
 	b := &sweepBatch{removal: m, view: &v}
-	if m.next[0] == mvcc.SpaceNode {
+	if m.next[0] == treekey.SpaceNode {
 		b.next = b.findNodes(s.opt.limits.swept)
 	} else {
 		b.next = b.findExpiryEntries(s.opt.limits.swept)
@@ -129,12 +130,12 @@ const seekCost = 16
 
 // findNodes collects masked nodes until the budget, counted in keys, is spent. It returns the key
 // at which to continue; after the last node that is the start of the expiry queue. A subtree
-// occupies several key ranges; see mvcc.DescendantRange.
+// occupies several key ranges; see treekey.DescendantRange.
 func (b *sweepBatch) findNodes(budget int) (next string) {
 	m := &b.removal
 	next = m.next
 	for ; budget > 0; budget -= seekCost {
-		from, to := mvcc.DescendantRange(m.dir.path, mvcc.ParentLength(next))
+		from, to := treekey.DescendantRange(m.dir.path, treekey.ParentLength(next))
 		rest := ""
 		b.fail(b.view.Scan(max(from, next), to, b.view.head.Frontier, 0, func(key string, v mvcc.Version) bool {
 			if budget <= 0 {
@@ -150,8 +151,8 @@ func (b *sweepBatch) findNodes(budget int) (next string) {
 		if rest != "" || b.err != nil {
 			return rest
 		}
-		if next = b.nextRange(m.dir, mvcc.ParentLength(next)+1); next == "" {
-			return mvcc.ExpiryStart
+		if next = b.nextRange(m.dir, treekey.ParentLength(next)+1); next == "" {
+			return treekey.ExpiryStart
 		}
 	}
 	return next
@@ -160,18 +161,18 @@ func (b *sweepBatch) findNodes(budget int) (next string) {
 // nextRange returns the start of the next range that may hold descendants of dir whose parent's
 // path has at least the given length, or "" if there is none.
 func (b *sweepBatch) nextRange(dir Key, length int) string {
-	from, _ := mvcc.DescendantRange(dir.path, length)
+	from, _ := treekey.DescendantRange(dir.path, length)
 	found := ""
-	b.fail(b.view.Scan(from, mvcc.NodesEnd, b.view.head.Frontier, 0, func(key string, _ mvcc.Version) bool {
+	b.fail(b.view.Scan(from, treekey.NodesEnd, b.view.head.Frontier, 0, func(key string, _ mvcc.Version) bool {
 		found = key
 		return false
 	}))
 	if found == "" {
 		return ""
 	}
-	from, to := mvcc.DescendantRange(dir.path, mvcc.ParentLength(found))
+	from, to := treekey.DescendantRange(dir.path, treekey.ParentLength(found))
 	if found >= to {
-		from, _ = mvcc.DescendantRange(dir.path, mvcc.ParentLength(found)+1)
+		from, _ = treekey.DescendantRange(dir.path, treekey.ParentLength(found)+1)
 	}
 	return from
 }
@@ -179,16 +180,16 @@ func (b *sweepBatch) nextRange(dir Key, length int) string {
 // findExpiryEntries is findNodes for the expiry queue.
 func (b *sweepBatch) findExpiryEntries(budget int) (next string) {
 	if b.view.head.withTTL == 0 {
-		return mvcc.ExpiryEnd
+		return treekey.ExpiryEnd
 	}
 	m := &b.removal
-	next = mvcc.ExpiryEnd
-	b.fail(b.view.Scan(m.next, mvcc.ExpiryEnd, b.view.head.Frontier, 0, func(key string, v mvcc.Version) bool {
+	next = treekey.ExpiryEnd
+	b.fail(b.view.Scan(m.next, treekey.ExpiryEnd, b.view.head.Frontier, 0, func(key string, v mvcc.Version) bool {
 		if budget--; budget < 0 {
 			next = key
 			return false
 		}
-		if v.Index < m.index && m.dir.Contains(Key{path: mvcc.ParentPath(key)}) {
+		if v.Index < m.index && m.dir.Contains(Key{path: treekey.ParentPath(key)}) {
 			b.keys = append(b.keys, key)
 		}
 		return true
@@ -235,7 +236,7 @@ func (s *Store) countSurplus() (int, error) {
 	}
 	interrupted := s.interrupted(nil)
 	var stopped error
-	err = v.Scan(mvcc.ExpiryStart, mvcc.ExpiryEnd, v.head.Frontier, 0, func(string, mvcc.Version) bool {
+	err = v.Scan(treekey.ExpiryStart, treekey.ExpiryEnd, v.head.Frontier, 0, func(string, mvcc.Version) bool {
 		if surplus--; surplus%checkEvery == 0 {
 			stopped = interrupted()
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // TestRemovalIsOneStep checks that removing a directory costs the same whether
@@ -50,7 +50,7 @@ func TestOldRemoval(t *testing.T) {
 	if h.removals != nil {
 		t.Error("it has left nodes to be swept")
 	}
-	if _, found, err := v.Get([]byte(mvcc.NodeKey("/d/7")), h.Frontier); found || err != nil {
+	if _, found, err := v.Get([]byte(treekey.Node("/d/7")), h.Frontier); found || err != nil {
 		t.Errorf("a node is still stored: %v", err)
 	}
 }
@@ -75,7 +75,7 @@ func TestSweepKeepsRewrittenKeys(t *testing.T) {
 		s.applyMu.Lock() // the search must not need this lock
 		found, err := s.findMasked(m)
 		s.applyMu.Unlock()
-		if err != nil || len(found.keys) == 0 || found.keys[0] != mvcc.NodeKey("/d/0") {
+		if err != nil || len(found.keys) == 0 || found.keys[0] != treekey.Node("/d/0") {
 			t.Fatalf("found %d keys: %v", len(found.keys), err)
 		}
 		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/d/0"), Value: large})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // txn is the transaction of one command. It reads the tree as it was before the command, and stages
@@ -89,7 +90,7 @@ func (tx *txn) get(k Key) (r record, found bool) {
 	if tx.batch != nil {
 		return tx.getInBatch(k)
 	}
-	if tx.deleted != nil && tx.isDeleted(mvcc.NodeKey(k.path), k) {
+	if tx.deleted != nil && tx.isDeleted(treekey.Node(k.path), k) {
 		return record{}, false
 	}
 	r, found, err := tx.view.record(k, tx.view.head.Frontier)
@@ -165,7 +166,7 @@ func (tx *txn) change(action Action, k Key, r record, old prior, refresh bool) *
 
 // put stages a node and updates its entry in the expiry queue.
 func (tx *txn) put(k Key, r record, old prior, index uint64) {
-	tx.stage(mvcc.NodeKey(k.path), mvcc.Version{Index: index, Value: r.encode(index)})
+	tx.stage(treekey.Node(k.path), mvcc.Version{Index: index, Value: r.encode(index)})
 	if old.hasTTL && r.hasTTL && old.deadline == r.deadline {
 		return
 	}
@@ -173,13 +174,13 @@ func (tx *txn) put(k Key, r record, old prior, index uint64) {
 		tx.unqueue(k, &old.record, index)
 	}
 	if r.hasTTL {
-		tx.stage(mvcc.ExpiryKey(r.deadline, k.path), mvcc.Version{Index: index, Value: expiryValue})
+		tx.stage(treekey.Expiry(r.deadline, k.path), mvcc.Version{Index: index, Value: expiryValue})
 		tx.head.withTTL++
 	}
 }
 
 func (tx *txn) unqueue(k Key, r *record, index uint64) {
-	tx.stageTombstone(mvcc.ExpiryKey(r.deadline, k.path), index)
+	tx.stageTombstone(treekey.Expiry(r.deadline, k.path), index)
 	tx.head.withTTL--
 }
 
@@ -203,7 +204,7 @@ func (tx *txn) remove(action Action, k Key, r record) *Event {
 }
 
 func (tx *txn) deleteNode(k Key, r *record, index uint64) {
-	tx.stageTombstone(mvcc.NodeKey(k.path), index)
+	tx.stageTombstone(treekey.Node(k.path), index)
 	if r.hasTTL {
 		tx.unqueue(k, r, index)
 	}
@@ -219,7 +220,7 @@ func (tx *txn) hasChildren(dir Key) (found bool) {
 
 // children calls each for the nodes in dir, in order, until it returns false.
 func (tx *txn) children(dir Key, each func(Key, *record) bool) {
-	prefix, end := mvcc.ChildRange(dir.path)
+	prefix, end := treekey.ChildRange(dir.path)
 	tx.scanBelow(dir, prefix, end, func(key string, v mvcc.Version) bool {
 		r, err := decodeRecord(v.Value, v.Index)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // Report summarises the content of a verified store.
@@ -76,7 +77,7 @@ func (c *checker) run() (Report, error) {
 // nodes checks the tree. The scan returns a directory before its children.
 func (c *checker) nodes() error {
 	h := &c.view.head
-	err := c.view.scanVisible(mvcc.NodesStart, mvcc.NodesEnd, h.Frontier, func(key string, v mvcc.Version) bool {
+	err := c.view.scanVisible(treekey.NodesStart, treekey.NodesEnd, h.Frontier, func(key string, v mvcc.Version) bool {
 		k, ok := parseNodeKey(key)
 		r, err := decodeRecord(v.Value, v.Index)
 		if !ok || err != nil {
@@ -110,7 +111,7 @@ func (c *checker) node(k Key, r *record) {
 		return
 	}
 	c.report.WithTTL++
-	if _, found, err := c.view.getVisible([]byte(mvcc.ExpiryKey(r.deadline, k.path)), h.Frontier); err != nil || !found {
+	if _, found, err := c.view.getVisible([]byte(treekey.Expiry(r.deadline, k.path)), h.Frontier); err != nil || !found {
 		c.fault("%s is to expire and is not in the queue for it (%v)", k, err)
 	}
 }
@@ -119,9 +120,9 @@ func (c *checker) node(k Key, r *record) {
 func (c *checker) queue() error {
 	h := &c.view.head
 	entries := 0
-	err := c.view.scanVisible(mvcc.ExpiryStart, mvcc.ExpiryEnd, h.Frontier, func(key string, _ mvcc.Version) bool {
+	err := c.view.scanVisible(treekey.ExpiryStart, treekey.ExpiryEnd, h.Frontier, func(key string, _ mvcc.Version) bool {
 		entries++
-		deadline, path, ok := mvcc.ParseExpiryKey(key)
+		deadline, path, ok := treekey.ParseExpiry(key)
 		k := Key{path: path}
 		if !ok {
 			c.fault("the expiry entry %q cannot be read", key)

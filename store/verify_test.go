@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -59,13 +60,13 @@ func TestVerifyFinds(t *testing.T) {
 		want   string
 	}{
 		"a directory is gone": {func(*Store, *head) []mvcc.Mutation {
-			return []mvcc.Mutation{{Key: mvcc.NodeKey("/a"), Version: mvcc.Version{Index: 7, Tombstone: true}}}
+			return []mvcc.Mutation{{Key: treekey.Node("/a"), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is in no directory"},
 		"an expiry entry is gone": {func(s *Store, _ *head) []mvcc.Mutation {
-			return []mvcc.Mutation{{Key: mvcc.ExpiryKey(deadlineOf(s, k), k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
+			return []mvcc.Mutation{{Key: treekey.Expiry(deadlineOf(s, k), k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is not in the queue"},
 		"a node is gone": {func(*Store, *head) []mvcc.Mutation {
-			return []mvcc.Mutation{{Key: mvcc.NodeKey(k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
+			return []mvcc.Mutation{{Key: treekey.Node(k.path), Version: mvcc.Version{Index: 7, Tombstone: true}}}
 		}, "is not to expire then"},
 		"the clock is ahead of the queue": {func(_ *Store, h *head) []mvcc.Mutation {
 			h.nextDue = 1 << 60
@@ -91,10 +92,10 @@ func TestVerifyFinds(t *testing.T) {
 		}, "read history: malformed"},
 		"a node is of the future": {func(*Store, *head) []mvcc.Mutation {
 			r := record{created: 99, modified: 99}
-			return []mvcc.Mutation{{Key: mvcc.NodeKey("/x"), Version: mvcc.Version{Index: 7, Value: r.encode(7)}}}
+			return []mvcc.Mutation{{Key: treekey.Node("/x"), Version: mvcc.Version{Index: 7, Value: r.encode(7)}}}
 		}, "was created at 99"},
 		"a node is no node": {func(*Store, *head) []mvcc.Mutation {
-			return []mvcc.Mutation{{Key: mvcc.NodeKey("/x"), Version: mvcc.Version{Index: 7, Value: "\xff"}}}
+			return []mvcc.Mutation{{Key: treekey.Node("/x"), Version: mvcc.Version{Index: 7, Value: "\xff"}}}
 		}, "cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {

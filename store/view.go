@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // view reads nodes at a range of indexes. It adds the head to the engine's view, and with the head
@@ -33,7 +34,7 @@ func (s *Store) historyView() (v view, err error) {
 // record reads the node at k, which is not the root, as it was at index at.
 func (v *view) record(k Key, at uint64) (r record, found bool, err error) {
 	var buf [mvcc.ShortKeyBytes]byte
-	version, found, err := v.getVisible(mvcc.AppendNodeKey(buf[:0], k.path), at)
+	version, found, err := v.getVisible(treekey.AppendNode(buf[:0], k.path), at)
 	if err != nil || !found {
 		return record{}, false, err
 	}

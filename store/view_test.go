@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/witan-kv/witan/store/internal/mvcc"
+	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
 // TestCachedReadsAreNeverStale races reads against writes and flushes.
@@ -267,7 +268,7 @@ func compareView(t *testing.T, random *rand.Rand, v *view, low uint64, trees map
 // children calls each for the nodes in dir at index at, in order of their
 // names, until it returns false.
 func (v *view) children(dir Key, at uint64, each func(key string, k Key, r *record) bool) error {
-	prefix, end := mvcc.ChildRange(dir.path)
+	prefix, end := treekey.ChildRange(dir.path)
 	var failed error
 	err := v.scanVisibleSince(prefix, end, at, v.head.removals.scanHint(dir.path, at), func(key string, p mvcc.Version) bool {
 		r, err := decodeRecord(p.Value, p.Index)

@@ -73,6 +73,7 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
+	{"store/internal/treekey", "mvcc wire", "it is only a format"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
 	{"store/internal/badgerguard", "wire durable dirglob", "it does not know what keys mean"},

@@ -10,7 +10,7 @@
 // [Checkpoint]. After a crash only the versions that the checkpoint covers are visible. The writer
 // must then publish the lost versions again, with the same indexes and values.
 //
-// The package defines the keys of the database (keys.go), but does not interpret values or the
-// checkpoint record. Its memtables are not Badger's: Badger has its own, one level further down.
+// The package divides the keys into spaces (keys.go), but does not interpret the writer's keys, values
+// or checkpoint record. Its memtables are not Badger's: Badger has its own, one level further down.
 // store/DESIGN.md has the reasons for this design.
 package mvcc

@@ -72,7 +72,7 @@ func (e *testEngine) write(path, value string) {
 	index := e.Head().Frontier + 1
 	events := min(index, uint64(e.history))
 	e.Publish([]Mutation{
-		{NodeKey(path), Version{Index: index, Value: value, Tombstone: value == ""}},
+		{dataKey(path), Version{Index: index, Value: value, Tombstone: value == ""}},
 		{HistoryKey(index), Version{Index: index, Value: path}},
 	}, Bounds{
 		RaftIndex: index, Frontier: index,
@@ -91,7 +91,7 @@ func (e *testEngine) view(low uint64) (_ *View, release func()) {
 
 // read returns the value of a node at the view's frontier, or "".
 func (e *testEngine) read(v *View, path string) string {
-	version, _, err := v.Get([]byte(NodeKey(path)), v.frontier)
+	version, _, err := v.Get([]byte(dataKey(path)), v.frontier)
 	e.must(err)
 	return version.Value
 }
@@ -150,7 +150,7 @@ func TestScanAcrossChunks(t *testing.T) {
 		for i := 0; i < 3*maxChunk+7; i += step {
 			path := fmt.Sprintf("/d/k%06d", i)
 			e.write(path, value)
-			model[NodeKey(path)] = value
+			model[dataKey(path)] = value
 		}
 	}
 	writeEvery(2, "disk")
@@ -165,7 +165,7 @@ func TestScanAcrossChunks(t *testing.T) {
 		}
 	}
 	v, _ := e.view(0)
-	from, to := ChildRange("/d")
+	from, to := keysBelow("/d")
 	e.must(v.Scan(from, to, v.frontier, 0, func(key string, version Version) bool {
 		got = append(got, key+" "+version.Value)
 		return true

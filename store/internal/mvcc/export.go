@@ -13,8 +13,8 @@ const checkInterval = 256
 // Export calls each for the data that an [Importer] needs to rebuild the state of a checkpoint:
 //
 //   - the events of the history, ascending;
-//   - for each node its versions, newest first, down to the one that was current at b.Base();
-//   - the current entries of the expiry queue.
+//   - for each key of SpaceVersioned its versions, newest first, down to the one that was current at b.Base();
+//   - the current versions of SpaceCurrent.
 //
 // v and b must come from [Engine.CheckpointView]. Values are valid only during the call of each.
 // Export calls interrupted regularly, and stops at the first error of either function.
@@ -23,10 +23,10 @@ func (v *View) Export(b Bounds, interrupted func() error, each func(Mutation) er
 	if err := x.history(); err != nil {
 		return err
 	}
-	if err := x.space(SpaceNode, b.Base()); err != nil {
+	if err := x.space(SpaceVersioned, b.Base()); err != nil {
 		return err
 	}
-	return x.space(SpaceExpiry, b.Frontier)
+	return x.space(SpaceCurrent, b.Frontier)
 }
 
 // exporter holds the arguments of one Export.

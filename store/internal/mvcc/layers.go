@@ -57,7 +57,7 @@ func (l *layers) addLocked(mutations []Mutation) int64 {
 // shrinkRangesLocked keeps the range cache within its limit. Evicted nodes move to the node cache.
 func (l *layers) shrinkRangesLocked() {
 	l.ranges.shrink(func(m *Mutation) {
-		if m.Key[0] == SpaceNode && m.Value != "" {
+		if m.Key[0] == SpaceVersioned && m.Value != "" {
 			l.cache.put(m.Key, m.Version)
 		}
 	})
@@ -94,7 +94,7 @@ func (l *layers) rotate() *Memtable {
 func (l *layers) dropImmutable(flushed Bounds) {
 	var nodes []*chain
 	for key, c := range l.immutable.chains {
-		if key[0] == SpaceNode {
+		if key[0] == SpaceVersioned {
 			nodes = append(nodes, c)
 		}
 	}

@@ -13,7 +13,7 @@ func TestNodeCacheEviction(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	r, newest, order := newNodeCache(3*slabBytes), map[string]Version{}, []string{}
 	for i := range uint64(20_000) {
-		key := NodeKey(fmt.Sprintf("/d%d/k%d", random.IntN(9), random.IntN(3000)))
+		key := dataKey(fmt.Sprintf("/d%d/k%d", random.IntN(9), random.IntN(3000)))
 		v := Version{Index: i + 1, Value: strings.Repeat("v", random.IntN(300))}
 		switch random.IntN(50) {
 		case 0:
@@ -47,7 +47,7 @@ func TestNodeCacheEviction(t *testing.T) {
 func TestNodeCacheCollisions(t *testing.T) {
 	const keys = 300_000
 	r := newNodeCache(128 << 20)
-	key := func(i int) string { return NodeKey(fmt.Sprintf("/k%d", i)) }
+	key := func(i int) string { return dataKey(fmt.Sprintf("/k%d", i)) }
 	for i := range keys {
 		r.put(key(i), Version{Index: uint64(i + 1)})
 	}
@@ -78,7 +78,7 @@ func TestLateCacheFill(t *testing.T) {
 		}
 		writeAndEvict("old")
 
-		key := []byte(NodeKey("/k"))
+		key := []byte(dataKey("/k"))
 		slow, _ := e.view(1)
 		_, hit, miss := slow.getFromMemory(key, 1)
 		if hit {

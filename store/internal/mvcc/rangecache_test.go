@@ -43,7 +43,7 @@ func (e *testEngine) checkSpans() {
 
 // onDisk reports whether a scan of dir at the frontier would need Badger.
 func (e *testEngine) onDisk(dir string) bool {
-	for from, to := ChildRange(dir); from < to; {
+	for from, to := keysBelow(dir); from < to; {
 		var found coverage
 		if _, from, found = e.layers.ranges.read(nil, from, to, e.Head().Frontier, 0); found != cached {
 			return true
@@ -55,7 +55,7 @@ func (e *testEngine) onDisk(dir string) bool {
 func (e *testEngine) list(dir string) (names []string) {
 	v, release := e.view(math.MaxUint64)
 	defer release()
-	from, to := ChildRange(dir)
+	from, to := keysBelow(dir)
 	e.must(v.Scan(from, to, v.frontier, 0, func(key string, _ Version) bool {
 		names = append(names, key[len(from):])
 		return true
@@ -100,9 +100,9 @@ func (m *scanModel) write() {
 		if m.rand.IntN(50) == 0 {
 			value += strings.Repeat("x", maxSpanValue)
 		}
-		if m.now[NodeKey(path)] = value; remove {
+		if m.now[dataKey(path)] = value; remove {
 			value = ""
-			delete(m.now, NodeKey(path))
+			delete(m.now, dataKey(path))
 		}
 		m.e.write(path, value)
 	}
@@ -137,7 +137,7 @@ func (m *scanModel) keepViews(n int) {
 }
 
 func (m *scanModel) check(v modelView) {
-	from, to, limit := NodeKey(m.path()), NodeKey(m.path()), 1+m.rand.IntN(200)
+	from, to, limit := dataKey(m.path()), dataKey(m.path()), 1+m.rand.IntN(200)
 	from, to = min(from, to), max(from, to)
 	var got, want []string
 	for _, key := range slices.Sorted(maps.Keys(v.want)) {
@@ -158,8 +158,8 @@ func (m *scanModel) check(v modelView) {
 		m.e.t.Fatalf("scan at %d of %d (-want +got):\n%s", v.frontier, m.e.Head().Frontier, cmp.Diff(want, got))
 	}
 	for range 5 {
-		if path := m.path(); m.e.read(v.View, path) != v.want[NodeKey(path)] {
-			m.e.t.Fatalf("%s at %d is %q, want %q", path, v.frontier, m.e.read(v.View, path), v.want[NodeKey(path)])
+		if path := m.path(); m.e.read(v.View, path) != v.want[dataKey(path)] {
+			m.e.t.Fatalf("%s at %d is %q, want %q", path, v.frontier, m.e.read(v.View, path), v.want[dataKey(path)])
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestTornTombstoneIsNotHiddenByCaches(t *testing.T) {
 	e.write("/d/masked", "v")
 	e.Flush()
 	e.write("/other", "v")
-	e.Publish([]Mutation{{NodeKey("/d/masked"), Version{Index: 2, Tombstone: true}}}, e.Head())
+	e.Publish([]Mutation{{dataKey("/d/masked"), Version{Index: 2, Tombstone: true}}}, e.Head())
 	e.must(e.SimulatePowerCut(func() bool { return true }))
 	_ = e.reopen()
 

@@ -105,7 +105,7 @@ func (v *View) memtablesSince(at uint64) *Memtable {
 // most. Errors are left to the reads that need the data.
 func (v *View) preload(budget int64) {
 	v.ScanTombstones = true
-	for _, space := range [][2]string{{NodesStart, NodesEnd}, {ExpiryStart, ExpiryEnd}} {
+	for _, space := range [][2]string{{VersionedStart, VersionedEnd}, {CurrentStart, CurrentEnd}} {
 		if budget <= 0 {
 			return
 		}

@@ -33,9 +33,9 @@ func TestReadBack(t *testing.T) {
 	}
 	for _, length := range []int{1, 7, 1000} {
 		v, _ := e.view(0)
-		v.ReadBack(NodeKey("/hot"), length)
+		v.ReadBack(dataKey("/hot"), length)
 		for at := len(writes); at >= 0; at-- {
-			got, found, err := v.Get([]byte(NodeKey("/hot")), uint64(at))
+			got, found, err := v.Get([]byte(dataKey("/hot")), uint64(at))
 			if e.must(err); got.Value != want[at] || found != (want[at] != "") {
 				t.Fatalf("runs of %d: at %d got %.9q of index %d, want %.9q", length, at, got.Value, got.Index, want[at])
 			}

@@ -43,7 +43,7 @@ func (v *View) Get(key []byte, at uint64) (_ Version, found bool, err error) {
 	if err != nil || version.Tombstone {
 		return Version{}, false, err
 	}
-	if key[0] == SpaceNode && miss.frontier == at && at >= miss.torn {
+	if key[0] == SpaceVersioned && miss.frontier == at && at >= miss.torn {
 		v.layers.fillCache(key, version, v.db, miss.epoch)
 	}
 	return version, true, nil

@@ -38,7 +38,7 @@ func newCounters(o replicated.Options) counters {
 	})}
 }
 
-func counterKey(name string) string { return string(mvcc.SpaceNode) + name }
+func counterKey(name string) string { return string(mvcc.SpaceVersioned) + name }
 
 // applyEntry returns the index of each command. That of a duplicate is the original's.
 func (c counters) applyEntry(raftIndex uint64, commands ...add) (indexes []uint64, err error) {
@@ -107,7 +107,7 @@ func (c counters) list(at uint64) (map[string]string, error) {
 	}
 	defer v.Release()
 	all := map[string]string{}
-	err = v.Scan(mvcc.NodesStart, mvcc.NodesEnd, min(at, h.Frontier), 0, func(key string, version mvcc.Version) bool {
+	err = v.Scan(mvcc.VersionedStart, mvcc.VersionedEnd, min(at, h.Frontier), 0, func(key string, version mvcc.Version) bool {
 		all[key[1:]] = version.Value
 		return true
 	})

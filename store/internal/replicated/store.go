@@ -19,10 +19,11 @@ type Store[H AnyHead] struct {
 	// Engine holds the versions. The machine reads and publishes; its life cycle is the Store's.
 	Engine *mvcc.Engine[H]
 
-	// WriteLock is the engine's write lock, and guards Sessions and Digest.
+	// WriteLock is the engine's write lock, and guards the fields below.
 	WriteLock sync.Mutex
 	Sessions  Sessions
 	Digest    Digest
+	upcoming  []uint64 // cached indexes of the events after the oldest; see nextEvent
 
 	opt     Options
 	machine Machine[H]
@@ -167,7 +168,7 @@ func (s *Store[H]) openDatabase(dir string, o mvcc.DBOptions) (*mvcc.DB, Checkpo
 
 // use continues from a database and its checkpoint. No command or flush may be in progress.
 func (s *Store[H]) use(db *mvcc.DB, c Checkpoint[H]) {
-	s.Sessions = c.Sessions
+	s.Sessions, s.upcoming = c.Sessions, nil
 	s.Engine.Use(db, mvcc.Checkpoint[H]{Head: c.Head, Trimmed: c.Trimmed, Record: s.machine.Encode(&c)})
 }
 

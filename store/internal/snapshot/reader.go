@@ -91,7 +91,7 @@ func (r *Reader) acceptEvent(m *mvcc.Mutation) bool {
 // validKey reports whether key can occur in a snapshot. The longest prefix of a path has 9 bytes.
 func validKey(key string) bool {
 	return len(key) > 1 && len(key) <= wire.MaxPathBytes+9 &&
-		(key[0] == mvcc.SpaceNode || key[0] == mvcc.SpaceExpiry || key[0] == mvcc.SpaceHistory)
+		(key[0] == mvcc.SpaceVersioned || key[0] == mvcc.SpaceCurrent || key[0] == mvcc.SpaceHistory)
 }
 
 // trailer verifies the count and the checksum. It returns io.EOF on success.

@@ -96,6 +96,15 @@ func AppendText(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
+// BigEndian decodes a number of up to 8 bytes without copying the string.
+func BigEndian(s string) uint64 {
+	var n uint64
+	for i := range len(s) {
+		n = n<<8 | uint64(s[i])
+	}
+	return n
+}
+
 // MaxPathBytes is the length of the longest key in any format.
 const MaxPathBytes = 32_768
 
