@@ -22,6 +22,9 @@ const (
 
 // Command is a request in the log of a key group. It holds every input of Apply, including times,
 // so that it has the same effect on every replica at any time.
+//
+// The fields from Floor on are its envelope, which a command of any kind of group has. The others
+// are the operation on the tree.
 type Command struct {
 	// Old marks a command of the previous log format. It is applied by the rules of that format, so
 	// that replaying an old log gives the original results.

@@ -17,8 +17,8 @@
 // the raft log is their durable record: after [Open], replay the entries after [Store.Applied].
 // [Store.Snapshot] and [Store.Restore] copy a whole store to another replica.
 //
-// Beside Badger's goroutines, an open store runs three: the flusher, the sweeper, which deletes the
-// contents of large removed directories, and the monitor, which checks the database for damage.
+// Beside Badger's goroutines, an open store runs four: the flusher, the compactor, the sweeper, which
+// deletes the contents of large removed directories, and the monitor, which checks for damage.
 //
 // DESIGN.md has a map of the files and subpackages, and the reasons for the design.
 package store
