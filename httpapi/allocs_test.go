@@ -54,7 +54,7 @@ func hot(tb testing.TB, i int) (m *member, run func()) {
 
 // TestHotPathAllocs limits the allocations of the handlers, not counting those of the store.
 func TestHotPathAllocs(t *testing.T) {
-	const allowed = 15
+	const allowed = 10
 	key := store.ParseKey("/dir/a")
 	for i, req := range hotRequests {
 		m, run := hot(t, i)

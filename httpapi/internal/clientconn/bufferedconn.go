@@ -34,6 +34,10 @@ type bufferedConn struct {
 
 	writeTimeout time.Duration // of writes without a deadline; 0 means none
 
+	// Only the goroutine of an HTTP/1 handler changes these; see ExpectBody.
+	expected int     // the size of the body that the next Write begins, or 0
+	held     *[]byte // the previous Write, if it is not sent yet
+
 	mu               sync.Mutex
 	readDeadline     time.Time // as set by net/http, or zero
 	readTimer        time.Time // as set on the socket, or zero
@@ -119,12 +123,6 @@ func (c *bufferedConn) SetReadDeadline(t time.Time) error {
 		return nil
 	}
 	return c.setTimerLocked()
-}
-
-func (c *bufferedConn) Write(p []byte) (int, error) {
-	c.skippedRead.Store(false)
-	c.limitWrite()
-	return c.direct.write(c.Conn, p)
 }
 
 // limitWrite gives a write without a deadline at least writeTimeout, so that a client that never

@@ -50,7 +50,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	for _, e := range answer.Batch {
 		share.Force(eventSizeHint(e))
 	}
-	s.writeEventList(w, answer, `"action":"batch",`, len(answer.Batch), func(b []byte, i int) []byte {
+	s.writeEventList(w, r, answer, `"action":"batch",`, len(answer.Batch), func(b []byte, i int) []byte {
 		return appendOpenEvent(b, answer.Batch[i], base64)
 	})
 	return nil

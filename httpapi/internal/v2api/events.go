@@ -45,14 +45,14 @@ func (s *Server) handleEvents(w http.ResponseWriter, r *http.Request) {
 	defer sub.close()
 	// Without a quorum the wait fails. The page then ends at a lower index, which it reports.
 	_ = s.backend.WaitIndex(r.Context(), req.Key, sub.answer.Index, eventsIndexWait)
-	if err := s.writeEvents(w, sub, wait, &o); err != nil {
+	if err := s.writeEvents(w, r, sub, wait, &o); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
 // writeEvents responds with one page of the available events. If wait is set, it waits
 // for at least one.
-func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool, o *readOptions) error {
+func (s *Server) writeEvents(w http.ResponseWriter, r *http.Request, sub *subscription, wait bool, o *readOptions) error {
 	e, err := sub.poll()
 	if wait && e == nil && err == nil {
 		e, err = sub.next(nil)
@@ -81,6 +81,6 @@ func (s *Server) writeEvents(w http.ResponseWriter, sub *subscription, wait bool
 	sub.watcher.Close() // so that no events queue up during a slow write
 	buf.b = slices.Insert(buf.b, 0, fmt.Appendf(nil, `{"index":%d,"events":[`, sub.answer.Index)...)
 	buf.b = append(buf.b, "]}\n"...)
-	writeAnswer(w, http.StatusOK, sub.answer, buf.b)
+	writeAnswer(w, r, http.StatusOK, sub.answer, buf.b)
 	return nil
 }

@@ -58,7 +58,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 	if page.Next != 0 {
 		linkOlder(w.Header(), page.Next, &o)
 	}
-	s.writeEventList(w, answer, "", len(page.Revisions), func(b []byte, i int) []byte {
+	s.writeEventList(w, r, answer, "", len(page.Revisions), func(b []byte, i int) []byte {
 		return appendOpenRevision(b, page.Revisions[i], o.base64)
 	})
 	return nil

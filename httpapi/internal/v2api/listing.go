@@ -125,7 +125,7 @@ func (l *listing) finish() error {
 	if l.streaming {
 		return l.send()
 	}
-	writeAnswer(l.w, http.StatusOK, l.answer, l.buf.b)
+	writeAnswer(l.w, l.r, http.StatusOK, l.answer, l.buf.b)
 	return nil
 }
 

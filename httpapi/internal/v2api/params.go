@@ -34,6 +34,9 @@ type params struct {
 // parseParams reads the parameters of r and checks them in the contract's
 // order. The error is a *reply.V2Error.
 func (s *Server) parseParams(r *http.Request) (params, error) {
+	if r.Method == http.MethodGet && r.URL.RawQuery == "" && r.Header[reply.HeaderIndex] == nil {
+		return params{}, nil // the most common request has nothing to parse
+	}
 	f := parseForm(r)
 	p := params{
 		prevIndex: f.uint(paramPrevIndex),

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/internal/v2code"
 	"github.com/witan-kv/witan/store"
 )
@@ -35,18 +35,18 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request, key store.Key, p *
 	case answer.Tree != nil || len(node.Value) > longValue || p.read != readOptions{}:
 		s.list(w, r, answer, &p.read)
 	default:
-		writeNode(w, answer)
+		writeNode(w, r, answer)
 	}
 }
 
 // writeNode answers a plain read of a short value.
-func writeNode(w http.ResponseWriter, answer cluster.Answer) {
+func writeNode(w http.ResponseWriter, r *http.Request, answer cluster.Answer) {
 	// The event of a read is not shared with watchers, so a pooled buffer will do.
 	buf := takeBuffer()
 	defer buf.release()
 	buf.b = slices.Grow(buf.b, sizeHint(answer.Event.Node))
 	buf.b = appendEvent(buf.b, answer.Event)
-	writeAnswer(w, http.StatusOK, answer, buf.b)
+	writeAnswer(w, r, http.StatusOK, answer, buf.b)
 }
 
 // get reads a node for a GET, a count or a search. The caller closes the answer's Tree.
@@ -58,7 +58,7 @@ func (s *Server) get(r *http.Request, key store.Key, p *params) (cluster.Answer,
 		return cluster.Answer{}, err
 	}
 	if p.quorum {
-		defer longpoll.CancelOnDisconnect(r)()
+		defer clientconn.CancelOnDisconnect(r)()
 	}
 	return s.backend.Get(r.Context(), cluster.Read{
 		Key:       key,
@@ -74,7 +74,7 @@ func (s *Server) awaitIndex(r *http.Request, key store.Key, o *readOptions) erro
 	if o.minIndex == 0 {
 		return nil
 	}
-	defer longpoll.CancelOnDisconnect(r)()
+	defer clientconn.CancelOnDisconnect(r)()
 	ctx, cancel := s.untilClose(r)
 	defer cancel()
 	return s.backend.WaitIndex(ctx, key, o.minIndex, min(o.timeout, maxIndexWait))

@@ -6,13 +6,23 @@ import (
 	"strconv"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/store"
 )
 
+// shortBody is a size up to which net/http adds Content-Length by itself. That costs less than a
+// header, which it would copy, parse and sort.
+const shortBody = 1 << 10
+
 // writeAnswer sends a successful response with the index headers of a.
-func writeAnswer(w http.ResponseWriter, status int, a cluster.Answer, body []byte) {
-	startAnswer(w.Header(), a, len(body))
+func writeAnswer(w http.ResponseWriter, r *http.Request, status int, a cluster.Answer, body []byte) {
+	length := len(body)
+	if length <= shortBody {
+		length = -1
+	}
+	startAnswer(w.Header(), a, length)
+	clientconn.ExpectBody(r, len(body))
 	w.WriteHeader(status)
 	reply.Body(w, body)
 }
@@ -49,7 +59,7 @@ func startAnswer(h http.Header, a cluster.Answer, length int) {
 
 // writeEventList responds with an object of the given fields, the index and n events. open appends
 // event i as appendOpenEvent does. A long response is streamed.
-func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields string, n int, open func(b []byte, i int) []byte) {
+func (s *Server) writeEventList(w http.ResponseWriter, r *http.Request, a cluster.Answer, fields string, n int, open func(b []byte, i int) []byte) {
 	buf, share := takeBuffer(), s.config.Memory.Share()
 	defer buf.release()
 	defer share.Close()
@@ -67,7 +77,7 @@ func (s *Server) writeEventList(w http.ResponseWriter, a cluster.Answer, fields 
 	}
 	buf.b = append(buf.b, "]}\n"...)
 	if share.Held() == 0 { // nothing is sent yet
-		writeAnswer(w, http.StatusOK, a, buf.b)
+		writeAnswer(w, r, http.StatusOK, a, buf.b)
 		return
 	}
 	reply.Body(w, buf.b)

@@ -36,14 +36,14 @@ func (s *Server) watchWithOptions(w http.ResponseWriter, r *http.Request, key st
 	if req.Stream || p.read.timeout == 0 {
 		st := stream{server: s, w: w, sub: sub, options: p.read}
 		st.serve()
-	} else if err := s.awaitEvent(w, sub, p.read.base64); err != nil {
+	} else if err := s.awaitEvent(w, r, sub, p.read.base64); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
 // awaitEvent serves a long poll with a timeout. The status depends on the outcome, so the header is
 // not sent in advance.
-func (s *Server) awaitEvent(w http.ResponseWriter, sub *subscription, base64 bool) error {
+func (s *Server) awaitEvent(w http.ResponseWriter, r *http.Request, sub *subscription, base64 bool) error {
 	e, err := sub.next(nil)
 	if errors.Is(err, watch.ErrEnded) {
 		sub.answer.Index = sub.position()
@@ -57,7 +57,7 @@ func (s *Server) awaitEvent(w http.ResponseWriter, sub *subscription, base64 boo
 	defer share.Close()
 	line, err := encodeWatched(e, base64, &share)
 	if err == nil {
-		writeAnswer(w, http.StatusOK, sub.answer, line)
+		writeAnswer(w, r, http.StatusOK, sub.answer, line)
 	}
 	return err
 }

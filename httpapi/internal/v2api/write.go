@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
-	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -20,7 +20,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 	now := s.config.Now()
 	cmd := p.command(r.Method, key, now)
 	cmd.Time = now.UnixMilli()
-	defer longpoll.CancelOnDisconnect(r)()
+	defer clientconn.CancelOnDisconnect(r)()
 	answer, err := s.backend.Do(r.Context(), cmd, p.seen)
 	if err != nil {
 		s.writeError(w, r, err)
@@ -46,7 +46,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, key store.Key, p 
 		share.Force(cap(body))
 		defer share.Close()
 	}
-	writeAnswer(w, successStatus(event), answer, body)
+	writeAnswer(w, r, successStatus(event), answer, body)
 }
 
 // successStatus returns 201 if the write created a node, and otherwise 200.
