@@ -74,7 +74,10 @@ func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 	logDB := config.GetTinyMemLogDBConfig()
 	logDB.Shards = datadir.LogShards
 	logDB.KVWriteBufferSize = c.MemtableBytes
-	logDB.KVMaxBytesForLevelBase = 64 << 20
+	// Entries are appended and dropped in order, so one level is enough. A compaction also rewrites the
+	// newest table of each group, so tables are small.
+	logDB.KVMaxBytesForLevelBase = 1 << 30
+	logDB.KVTargetFileSizeBase, logDB.KVTargetFileSizeMultiplier = 2<<20, 1
 	return config.NodeHostConfig{
 		NodeHostDir:         datadir.RaftDir(c.DataDir),
 		RaftAddress:         peer.Target(c.Identity.MemberID),
