@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 		}
 		b, err := store.NewBackup(n.keys.Stores(), backup.Info{
 			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(),
-			Version: fmt.Sprintf("%.64s", n.cfg.build()), // the header has one block
+			Version: fmt.Sprintf("%.64s", cmp.Or(n.cfg.ProgramVersion, n.cfg.Version)), // the header has one block
 			Auth:    users.Encode(),
 		})
 		var gone *store.Error

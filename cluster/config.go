@@ -86,7 +86,7 @@ type Config struct {
 
 	Logger  zerolog.Logger
 	Version string // served on the peer port
-	// ProgramVersion names this build in backups and to other members. Without it, Version does.
+	// ProgramVersion names this build in backups. Without it they name Version.
 	ProgramVersion string
 }
 

@@ -19,7 +19,7 @@ type UpgradeWait = upgrade.Wait
 // newUpgrader returns this member's part in raising the cluster's version.
 func (n *Node) newUpgrader() *upgrade.Upgrader {
 	return upgrade.New(upgrade.Config{
-		Members: n.members, Build: n.cfg.build(), Offered: n.cfg.offeredVersion(), Directory: n.id.Required(), Log: n.log,
+		Members: n.members, Offered: n.cfg.offeredVersion(), Directory: n.id.Required(), Log: n.log,
 		Require: func(version int) error {
 			if err := n.lock.Check(); err != nil {
 				return err
@@ -50,9 +50,6 @@ func (n *Node) logWayBack() {
 		Bool("held", n.cfg.offeredVersion() <= required).
 		Msg("this member can go back to the earlier release until all members support a newer cluster version; --max-cluster-version keeps that way open")
 }
-
-// build names this program to other members and in backups.
-func (c *Config) build() string { return cmp.Or(c.ProgramVersion, c.Version) }
 
 // offeredVersion returns the newest cluster version that this member agrees to.
 func (c *Config) offeredVersion() int {

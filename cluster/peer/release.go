@@ -17,15 +17,11 @@ import (
 // headerRelease holds a Release as a query string, so that a later build can add fields.
 const headerRelease = "X-Witan-Release"
 
-// maxBuild limits Release.Build, in bytes.
-const maxBuild = 64
-
 // Release is what a member says about its binary and the cluster's version. A member that says
-// nothing has no Build, and 1 in the other fields.
+// nothing has 1 in all fields.
 type Release struct {
-	Build     string // the version of the program
-	Supported int    // the newest cluster version that the binary knows
-	Offered   int    // the newest one that its settings let the cluster rise to
+	Supported int // the newest cluster version that the binary knows
+	Offered   int // the newest one that its settings let the cluster rise to
 	// Promised is the version without which no binary can open the member's data directory. The
 	// promise holds until the member has published a later start.
 	Promised int
@@ -33,7 +29,7 @@ type Release struct {
 
 func (r Release) encode() string {
 	return url.Values{
-		"build": {r.Build}, "supported": {strconv.Itoa(r.Supported)}, "offered": {strconv.Itoa(r.Offered)}, "promised": {strconv.Itoa(r.Promised)},
+		"supported": {strconv.Itoa(r.Supported)}, "offered": {strconv.Itoa(r.Offered)}, "promised": {strconv.Itoa(r.Promised)},
 	}.Encode()
 }
 
@@ -47,8 +43,7 @@ func releaseOf(h http.Header) Release {
 		}
 		return max(v, formats.ClusterInitial)
 	}
-	build := fields.Get("build")
-	return Release{Build: build[:min(len(build), maxBuild)], Supported: version("supported"), Offered: version("offered"), Promised: version("promised")}
+	return Release{Supported: version("supported"), Offered: version("offered"), Promised: version("promised")}
 }
 
 // offers reports whether an Upgrade header lists a protocol.

@@ -32,9 +32,8 @@ const retryPause = 2 * time.Second
 // Config is the argument of New. All fields are required.
 type Config struct {
 	Members   *membership.Manager
-	Build     string // the version of the program
-	Offered   int    // the newest cluster version that the operator allows; at most formats.Cluster
-	Directory int    // the version that the data directory requires at the start
+	Offered   int // the newest cluster version that the operator allows; at most formats.Cluster
+	Directory int // the version that the data directory requires at the start
 	// Require makes the data directory require a version, durably.
 	Require func(version int) error
 	Log     zerolog.Logger
@@ -57,13 +56,12 @@ func New(c Config) *Upgrader { return &Upgrader{cfg: c, directory: c.Directory} 
 func (u *Upgrader) Release() peer.Release {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return peer.Release{Build: u.cfg.Build, Supported: formats.Cluster, Offered: u.cfg.Offered, Promised: u.promised}
+	return peer.Release{Supported: formats.Cluster, Offered: u.cfg.Offered, Promised: u.promised}
 }
 
 // Status is one member's view of the cluster's version.
 type Status struct {
 	Cluster   int    // the version of the cluster
-	Build     string // the version of this program
 	Supported int    // the newest cluster version that this build knows
 	Offered   int    // the newest one that this member lets the cluster rise to
 	Directory int    // the version that a binary must support to open this member's data
@@ -72,7 +70,7 @@ type Status struct {
 
 // Status returns the result of the last round. It asks nobody.
 func (u *Upgrader) Status() Status {
-	s := Status{Cluster: u.cfg.Members.State.ClusterVersion(), Build: u.cfg.Build, Supported: formats.Cluster, Offered: u.cfg.Offered}
+	s := Status{Cluster: u.cfg.Members.State.ClusterVersion(), Supported: formats.Cluster, Offered: u.cfg.Offered}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if s.Directory = u.directory; s.Cluster < s.Supported {
