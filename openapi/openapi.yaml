@@ -1996,3 +1996,39 @@ components:
             leader: { type: string }
             term: { type: integer, format: int64 }
             voters: { type: array, items: { type: string } }
+        added:
+          type: array
+          description: The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
+          items: { $ref: '#/components/schemas/AddedGroupStats' }
+        upgrade: { $ref: '#/components/schemas/UpgradeStats' }
+    AddedGroupStats:
+      type: object
+      required: [kind, leader, term, raftIndex, hash, voters, storeBytes]
+      properties:
+        kind: { type: string }
+        leader: { type: string }
+        term: { type: integer, format: int64 }
+        raftIndex: { type: integer, format: int64 }
+        hash: { type: string }
+        voters: { type: array, items: { type: string } }
+        storeBytes: { type: integer, format: int64 }
+    UpgradeStats:
+      type: object
+      description: "The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1."
+      required: [clusterVersion, supported, offered, directory, waitsFor]
+      properties:
+        clusterVersion: { type: integer }
+        supported: { type: integer, description: "The newest version that this member's binary knows." }
+        offered: { type: integer, description: The newest version that its `--max-cluster-version` allows. }
+        directory: { type: integer, description: The version that a binary must support to open its data directory. }
+        waitsFor:
+          type: array
+          description: The members that keep the cluster below `supported`.
+          items: { $ref: '#/components/schemas/UpgradeWait' }
+    UpgradeWait:
+      type: object
+      required: [id, name, reason]
+      properties:
+        id: { type: string }
+        name: { type: string }
+        reason: { type: string, description: '`older-binary`, `held`, `unreachable` or `starting`. More may be added.' }

@@ -168,8 +168,35 @@ type metaStats struct {
 	Voters []string `json:"voters"`
 }
 
+// upgradeStats is the cluster's version in /v2/stats/groups.
+type upgradeStats struct {
+	Cluster   int           `json:"clusterVersion"`
+	Supported int           `json:"supported"`
+	Offered   int           `json:"offered"`
+	Directory int           `json:"directory"`
+	WaitsFor  []upgradeWait `json:"waitsFor"`
+}
+
+type upgradeWait struct {
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// newUpgradeStats returns nil for a Backend that knows no versions.
+func newUpgradeStats(u *cluster.UpgradeStatus) *upgradeStats {
+	if u.Cluster == 0 {
+		return nil
+	}
+	stats := &upgradeStats{u.Cluster, u.Supported, u.Offered, u.Directory, []upgradeWait{}}
+	for _, w := range u.WaitsFor {
+		stats.WaitsFor = append(stats.WaitsFor, upgradeWait{formatID(w.ID), w.Name, string(w.Reason)})
+	}
+	return stats
+}
+
 // handleGroupStats reports this member's replica of each key group, the voters of each group as
-// known here, and the closed index (docs/internals/design.md §3).
+// known here, the closed index (docs/internals/design.md §3), and the cluster's version.
 func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
 	groups := []groupStats{}
@@ -181,10 +208,14 @@ func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 		})
 	}
 	reply.JSON(w, http.StatusOK, struct {
-		ClosedIndex uint64       `json:"closedIndex"`
-		Groups      []groupStats `json:"groups"`
-		Meta        metaStats    `json:"meta"`
-	}{status.ClosedIndex, groups, metaStats{formatID(status.Meta.Leader), status.Meta.Term, formatIDs(status.Meta.Voters)}}, "")
+		ClosedIndex uint64        `json:"closedIndex"`
+		Groups      []groupStats  `json:"groups"`
+		Meta        metaStats     `json:"meta"`
+		Upgrade     *upgradeStats `json:"upgrade,omitempty"`
+	}{
+		status.ClosedIndex, groups, metaStats{formatID(status.Meta.Leader), status.Meta.Term, formatIDs(status.Meta.Voters)},
+		newUpgradeStats(&status.Upgrade),
+	}, "")
 }
 
 func formatIDs(ids []uint64) []string {

@@ -638,6 +638,17 @@ func (e HeadSearchParamsEncoding) Valid() bool {
 	}
 }
 
+// AddedGroupStats defines model for AddedGroupStats.
+type AddedGroupStats struct {
+	Hash       string   `json:"hash"`
+	Kind       string   `json:"kind"`
+	Leader     string   `json:"leader"`
+	RaftIndex  int64    `json:"raftIndex"`
+	StoreBytes int64    `json:"storeBytes"`
+	Term       int64    `json:"term"`
+	Voters     []string `json:"voters"`
+}
+
 // BatchOp The fields are the parameters of a single write. One that is repeated, or that the operation does not take, is refused.
 type BatchOp struct {
 	Dir *bool `json:"dir,omitempty"`
@@ -746,6 +757,9 @@ type EventPage struct {
 
 // GroupStats defines model for GroupStats.
 type GroupStats struct {
+	// Added The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
+	Added *[]AddedGroupStats `json:"added,omitempty"`
+
 	// ClosedIndex This member has every change of every group up to this index.
 	ClosedIndex int64 `json:"closedIndex"`
 	Groups      []struct {
@@ -768,6 +782,9 @@ type GroupStats struct {
 		Term   *int64    `json:"term,omitempty"`
 		Voters *[]string `json:"voters,omitempty"`
 	} `json:"meta"`
+
+	// Upgrade The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1.
+	Upgrade *UpgradeStats `json:"upgrade,omitempty"`
 }
 
 // HistoryPage defines model for HistoryPage.
@@ -938,6 +955,32 @@ type SelfStatsState string
 
 // StoreStats Example: {"expireCount":0,"getsFail":1,"getsSuccess":4,"setsFail":0,"setsSuccess":3,"watchers":2}
 type StoreStats map[string]int64
+
+// UpgradeStats The cluster's version, which says what members may store and send. A member of e413b1c sends none, and supports version 1.
+type UpgradeStats struct {
+	ClusterVersion int `json:"clusterVersion"`
+
+	// Directory The version that a binary must support to open its data directory.
+	Directory int `json:"directory"`
+
+	// Offered The newest version that its `--max-cluster-version` allows.
+	Offered int `json:"offered"`
+
+	// Supported The newest version that this member's binary knows.
+	Supported int `json:"supported"`
+
+	// WaitsFor The members that keep the cluster below `supported`.
+	WaitsFor []UpgradeWait `json:"waitsFor"`
+}
+
+// UpgradeWait defines model for UpgradeWait.
+type UpgradeWait struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+
+	// Reason `older-binary`, `held`, `unreachable` or `starting`. More may be added.
+	Reason string `json:"reason"`
+}
 
 // User defines model for User.
 type User struct {

@@ -56,6 +56,7 @@ func diagnose(members []*member, guest *client.Identity, gateways map[string]str
 		f.checkCertificates("the gateway "+endpoint, gateways[endpoint], time.Now())
 	}
 	f.checkSetup(members)
+	f.checkUpgrade(members)
 	f.checkAccess(members, guest)
 	order := []severity{problem, warning, note}
 	slices.SortStableFunc(f, func(a, b finding) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,7 +31,9 @@ func statusCommand(app *cli.App) *cobra.Command {
 		Short: "Show members, leaders, lag, size and memory",
 		Long: `Show one line per member: name, id, endpoint, state, version, the groups that it
 leads, its index, how many log entries it lags behind, its size on disk and its
-memory. The exit code is 5 unless all members are ready.`,
+memory. A terminal also shows the newest cluster version that each supports. A
+last line has the cluster's version, and the members for which the next one waits.
+The exit code is 5 unless all members are ready.`,
 		Example: "  witanctl status\n  witanctl status --watch\n  witanctl status -o json    # also term, index and voters of each group",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -90,7 +93,11 @@ func printStatus(app *cli.App, members []*member) error {
 		}
 		return bytes
 	}
-	table := app.Table("NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS", "INDEX", "LAG", "SIZE", "MEMORY")
+	columns := []string{"NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS", "INDEX", "LAG", "SIZE", "MEMORY"}
+	if app.Pretty() { // programs rely on the columns of a pipe
+		columns = append(columns, "SUPPORTS")
+	}
+	table := app.Table(columns...)
 	for _, m := range members {
 		color, figures := cli.Red, []any{"-", "-", "-", "-", "-", "-"}
 		if m.State == stateReady {
@@ -99,9 +106,29 @@ func printStatus(app *cli.App, members []*member) error {
 		if m.metrics != nil {
 			figures = []any{cmp.Or(m.Version, "-"), m.ledGroups(), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
 		}
+		if app.Pretty() {
+			figures = append(figures, m.supports())
+		}
 		table.Row(append([]any{cli.Printable(cmp.Or(m.Name, "-")), m.ID, cmp.Or(m.Endpoint, "-"), app.Paint(color, m.State)}, figures...)...)
 	}
-	return table.Flush()
+	if err := table.Flush(); err != nil {
+		return err
+	}
+	switch u := bestView(members); {
+	case u != nil && app.Pretty():
+		fmt.Fprintln(app.Stdout, u.summary())
+	case u != nil && len(u.WaitsFor) > 0:
+		app.Warnf("%s", u.summary())
+	}
+	return nil
+}
+
+// supports returns the newest cluster version of the member's binary.
+func (m *member) supports() string {
+	if m.Upgrade == nil {
+		return "-"
+	}
+	return strconv.Itoa(m.Upgrade.Supported)
 }
 
 func (m *member) ledGroups() string {

@@ -40,6 +40,7 @@ type member struct {
 	SizeBytes   uint64    `json:"sizeBytes"`
 	MemoryBytes uint64    `json:"memoryBytes"`
 	Groups      []replica `json:"groups,omitempty"`
+	Upgrade     *upgrade  `json:"upgrade,omitempty"`
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
@@ -167,11 +168,14 @@ func (m *member) read(ctx context.Context, c *cli.Cluster) error {
 	if err != nil {
 		return err
 	}
-	var stats struct{ Groups []replica }
+	var stats struct {
+		Groups  []replica
+		Upgrade *upgrade
+	}
 	if json.Unmarshal(answer.Body, &stats) != nil {
 		return answerError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
 	}
-	m.Groups = stats.Groups
+	m.Groups, m.Upgrade = stats.Groups, cmp.Or(stats.Upgrade, knowsNoVersions())
 	if answer, err = c.Probe(ctx, m.Endpoint, "/metrics"); err != nil {
 		return err
 	}

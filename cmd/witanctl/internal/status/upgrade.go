@@ -1,0 +1,92 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/formats"
+)
+
+// upgrade is a member's view of the cluster's version, from /v2/stats/groups.
+type upgrade struct {
+	Cluster   int    `json:"clusterVersion"`
+	Supported int    `json:"supported"`
+	Offered   int    `json:"offered"`
+	Directory int    `json:"directory"`
+	WaitsFor  []wait `json:"waitsFor"`
+}
+
+// wait is a member that keeps the cluster's version from rising.
+type wait struct {
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// knowsNoVersions stands for the view of a member of e413b1c, which sends none.
+func knowsNoVersions() *upgrade {
+	const v = formats.ClusterInitial
+	return &upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []wait{}}
+}
+
+// bestView returns the view of the member that knows most, or nil if none has answered. Only the
+// newest binaries know what the version waits for.
+func bestView(members []*member) (best *upgrade) {
+	for _, m := range members {
+		if u := m.Upgrade; u != nil && (best == nil || cmp.Or(u.Cluster-best.Cluster, u.Supported-best.Supported, len(u.WaitsFor)-len(best.WaitsFor)) > 0) {
+			best = u
+		}
+	}
+	return best
+}
+
+// summary is one sentence on the version and what it waits for.
+func (u *upgrade) summary() string {
+	if len(u.WaitsFor) == 0 {
+		return fmt.Sprintf("The cluster has version %d.", u.Cluster)
+	}
+	var waits []string
+	for _, w := range u.WaitsFor {
+		waits = append(waits, w.describe())
+	}
+	slices.Sort(waits) // by name, like the table
+	return fmt.Sprintf("The cluster has version %d. Version %d waits: %s.", u.Cluster, u.Supported, strings.Join(waits, ", "))
+}
+
+func (w wait) describe() string {
+	why := map[string]string{
+		"older-binary": "runs an older release",
+		"held":         "has --max-cluster-version",
+		"unreachable":  "cannot be reached",
+		"starting":     "is starting",
+	}[w.Reason]
+	return cli.Printable(cmp.Or(w.Name, w.ID) + " " + cmp.Or(why, w.Reason))
+}
+
+// checkUpgrade says for whom the cluster's version waits, and who cannot go back meanwhile.
+func (f *findings) checkUpgrade(members []*member) {
+	u := bestView(members)
+	if u == nil {
+		return
+	}
+	for _, w := range u.WaitsFor {
+		what := fmt.Sprintf("the cluster stays at version %d of %d because %s", u.Cluster, u.Supported, w.describe())
+		switch w.Reason {
+		case "older-binary":
+			f.add(warning, what, "Upgrade it. Until the version rises, the others can go back instead.")
+		case "held":
+			f.add(note, what, "Restart it without the flag when no member needs to go back to the earlier release.")
+		default:
+			f.add(note, what, "The version rises by itself when all members run and support it.")
+		}
+	}
+	for _, m := range members {
+		if len(u.WaitsFor) > 0 && m.Upgrade != nil && m.Upgrade.Directory > u.Cluster {
+			f.add(note, fmt.Sprintf("%s has prepared for version %d, and the earlier release refuses its data", m.label(), m.Upgrade.Directory),
+				"To go back, first restart it once with its present binary.")
+		}
+	}
+}
