@@ -12,7 +12,7 @@ import (
 // Kind is the class of a refusal. It decides the status and the error code in each API.
 type Kind uint8
 
-// The kinds of refusal. Only after Internal and Unreachable may a change have been made.
+// The kinds of refusal.
 const (
 	Internal        Kind = iota // the server has failed, or does not know the outcome
 	Invalid                     // the request is understood, and wrong
@@ -25,7 +25,7 @@ const (
 	Forbidden                   // no credentials would help
 	TooManyLogins               // too many passwords were wrong
 	TooManyRequests             // the client is above its rate
-	Unavailable                 // the server is starting, stopping or full; another one may serve
+	Unavailable                 // nothing was done: the server is starting, stopping or full
 	Timeout                     // a read did not end in time
 	Unreachable                 // a gateway got no answer from a member
 	Loop                        // a gateway got its own request back

@@ -32,7 +32,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
 	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
-	{"httpapi/internal/access", "failure reply route audit httpserver longpoll password auth store watch loglimit refusal", "all APIs share it"},
+	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
 	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
 	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
@@ -124,7 +124,7 @@ const (
 var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"...", "mvcc badgerguard", badger, "the storage engine is hidden below store"},
 	{"...", "cluster cluster/internal/... offline peer", dragonboat, "raft is hidden in cluster"},
-	{"...", "httpapi gateway observe", chi, "it has no routes"},
+	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},
 	{"store/...", "", "net net/http math/rand/... crypto/rand", noClock},
