@@ -6,6 +6,7 @@
 //
 // A request to /v2/keys passes these files:
 //
+//	handlers.go                    the handler of each route
 //	keys.go, form.go, params*.go   parsing and dispatch
 //	write.go, read*.go, watch*.go  the three kinds of request
 //	backend*.go                    the Backend, wrapped for permissions, tracing and key limits
@@ -16,7 +17,6 @@ package v2api
 import (
 	"context"
 	"net/http"
-	"runtime"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -26,7 +26,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/failure"
-	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
@@ -68,26 +67,6 @@ type Server struct {
 	backend     Backend
 	config      Config
 	encodeSlots chan struct{} // semaphore: listings that are being encoded
-}
-
-// New returns a Server for the keys of b.
-func New(b Backend, c Config) *Server {
-	return &Server{
-		backend:     &authBackend{Backend: traced(limitKeys(b, &c), c.Tracer), guard: c.Guard},
-		config:      c,
-		encodeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
-	}
-}
-
-// Handlers returns the handlers for the rows of route.Table that this package serves.
-func (s *Server) Handlers() route.Handlers {
-	return route.Handlers{
-		route.Keys:           s.handleKeys,
-		route.History + "/*": s.handleHistory,
-		"/v2/batch":          s.handleBatch,
-		"/v2/events":         s.handleEvents,
-		"/v2/search":         s.handleSearch,
-	}
 }
 
 // untilClose returns a context that ends with the request, or when the server begins to close.
