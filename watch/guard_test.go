@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
 // setGuard is a Guard whose decision the test sets.
@@ -24,10 +25,10 @@ func TestUndecidedGuardHoldsEvents(t *testing.T) {
 		want error
 		wait time.Duration
 	}{
-		"allowed": {func(g *setGuard, _ *Watcher) { g.set(Allowed) }, nil, holdPause},
-		"denied":  {func(g *setGuard, _ *Watcher) { g.set(Denied) }, ErrEnded, holdPause},
-		"closed":  {func(_ *setGuard, w *Watcher) { w.Close() }, ErrEnded, holdPause / 2},
-		"never":   {func(*setGuard, *Watcher) {}, ErrEnded, maxHolds * holdPause},
+		"allowed": {func(g *setGuard, _ *Watcher) { g.set(Allowed) }, nil, hub.HoldPause},
+		"denied":  {func(g *setGuard, _ *Watcher) { g.set(Denied) }, ErrEnded, hub.HoldPause},
+		"closed":  {func(_ *setGuard, w *Watcher) { w.Close() }, ErrEnded, hub.HoldPause / 2},
+		"never":   {func(*setGuard, *Watcher) {}, ErrEnded, hub.MaxHolds * hub.HoldPause},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, g := newFixture(1<<20), new(setGuard)
@@ -38,7 +39,7 @@ func TestUndecidedGuardHoldsEvents(t *testing.T) {
 			}
 			s.commit(change(1, "/a"))
 			start := time.Now()
-			time.AfterFunc(holdPause/2, func() { tt.then(g, w) })
+			time.AfterFunc(hub.HoldPause/2, func() { tt.then(g, w) })
 			if _, err = w.Next(t.Context()); !errors.Is(err, tt.want) || time.Since(start) != tt.wait {
 				t.Errorf("%s: %v after %v, want %v after %v", name, err, time.Since(start), tt.want, tt.wait)
 			}

@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
+
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
 const kiB = 1 << 10
@@ -45,7 +49,7 @@ func TestLongPollGivesOneEvent(t *testing.T) {
 func TestReaderThatKeepsUpStays(t *testing.T) {
 	s := newFixture(kiB)
 	w := s.mustWatch(t, "/a", stream)
-	for i := uint64(1); i <= 10*queueEvents; i++ {
+	for i := uint64(1); i <= 10*hub.QueueEvents; i++ {
 		s.commit(largeChange(i, "/a", 20*kiB))
 		if i%100 == 0 {
 			if got, ended := drain(t, w); ended || len(got) != 100 {
@@ -176,34 +180,25 @@ func TestSourceFailure(t *testing.T) {
 	}
 }
 
-func TestTailIsBounded(t *testing.T) {
-	const fits = 10
-	for _, size := range []int{1, 100, 5000} {
-		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			one := eventSize(largeChange(1, "/a", size))
-			tl := tail{limit: fits*one + 1, start: 1}
-			for i := uint64(1); i <= 1000; i++ {
-				tl.push(largeChange(i, "/a", size))
-				if want := min(int(i), fits); tl.n != want || tl.bytes != want*one {
-					t.Fatalf("after %d: %d events, %d bytes", i, tl.n, tl.bytes)
-				}
-				if first := tl.at(0).Index; tl.start > first || first > 1 && tl.start != first {
-					t.Fatalf("start %d, first %d", tl.start, first)
-				}
-				if j, ok := tl.find(i); !ok || tl.at(j).Index != i {
-					t.Fatalf("newest event not found")
-				}
-			}
-			tl.push(largeChange(1001, "/a", 100*tl.limit))
-			if tl.n != 1 || tl.start != 1001 {
-				t.Errorf("%d events from %d, want only the newest", tl.n, tl.start)
-			}
-			if _, ok := tl.find(1000); ok {
-				t.Error("found what was dropped")
-			}
-			if i, ok := tl.find(1002); !ok || i != 1 {
-				t.Errorf("find of the next index: %d, %v", i, ok)
-			}
-		})
+// The events of one index all arrive, in their order, also through a merge.
+func TestSeveralEventsAtOneIndex(t *testing.T) {
+	s := newMergeFixture(1<<20, 0, 0)
+	live, poll := s.root(t), s.mustWatch(t, "/", recursive)
+	var events []*store.Event
+	for i := range 100 {
+		events = append(events, change(uint64(2+i/50*2), fmt.Sprint("/a/", i)))
+	}
+	s.commitIn(0, 4, events...)
+	between := change(3, "/b")
+	s.commitIn(1, 5, between)
+	all := slices.Insert(slices.Clone(events), 50, between)
+	for w, want := range map[*Watcher][]*store.Event{live: all, poll: all[:50], s.root(t, from(3)): all[50:]} {
+		var got []*store.Event
+		for e, _ := w.Poll(nil); e != nil; e, _ = w.Poll(nil) {
+			got = append(got, e)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %d events, want %d in the order of publication", len(got), len(want))
+		}
 	}
 }

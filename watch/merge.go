@@ -20,7 +20,7 @@ import (
 type Merge struct {
 	out *Hub
 
-	// mu guards the fields below and serializes publishing to out. It is taken before Hub.mu.
+	// mu guards the fields below and serializes publishing to out. It is taken before the hub's lock.
 	mu        sync.Mutex
 	frontiers []uint64
 	closed    uint64 // the lowest frontier; equals out.Last()
@@ -40,7 +40,7 @@ func NewMerge(out *Hub, frontiers []uint64) *Merge {
 		frontiers: slices.Clone(frontiers),
 		closed:    slices.Min(frontiers),
 		queues:    make([][]*store.Event, len(frontiers)),
-		limit:     out.tail.limit,
+		limit:     out.tailBytes,
 		highest:   slices.Max(frontiers),
 		skipTo:    slices.Max(frontiers), // earlier events are only in the Source
 	}
@@ -161,7 +161,8 @@ func (m *Merge) takeLocked() []*store.Event {
 			m.queues[g] = q[:0]
 		}
 	}
-	slices.SortFunc(batch, func(a, b *store.Event) int { return cmp.Compare(a.Index, b.Index) })
+	// Stable, so that the events of one index keep their order.
+	slices.SortStableFunc(batch, func(a, b *store.Event) int { return cmp.Compare(a.Index, b.Index) })
 	m.batch = batch
 	return batch
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
 // counter counts how often it was woken.
@@ -89,7 +91,7 @@ func TestPollCatchesUpByPages(t *testing.T) {
 			t.Fatalf("%d pages in %d polls", n, polls)
 		}
 		if e != nil {
-			if e.Index != last+1 || polls < last/pageEvents {
+			if e.Index != last+1 || polls < last/hub.PageEvents {
 				t.Fatalf("index %d after %d polls", e.Index, polls)
 			}
 			break

@@ -42,6 +42,7 @@ type model struct {
 
 type modelWatcher struct {
 	*Watcher
+	req  Request
 	next uint64 // index it has been checked up to
 	done bool   // no more events are expected
 }
@@ -139,7 +140,7 @@ func (m *model) watchOnce(t *rapid.T) {
 	if next == 0 {
 		next = last + 1
 	}
-	m.watchers = append(m.watchers, &modelWatcher{Watcher: w, next: next})
+	m.watchers = append(m.watchers, &modelWatcher{Watcher: w, req: req, next: next})
 }
 
 func (m *model) read(t *rapid.T) {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/witan-kv/witan/store"
@@ -8,7 +9,7 @@ import (
 
 // maxDepth bounds the tree nodes that one watched key can cost. The watcher of a deeper
 // key is stored at the key's ancestor of this depth. That is safe, because every
-// candidate must still pass Request.wants.
+// candidate must still pass Scope.Includes.
 const maxDepth = 32
 
 // tree is a trie of the live watchers, by key component. Finding the watchers of an
@@ -25,77 +26,87 @@ type treeNode struct {
 	parent    *treeNode
 	name      string // last component of its key
 	children  map[string]*treeNode
-	exact     []*Watcher // watchers that are not recursive
-	recursive []*Watcher
+	exact     []*watcher // watchers that are not recursive
+	recursive []*watcher
 }
 
-// add inserts w, which must not be in the tree.
-func (t *tree) add(w *Watcher) {
+// Add implements hub.Registry.
+func (t *tree) Add(w *watcher) {
+	f := w.Filter()
 	p := &t.root
-	rest := components(w.req.Key)
+	rest := components(f.scope.Key)
 	for depth := 0; rest != "" && depth < maxDepth; depth++ {
 		var name string
 		name, rest, _ = strings.Cut(rest, "/")
 		p = p.child(name)
 	}
-	list := p.list(w)
-	w.node, w.slot = p, len(*list)
+	list := p.list(f)
+	f.node, f.slot = p, len(*list)
 	*list = append(*list, w)
 }
 
-// remove takes w, which must be in the tree, out of it.
-func (t *tree) remove(w *Watcher) {
-	p := w.node
-	list := p.list(w)
+// Remove implements hub.Registry.
+func (t *tree) Remove(w *watcher) {
+	f := w.Filter()
+	p := f.node
+	list := p.list(f)
 	last := len(*list) - 1
-	(*list)[last].slot = w.slot
-	(*list)[w.slot] = (*list)[last]
+	(*list)[last].Filter().slot = f.slot
+	(*list)[f.slot] = (*list)[last]
 	(*list)[last] = nil
 	*list = (*list)[:last]
-	w.node = nil
+	f.node = nil
 	p.prune()
 }
 
-// candidates calls f once for each watcher that e can concern: the recursive
-// ones above its key, all at its key, and all below it if e removes something.
-// f may remove the watcher it is given from the tree, and no other.
-func (t *tree) candidates(e *store.Event, f func(*Watcher)) {
+// AppendMatching implements hub.Registry. The candidates are the recursive watchers above e's key,
+// all at its key, and all below it if e removes something.
+func (t *tree) AppendMatching(dst []*watcher, e *store.Event) []*watcher {
 	p := &t.root
 	rest := components(e.Node.Key)
 	for depth := 0; rest != "" && depth < maxDepth; depth++ {
-		each(&p.recursive, f)
+		dst = appendMatching(dst, p.recursive, e)
 		var name string
 		name, rest, _ = strings.Cut(rest, "/")
 		if p = p.children[name]; p == nil {
-			return
+			return dst
 		}
 	}
-	each(&p.exact, f)
-	each(&p.recursive, f)
+	return p.appendAt(dst, e)
+}
+
+// appendAt appends the watchers at p that want e, and those below p if e removes something.
+func (p *treeNode) appendAt(dst []*watcher, e *store.Event) []*watcher {
+	dst = appendMatching(dst, p.exact, e)
+	dst = appendMatching(dst, p.recursive, e)
 	if e.Action.Removes() {
-		p.eachBelow(f)
+		for _, c := range p.children {
+			dst = c.appendAt(dst, e)
+		}
 	}
+	return dst
 }
 
-func (p *treeNode) eachBelow(f func(*Watcher)) {
-	for _, c := range p.children {
-		each(&c.exact, f)
-		each(&c.recursive, f)
-		c.eachBelow(f)
+// appendMatching appends the candidates that want e. Matching the removal of a directory can be
+// costly, so consecutive watchers with the same scope share one result. It goes backwards, because
+// long polls are removed in this order, and removing the last of a list moves no other.
+func appendMatching(dst, candidates []*watcher, e *store.Event) []*watcher {
+	var asked *store.Scope
+	var wanted bool
+	for _, w := range slices.Backward(candidates) {
+		if scope := &w.Filter().scope; asked == nil || *scope != *asked {
+			asked, wanted = scope, scope.Includes(e)
+		}
+		if wanted {
+			dst = append(dst, w)
+		}
 	}
+	return dst
 }
 
-// each calls f for every watcher in list. It iterates backwards, so that if f removes a watcher,
-// the one that takes its slot has already been visited.
-func each(list *[]*Watcher, f func(*Watcher)) {
-	for i := len(*list) - 1; i >= 0; i-- {
-		f((*list)[i])
-	}
-}
-
-// list returns the list of p that w belongs to.
-func (p *treeNode) list(w *Watcher) *[]*Watcher {
-	if w.req.Recursive {
+// list returns the list of p that the watcher with the filter f belongs to.
+func (p *treeNode) list(f *filter) *[]*watcher {
+	if f.scope.Recursive {
 		return &p.recursive
 	}
 	return &p.exact
