@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/witan-kv/witan/internal/pemfile"
 )
 
 const defaultEndpoint = "https://s3.amazonaws.com"
@@ -90,12 +92,19 @@ func trustBundle(config *tls.Config) error {
 	if name == "" {
 		return nil
 	}
-	bundle, err := os.ReadFile(name)
-	if err == nil && config.RootCAs == nil {
-		config.RootCAs, err = x509.SystemCertPool()
+	cas, _, err := pemfile.Authorities(name)
+	if _, named := errors.AsType[*os.PathError](err); named {
+		return err
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
-	if err == nil && !config.RootCAs.AppendCertsFromPEM(bundle) {
-		err = fmt.Errorf("%s has no certificate in PEM", name)
+	if config.RootCAs == nil {
+		if config.RootCAs, err = x509.SystemCertPool(); err != nil {
+			return err
+		}
 	}
-	return err
+	for _, ca := range cas {
+		config.RootCAs.AddCert(ca)
+	}
+	return nil
 }

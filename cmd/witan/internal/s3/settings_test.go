@@ -69,9 +69,22 @@ func TestCABundle(t *testing.T) {
 	if err := s.location(t, "s3://bucket").wrap("list", &tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}); !strings.Contains(err.Error(), "AWS_CA_BUNDLE: open "+bundle) {
 		t.Errorf("with a missing file: %v", err)
 	}
-	must(t, os.WriteFile(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
-	var config tls.Config
-	must(t, trustBundle(&config))
-	_, err := server.Certificate().Verify(x509.VerifyOptions{Roots: config.RootCAs})
-	must(t, err)
+	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	utf16 := []byte{0xff, 0xfe}
+	for _, b := range text {
+		utf16 = append(utf16, b, 0)
+	}
+	for name, content := range map[string][]byte{"PEM": text, "PEM in UTF-16": utf16, "DER": server.Certificate().Raw} {
+		must(t, os.WriteFile(bundle, content, 0o600))
+		var config tls.Config
+		if err := trustBundle(&config); err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if _, err := server.Certificate().Verify(x509.VerifyOptions{Roots: config.RootCAs}); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	must(t, os.WriteFile(bundle, text[:len(text)/2], 0o600))
+	if err := trustBundle(new(tls.Config)); err == nil || !strings.Contains(err.Error(), bundle+": the last PEM block is cut off") {
+		t.Errorf("with half a file: %v", err)
+	}
 }
