@@ -72,45 +72,51 @@ func (l *loader) readDump(root value) error {
 }
 
 func (l *loader) readDumpNode(item value) error {
-	r := record{line: item.line}
-	var encoding string
-	err := item.fields(func(name string, v value) (err error) {
-		switch name {
-		case "key":
-			r.Key, err = v.asText(name)
-		case "value":
-			r.Value, err = v.asText(name)
-		case "encoding":
-			encoding, err = v.asText(name)
-		case "dir":
-			r.Dir, err = v.asBool(name)
-		case "ttl":
-			r.TTL, err = v.asInt(name)
-		default:
-			err = v.unknown(name)
-		}
-		return err
-	})
-	if err == nil {
-		err = r.decode(encoding)
-	}
-	if err != nil {
+	n := nodeFields{record: record{line: item.line}}
+	if err := item.fields(n.read); err != nil {
 		return err
 	}
-	r.Key = Clean(r.Key)
-	return l.nodes.add(r)
+	if err := n.finish(); err != nil {
+		return err
+	}
+	return l.nodes.add(n.record)
 }
 
-// decode applies the field "encoding" of a dump or of an answer to the value.
-func (r *record) decode(encoding string) error {
-	if encoding == "" {
-		return nil
+// nodeFields collects the fields that a node has both in a dump and in an answer of the v2 API.
+type nodeFields struct {
+	record
+	encoding string
+}
+
+// read is a visitor that refuses every other field.
+func (n *nodeFields) read(name string, v value) (err error) {
+	switch name {
+	case "key":
+		n.Key, err = v.asText(name)
+	case "value":
+		n.Value, err = v.asText(name)
+	case "encoding":
+		n.encoding, err = v.asText(name)
+	case "dir":
+		n.Dir, err = v.asBool(name)
+	case "ttl":
+		n.TTL, err = v.asInt(name)
+	default:
+		err = v.unknown(name)
 	}
-	data, err := base64.StdEncoding.DecodeString(r.Value)
-	if err != nil || encoding != "base64" {
-		return errorAt(r.line, "%q has an encoding, but is not valid base64", r.Key)
+	return err
+}
+
+// finish decodes the value and cleans the key.
+func (n *nodeFields) finish() error {
+	if n.encoding != "" {
+		data, err := base64.StdEncoding.DecodeString(n.Value)
+		if err != nil || n.encoding != "base64" {
+			return errorAt(n.line, "%q has an encoding, but is not valid base64", n.Key)
+		}
+		n.Value = string(data)
 	}
-	r.Value = string(data)
+	n.Key = Clean(n.Key)
 	return nil
 }
 

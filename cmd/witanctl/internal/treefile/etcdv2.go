@@ -33,48 +33,36 @@ func (l *loader) readV2Item(v value) error {
 // readV2Node reads a node of the v2 API with those below it, and returns its key. An item of
 // etcddump has the same fields, with null for those that do not apply. The root has no key.
 func (l *loader) readV2Node(node value) (string, error) {
-	r := record{line: node.line}
-	var encoding string
+	n := nodeFields{record: record{line: node.line}}
 	var hasValue, expires bool
-	err := node.fields(func(name string, v value) (err error) {
+	err := node.fields(func(name string, v value) error {
 		switch name {
-		case "key":
-			r.Key, err = v.asText(name)
 		case "value":
-			r.Value, err = v.asText(name)
 			hasValue = v.kind != null
-		case "encoding":
-			encoding, err = v.asText(name)
-		case "dir":
-			r.Dir, err = v.asBool(name)
-		case "ttl":
-			r.TTL, err = v.asInt(name)
-			expires = expires || v.kind != null && r.TTL != 0
 		case "expiration":
-			expires, err = expires || v.kind != null, v.skip()
+			expires = v.kind != null
+			return v.skip()
 		case "nodes":
-			err = v.items(l.readV2Item)
+			return v.items(l.readV2Item)
 		case "index", "createdindex", "modifiedindex":
-			err = v.skip()
-		default:
-			err = v.unknown(name)
+			return v.skip()
 		}
-		return err
+		return n.read(name, v)
 	})
 	if err == nil {
-		err = r.decode(encoding)
+		err = n.finish()
 	}
 	if err != nil {
 		return "", err
 	}
-	if r.Key = Clean(r.Key); !r.Dir && !hasValue {
-		return "", errorAt(r.line, "%q has no value; export the keys without keysOnly", r.Key)
+	if !n.Dir && !hasValue {
+		return "", errorAt(n.line, "%q has no value; export the keys without keysOnly", n.Key)
 	}
-	if expires {
-		r.TTL = max(r.TTL, 1) // a key that was about to expire must not become permanent
+	if expires || n.TTL != 0 {
+		n.TTL = max(n.TTL, 1) // a key that was about to expire must not become permanent
 	}
-	if encoding == "" && strings.Contains(r.Value, "\ufffd") {
-		l.note(r.Key, "the v2 API shows bytes that are not UTF-8 as U+FFFD, and they are stored so")
+	if n.encoding == "" && strings.Contains(n.Value, "\ufffd") {
+		l.note(n.Key, "the v2 API shows bytes that are not UTF-8 as U+FFFD, and they are stored so")
 	}
-	return r.Key, l.nodes.add(r)
+	return n.Key, l.nodes.add(n.record)
 }
