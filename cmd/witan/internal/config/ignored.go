@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/witan-kv/witan/internal/spelling"
 )
 
 // ignoredGroup is a group of etcd's flags that are accepted and have no effect. They are matched by
@@ -56,7 +58,7 @@ func (p *parser) isTypo(name string) bool {
 		most = 2
 	}
 	return slices.ContainsFunc(p.known, func(spec flagSpec) bool {
-		return spec.section != "" && distance(normalize(name), spec.name) <= most
+		return spec.section != "" && spelling.Distance(normalize(name), spec.name) <= most
 	})
 }
 

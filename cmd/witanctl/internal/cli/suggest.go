@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/internal/spelling"
 )
 
 // readOnly lists the commands that change no data, and the groups of commands, which only print their help.
@@ -16,7 +18,8 @@ var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "
 
 // suggest returns the subcommand that was probably meant, or "". It is the nearest one, and of
 // those one that only reads. Any other must be the only nearest, and differ by a single slip in a
-// word of at least four letters: advice is followed without much thought.
+// word of at least four letters: advice is followed without much thought. Cobra's own suggestions
+// come in the order of the commands.
 func suggest(parent *cobra.Command, typed string) string {
 	const maxDistance = 2
 	typed = strings.ToLower(typed)
@@ -28,7 +31,7 @@ func suggest(parent *cobra.Command, typed string) string {
 		if !cmd.IsAvailableCommand() && cmd.Name() != "help" {
 			continue
 		}
-		d := editDistance(typed, cmd.Name())
+		d := spelling.Distance(typed, cmd.Name())
 		if len(typed) >= 3 && strings.HasPrefix(cmd.Name(), typed) {
 			d = min(d, 1)
 		}
@@ -46,26 +49,4 @@ func suggest(parent *cobra.Command, typed string) string {
 		return nearest[0]
 	}
 	return ""
-}
-
-// editDistance counts the letters that are added, dropped, replaced or swapped with the next.
-// Cobra's own is not exported, and its suggestions come in the order of the commands.
-func editDistance(a, b string) int {
-	d := make([][]int, len(a)+1)
-	for i := range d {
-		d[i] = make([]int, len(b)+1)
-		for j := range d[i] {
-			switch {
-			case i == 0 || j == 0:
-				d[i][j] = i + j
-			case a[i-1] == b[j-1]:
-				d[i][j] = d[i-1][j-1]
-			case i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1]:
-				d[i][j] = 1 + min(d[i-2][j-2], d[i-1][j], d[i][j-1])
-			default:
-				d[i][j] = 1 + min(d[i-1][j-1], d[i-1][j], d[i][j-1])
-			}
-		}
-	}
-	return d[len(a)][len(b)]
 }
