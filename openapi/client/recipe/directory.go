@@ -37,8 +37,11 @@ func (l listing) leases() []*client.Node {
 	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *client.Node) bool { return n.Expiration == nil })
 }
 
-// follow yields a view of a directory at first and whenever it differs from the last one.
-func follow[T any](ctx context.Context, c *client.Client, dir string, view func(listing) T, equal func(a, b T) bool) iter.Seq2[T, error] {
+// follow yields a view of a directory at first and whenever it differs from the last one. watched
+// returns the key at or below which the next change of that view must happen.
+func follow[T any](
+	ctx context.Context, c *client.Client, dir string, view func(listing) T, equal func(a, b T) bool, watched func(listing) string,
+) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var last, none T
 		for first := true; ; first = false {
@@ -48,7 +51,7 @@ func follow[T any](ctx context.Context, c *client.Client, dir string, view func(
 					return
 				}
 				last = view(l) // not the one that the caller may have changed
-				err = c.AwaitChange(ctx, dir, l.index)
+				err = c.AwaitChange(ctx, watched(l), l.index)
 			}
 			if err != nil {
 				yield(none, err)

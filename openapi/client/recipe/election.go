@@ -38,7 +38,15 @@ func (e Election) Leader(ctx context.Context) (Leader, error) {
 // Observe yields the current leader and then each change, until an error. It
 // never goes back to an earlier leader, but may skip one that led only briefly.
 func (e Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
-	return follow(ctx, e.Client, e.Dir, leaderOf, func(a, b Leader) bool { return a == b })
+	return follow(ctx, e.Client, e.Dir, leaderOf, func(a, b Leader) bool { return a == b }, e.watched)
+}
+
+// watched returns the leader's key, since no other candidate matters while it exists, or else Dir.
+func (e Election) watched(l listing) string {
+	if candidates := l.leases(); len(candidates) > 0 {
+		return candidates[0].Key
+	}
+	return e.Dir
 }
 
 func leaderOf(l listing) Leader {

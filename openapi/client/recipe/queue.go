@@ -16,14 +16,24 @@ import (
 // ErrEmpty says that a queue has no job that is not claimed.
 var ErrEmpty = errors.New("the queue is empty")
 
-// jobsPerPage keeps the cost of a Pop independent of the length of the queue.
-const jobsPerPage = 100
+// errOvertaken says that another worker was first to claim a job.
+var errOvertaken = errors.New("another worker has taken the job")
+
+// A page of jobs covers the claimed ones and a few more, so the cost of a Pop does not depend on
+// the length of the queue.
+const (
+	freeJobsPerPage = 4
+	maxJobsPerPage  = 1000
+)
 
 // Queue hands out jobs, oldest first, at least once each.
 //
 // A job is Dir/jobs/ID, and its worker holds the lease Dir/claims/ID. If the
 // worker dies or is paused for longer than TTL, another gets the job. So the
 // work must be harmless to repeat, or be fenced with [Lease.Token].
+//
+// A worker that others keep beating to the jobs pauses before it looks again,
+// for 250 ms at most.
 type Queue struct {
 	Client *client.Client
 	Dir    string
@@ -55,41 +65,59 @@ func (q Queue) Pop(ctx context.Context) (*Job, error) { return q.pop(ctx, true) 
 func (q Queue) TryPop(ctx context.Context) (*Job, error) { return q.pop(ctx, false) }
 
 func (q Queue) pop(ctx context.Context, wait bool) (*Job, error) {
-	for {
+	var others contention
+	missed := make(map[string]bool)
+	for woken := false; ; {
 		claims, err := list(ctx, q.Client, q.claimKey(""))
 		if err != nil {
 			return nil, err
 		}
-		job, err := retry(ctx, func() (*Job, error) { return q.claimOldest(ctx, claims) })
-		if errors.Is(err, client.ErrHistoryCleared) || errors.Is(err, ErrLost) {
+		job, err := retry(ctx, func() (*Job, error) { return q.claimOldest(ctx, claims, missed) })
+		switch {
+		case errors.Is(err, errOvertaken):
+			others.yield(ctx)
+			continue
+		case errors.Is(err, client.ErrHistoryCleared), errors.Is(err, ErrLost):
 			continue // this process was too slow
-		}
-		if !wait || !errors.Is(err, ErrEmpty) {
+		case !wait || !errors.Is(err, ErrEmpty):
 			return job, err
+		case woken: // for nothing, like all other idle workers
+			others.yield(ctx)
 		}
 		if err := q.Client.AwaitChange(ctx, q.Dir, claims.index); err != nil {
 			return nil, err
 		}
+		woken = true
+		clear(missed)
 	}
 }
 
-func (q Queue) claimOldest(ctx context.Context, claims listing) (*Job, error) {
+// claimOldest claims the oldest job that has none of the claims. If it misses that job, it adds it
+// to missed and returns errOvertaken, because the jobs behind it are probably taken as well. It
+// goes on past a job that it misses again, which may be impossible to claim.
+func (q Queue) claimOldest(ctx context.Context, claims listing, missed map[string]bool) (*Job, error) {
 	claimed := make(map[string]bool)
 	for _, n := range claims.nodes {
 		claimed[path.Base(n.Key)] = true
 	}
-	for n, err := range q.Client.List(ctx, q.jobKey(""), &client.GetOptions{Quorum: true, KeysOnly: true, Limit: jobsPerPage}) {
+	page := min(len(claimed)+freeJobsPerPage, maxJobsPerPage)
+	for n, err := range q.Client.List(ctx, q.jobKey(""), &client.GetOptions{Quorum: true, KeysOnly: true, Limit: page}) {
 		if isGone(err) {
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
-		if id := path.Base(n.Key); !claimed[id] {
-			job, err := q.claim(ctx, id)
-			if !errors.Is(err, client.ErrKeyExists) && !isGone(err) {
-				return job, err
-			}
+		id := path.Base(n.Key)
+		if claimed[id] {
+			continue
+		}
+		if job, err := q.claim(ctx, id); !errors.Is(err, client.ErrKeyExists) && !isGone(err) {
+			return job, err
+		}
+		if !missed[id] {
+			missed[id] = true
+			return nil, errOvertaken
 		}
 	}
 	return nil, ErrEmpty

@@ -20,13 +20,14 @@ func TestRecipes(t *testing.T) {
 	endpoint := witantest.Start(t, "--groups", "4").URL
 	testRecipes(t, endpoint)
 	t.Run("guard", func(t *testing.T) { testGuard(newFixture(t, endpoint)) })
+	t.Run("costs", func(t *testing.T) { testCosts(t, endpoint) })
 }
 
 func testRecipes(t *testing.T, endpoint string) {
 	for name, test := range map[string]func(fixture){
 		"exclusion": testExclusion, "lost place": testLostPlace, "partition": testPartition, "renewal": testRenewal,
 		"cancellation": testCancellation, "lost answers": testLostAnswers, "election": testElection,
-		"claims": testClaims, "workers": testWorkers, "barrier": testBarrier, "registry": testRegistry,
+		"claims": testClaims, "unclaimable": testUnclaimable, "workers": testWorkers, "barrier": testBarrier, "registry": testRegistry,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -194,6 +195,19 @@ func testClaims(f fixture) {
 
 	f.wantError(second.Release(f.ctx), nil)
 	f.wantError(must(q.TryPop(f.ctx)).Ack(f.ctx), nil)
+	f.wantError(errorOf(q.TryPop(f.ctx)), ErrEmpty)
+}
+
+// Jobs that can never be claimed do not keep a worker from those behind them.
+func testUnclaimable(f fixture) {
+	q := f.queue()
+	for range 2 {
+		must(f.client.Set(f.ctx, q.claimKey(must(q.Push(f.ctx, "blocked"))), "", &client.SetOptions{Dir: true}))
+	}
+	must(q.Push(f.ctx, "free"))
+	job := must(q.TryPop(f.ctx))
+	f.wantEqual(job.Value, "free")
+	f.wantError(job.Ack(f.ctx), nil)
 	f.wantError(errorOf(q.TryPop(f.ctx)), ErrEmpty)
 }
 

@@ -62,7 +62,7 @@ func (r Registry) Addresses(ctx context.Context) ([]string, error) {
 // Watch yields the addresses at first and after each change, until an error.
 // Changes that follow each other closely may be reported together.
 func (r Registry) Watch(ctx context.Context) iter.Seq2[[]string, error] {
-	return follow(ctx, r.Client, r.Dir, addressesOf, slices.Equal)
+	return follow(ctx, r.Client, r.Dir, addressesOf, slices.Equal, func(listing) string { return r.Dir })
 }
 
 func addressesOf(l listing) []string {

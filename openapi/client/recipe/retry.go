@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
@@ -26,6 +27,23 @@ func retry[T any](ctx context.Context, f func() (T, error)) (T, error) {
 			return result, fmt.Errorf("%w; last failure: %w", ctx.Err(), err)
 		}
 	}
+}
+
+// The bounds of a yield.
+const (
+	minYield = 4 * time.Millisecond
+	maxYield = 250 * time.Millisecond
+)
+
+// contention spreads the attempts of processes that compete. The zero value is ready.
+type contention struct{ longest time.Duration }
+
+// yield pauses after a futile attempt, for a random time whose bound doubles with each call. The
+// more competitors there are, the more often one loses and the rarer it tries. So their attempts
+// together hardly grow with their number.
+func (c *contention) yield(ctx context.Context) {
+	c.longest = min(max(2*c.longest, minYield), maxYield)
+	sleep(ctx, rand.N(c.longest)) //nolint:gosec // jitter
 }
 
 // sleep waits for d and reports whether ctx lasted that long.
