@@ -23,7 +23,7 @@ func (l *Lease) Change(ctx context.Context, cmd *auth.Command) (before, after *a
 	enabling := cmd.Op == auth.OpEnable
 	limit := duration + clockMargin
 	if enabling {
-		limit = l.metaGroup.Timeout
+		limit = l.timeout
 	}
 	unconfirmed, err := l.awaitConfirmations(ctx, after.Version, limit)
 	if err == nil && enabling && len(unconfirmed) > 0 {
@@ -37,7 +37,7 @@ func (l *Lease) Change(ctx context.Context, cmd *auth.Command) (before, after *a
 // commit tries cmd on the current table and proposes it for that version. It starts over if another
 // member's change is committed first.
 func (l *Lease) commit(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, l.metaGroup.Timeout, replica.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout, replica.ErrTimeout)
 	defer cancel()
 	l.changeMu.Lock()
 	defer l.changeMu.Unlock()

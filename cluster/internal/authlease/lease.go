@@ -15,7 +15,6 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // These times are constants because all members must agree on them. While a member is down, a change
@@ -26,12 +25,30 @@ const (
 	renewInterval = 300 * time.Millisecond
 )
 
+// state is this member's copy of the meta group: a *membership.State.
+type state interface {
+	Auth() *auth.Table
+	AuthUnconfirmed(version uint64) (names []string, changed <-chan struct{})
+	Record(member uint64) (membership.Record, bool)
+	Changed() <-chan struct{}
+}
+
+// manager proposes to the meta group: a *membership.Manager.
+type manager interface {
+	ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error
+	ConfirmAuth(ctx context.Context, version uint64) error
+}
+
 // Lease is one member's access to the users and roles. It is safe for concurrent use.
 type Lease struct {
-	manager   *membership.Manager
-	state     *membership.State
-	metaGroup *replica.Replica
-	life      *lifecycle.State
+	self    uint64        // this member's id
+	timeout time.Duration // of a request to the meta group
+	state   state
+	manager manager
+	life    *lifecycle.State
+
+	// readIndex returns when state has every change that was committed before the call.
+	readIndex func(context.Context) error
 
 	epoch time.Time
 	end   atomic.Int64 // expiry of the lease, in nanoseconds since epoch
@@ -43,7 +60,10 @@ type Lease struct {
 
 // New returns an expired lease on the table that m manages.
 func New(m *membership.Manager) *Lease {
-	return &Lease{manager: m, state: m.State, metaGroup: m.MetaGroup, life: m.Life, epoch: time.Now()}
+	return &Lease{
+		self: m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, readIndex: m.MetaGroup.ReadIndex,
+		state: m.State, manager: m, life: m.Life, epoch: time.Now(),
+	}
 }
 
 // Current returns the users and roles with every change acknowledged so far. It waits only if the
@@ -67,7 +87,7 @@ func (l *Lease) Local() (t *auth.Table, current bool) {
 // earlier expiry may be stored, which only shortens the lease.
 func (l *Lease) Renew(ctx context.Context) (*auth.Table, error) {
 	begun := time.Since(l.epoch)
-	if err := l.metaGroup.ReadIndex(ctx); err != nil {
+	if err := l.readIndex(ctx); err != nil {
 		return nil, err
 	}
 	l.end.Store(max(l.end.Load(), int64(begun+duration)))
@@ -91,7 +111,7 @@ func (l *Lease) Run(ctx context.Context, enforce func()) {
 			enforced = t.Version
 		}
 		var again <-chan time.Time
-		if self, ok := l.state.Record(l.metaGroup.Self); ok && self.AuthSeen < t.Version {
+		if self, ok := l.state.Record(l.self); ok && self.AuthSeen < t.Version {
 			again = time.After(renewInterval)
 			_ = l.manager.ConfirmAuth(ctx, t.Version)
 		}

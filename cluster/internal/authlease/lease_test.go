@@ -1,0 +1,188 @@
+package authlease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+)
+
+// The promise of the package, while members are cut off and answers are slow at random.
+func TestNoMemberTrustsATableOlderThanAnAcknowledgedChange(t *testing.T) {
+	for seed := range uint64(10) {
+		simulate(t, true, func(t *testing.T, g *group) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			for i := range 30 {
+				for _, m := range g.members[1:] {
+					advance(time.Duration(random.IntN(500)) * time.Millisecond)
+					g.update(func() { m.cut, m.delay = random.IntN(2) == 0, time.Duration(random.IntN(3))*duration/3 })
+				}
+				_, after, err := g.members[0].Change(t.Context(), createRole(fmt.Sprint(i)))
+				if err != nil {
+					t.Fatalf("seed %d: %v", seed, err)
+				}
+				for _, m := range g.members {
+					if table, current := m.Local(); current && table.Version < after.Version {
+						t.Fatalf("seed %d: member %d trusts version %d after %d", seed, m.id, table.Version, after.Version)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestLeaseRunsFromTheStartOfTheRead(t *testing.T) {
+	simulate(t, true, func(t *testing.T, g *group) {
+		m := g.members[0]
+		g.update(func() { m.delay = time.Second })
+		advance(renewInterval) // a read starts, and its answer is on the way
+		m.cutOff(true)
+		advance(duration - 1)
+		if _, current := m.Local(); !current {
+			t.Error("the lease has ended early")
+		}
+		advance(1)
+		if _, current := m.Local(); current {
+			t.Error("the lease has outlasted its duration")
+		}
+		if table, err := m.Current(t.Context()); table != nil || !errors.Is(err, replica.ErrTimeout) {
+			t.Errorf("without a lease or a quorum: %v, %v", table, err)
+		}
+		m.cutOff(false)
+		if _, err := m.Current(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestRequestsNeedNoReadOfTheirOwn(t *testing.T) {
+	const span = time.Minute
+	for enabled, want := range map[bool]int{false: 0, true: 1 + int(span/renewInterval)} {
+		simulate(t, enabled, func(t *testing.T, g *group) {
+			m := g.members[0]
+			for range span / time.Second {
+				advance(time.Second)
+				if _, err := m.Current(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			g.update(func() {
+				if m.reads != want {
+					t.Errorf("enabled %v: %d reads, want %d", enabled, m.reads, want)
+				}
+			})
+		})
+	}
+}
+
+func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
+	enable := &auth.Command{Op: auth.OpEnable}
+	for name, c := range map[string]struct {
+		enabled, cut bool
+		cmd          *auth.Command
+		wait         time.Duration
+		refusal      string
+	}{
+		"all confirm":               {true, false, createRole("r"), 0, ""},
+		"one lease must run out":    {true, true, createRole("r"), duration + clockMargin, ""},
+		"all confirm enabling":      {false, false, enable, 0, ""},
+		"enabling is not confirmed": {false, true, enable, requestTimeout, "enabled, but not confirmed by m2."},
+	} {
+		simulate(t, c.enabled, func(t *testing.T, g *group) {
+			g.members[2].cutOff(c.cut)
+			start := time.Now()
+			before, after, err := g.members[0].Change(t.Context(), c.cmd)
+			if before.Version != 0 || after.Version != 1 || time.Since(start) != c.wait {
+				t.Errorf("%s: from version %d to %d in %v, want %v", name, before.Version, after.Version, time.Since(start), c.wait)
+			}
+			if c.refusal == "" && err != nil || c.refusal != "" && !isRefusal(err, auth.Conflict, c.refusal) {
+				t.Errorf("%s: %v", name, err)
+			}
+		})
+	}
+}
+
+func isRefusal(err error, kind auth.Kind, start string) bool {
+	e, ok := errors.AsType[*auth.Error](err)
+	return ok && e.Kind == kind && strings.HasPrefix(e.Text, start)
+}
+
+func TestChangeIsNotAcknowledgedIfItsWaitIsCutShort(t *testing.T) {
+	for _, want := range []error{context.Canceled, replica.ErrStopped} {
+		simulate(t, true, func(t *testing.T, g *group) {
+			m := g.members[0]
+			g.members[2].cutOff(true)
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			if errors.Is(want, replica.ErrStopped) {
+				stop = func() { m.life.Enter(lifecycle.Closing) }
+			}
+			time.AfterFunc(duration/2, stop)
+			if _, _, err := m.Change(ctx, createRole("r")); !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		})
+	}
+}
+
+func TestOvertakenChangeIsTriedOnTheNewTable(t *testing.T) {
+	simulate(t, true, func(t *testing.T, g *group) {
+		m := g.members[0]
+		overtake := func(name string) {
+			m.before = func() {
+				if _, _, err := g.members[1].Change(t.Context(), createRole(name)); err != nil {
+					t.Error(err)
+				}
+			}
+		}
+		overtake("a")
+		if before, after, err := m.Change(t.Context(), createRole("b")); err != nil || len(before.Roles) != 1 || len(after.Roles) != 2 {
+			t.Errorf("from %+v to %+v: %v", before, after, err)
+		}
+		overtake("c")
+		if _, _, err := m.Change(t.Context(), createRole("c")); !isRefusal(err, auth.Conflict, "Role c already exists") {
+			t.Errorf("the same role twice: %v", err)
+		}
+	})
+}
+
+// With auth off no renewal runs that would bring the next round.
+func TestFailedConfirmationIsRepeated(t *testing.T) {
+	simulate(t, false, func(t *testing.T, g *group) {
+		m := g.members[2]
+		g.update(func() {
+			g.table = &auth.Table{Version: 1}
+			m.table, m.seen, m.cut = g.table, [3]uint64{1, 1, 0}, true // its last news before it is cut off
+			close(m.changed)
+			m.changed = make(chan struct{})
+		})
+		advance(2*requestTimeout + time.Second)
+		m.cutOff(false)
+		advance(renewInterval)
+		if names, _ := g.members[0].AuthUnconfirmed(1); names != nil {
+			t.Errorf("%v have not confirmed", names)
+		}
+	})
+}
+
+func TestOversizedTableMayOnlyShrink(t *testing.T) {
+	simulate(t, true, func(t *testing.T, g *group) {
+		m, huge := g.members[0], strings.Repeat("/", auth.MaxTableBytes)
+		if _, _, err := m.Change(t.Context(), createRole("huge", huge)); !isRefusal(err, auth.Invalid, "Users and roles would take more") {
+			t.Errorf("a huge role: %v", err)
+		}
+		g.update(func() {
+			g.table = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
+		})
+		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}); err != nil {
+			t.Errorf("shrinking: %v", err)
+		}
+	})
+}
