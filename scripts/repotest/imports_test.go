@@ -20,11 +20,12 @@ const module = "github.com/witan-kv/witan/"
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "cluster s3 tlsconn", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/config", "cluster s3 tlsconn spelling", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
+	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
@@ -69,7 +70,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/peer", "", "it only moves bytes between members"},
 	{"cluster/auth", "store stored", "it is a deterministic table; of store it uses Key"},
 
-	{"watch", "store", "it needs only events, keys and the history"},
+	{"watch", "watch/internal/hub store", "it needs only events, keys and the history"},
+	{"watch/internal/hub", "", "it knows neither events nor keys"},
 
 	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
@@ -90,6 +92,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/stored", "", "it knows only JSON"},
 	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
+	{"internal/spelling", "", "it knows only words"},
 	{"internal/buildinfo", "", "it knows only this program"},
 	{"internal/loglimit", "", "it only counts"},
 	{"internal/writable", "shell", "it knows only permissions"},
@@ -128,7 +131,7 @@ var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},
 	{"store/...", "", "net net/http math/rand/... crypto/rand", noClock},
-	{"watch", "", "net net/http os io", "it runs on the goroutine that applies the log, and must never wait"},
+	{"watch/...", "", "net net/http os io", "it runs on the goroutine that applies the log, and must never wait"},
 }
 
 // matches reports whether a package path matches one of the space-separated patterns.
