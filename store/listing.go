@@ -47,6 +47,12 @@ type Tree struct {
 	held      int     // bytes buffered in their pages
 	entry     Entry   // the last one returned
 	from      *source // where it was read
+
+	// Room for a small listing of one store, which is the common one, so that it is one allocation.
+	firstSource [1]source
+	firstLevel  [1]level
+	firstCursor [1]childCursor
+	firstPage   [2]child
 }
 
 // Entry is a node of a Tree.
@@ -96,12 +102,16 @@ func (c *child) size() int { return len(c.Key) + len(c.Value) + childOverhead }
 
 // newTree returns the tree below dir. The tree releases the views.
 func newTree(sources []source, dir Key, recursive bool, at uint64) *Tree {
-	t := &Tree{recursive: recursive, at: at, sources: sources, page: treePage}
-	cursors := make([]childCursor, 0, len(sources))
-	for i := range sources {
-		cursors = append(cursors, newChildCursor(&sources[i], dir))
+	t := &Tree{recursive: recursive, at: at, page: treePage}
+	t.sources = append(t.firstSource[:0], sources...)
+	cursors := t.firstCursor[:0]
+	for i := range t.sources {
+		cursors = append(cursors, newChildCursor(&t.sources[i], dir))
 	}
-	t.open = append(t.open, level{dir: dir, cursors: cursors})
+	if len(cursors) > 0 {
+		cursors[0].page = t.firstPage[:0]
+	}
+	t.open = append(t.firstLevel[:0], level{dir: dir, cursors: cursors})
 	return t
 }
 

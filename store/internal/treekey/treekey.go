@@ -79,8 +79,8 @@ func DescendantRange(dir string, parentLength int) (from, to string) {
 	if parentLength > len(dir) {
 		b = append(b, '/')
 	}
-	from = string(b)
-	return from, prefixEnd(from)
+	both := string(appendPrefixEnd(b, b))
+	return both[:len(b)], both[len(b):]
 }
 
 // Expiry returns the key of an entry of the expiry queue. Entries sort by deadline, then by
@@ -100,14 +100,12 @@ func ParseExpiry(key string) (deadline int64, path string, ok bool) {
 	return int64(wire.BigEndian(key[1:9])), key[9:], true
 }
 
-// prefixEnd returns the lowest string above all strings with the given prefix, which must have a
+// appendPrefixEnd appends the lowest key above all keys with the given prefix, which must have a
 // byte other than 0xff.
-func prefixEnd(prefix string) string {
-	b := []byte(prefix)
-	for i := len(b) - 1; ; i-- {
-		if b[i] != 0xff {
-			b[i]++
-			return string(b[:i+1])
-		}
+func appendPrefixEnd(b, prefix []byte) []byte {
+	last := len(prefix) - 1
+	for prefix[last] == 0xff {
+		last--
 	}
+	return append(append(b, prefix[:last]...), prefix[last]+1)
 }

@@ -18,7 +18,7 @@ func TestKeys(t *testing.T) {
 	if deadline, got, ok := ParseExpiry(Expiry(77, path)); deadline != 77 || got != path || !ok {
 		t.Errorf("ParseExpiry = %d, %q, %v", deadline, got, ok)
 	}
-	if got := prefixEnd("a\xff\xff"); got != "b" {
-		t.Errorf("prefixEnd = %q, want b", got)
+	if got := string(appendPrefixEnd(nil, []byte("a\xff\xff"))); got != "b" {
+		t.Errorf("appendPrefixEnd = %q, want b", got)
 	}
 }
