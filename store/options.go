@@ -27,7 +27,7 @@ type Options struct {
 
 	History       int           // number of events to keep; 0 means DefaultHistory
 	FlushInterval time.Duration // longest wait before a flush; 0 means DefaultFlushInterval
-	CacheBytes    int64         // size of the node cache; 0 derives it from Groups and MemoryBytes
+	CacheBytes    int64         // size of the caches of nodes; 0 derives it from Groups and MemoryBytes
 	Logger        zerolog.Logger
 
 	limits limits // set only by tests
