@@ -52,7 +52,10 @@ func (c counters) applyEntry(raftIndex uint64, commands ...add) (indexes []uint6
 		var staged []mvcc.Mutation
 		index, done := c.Sessions.Find(cmd.ID)
 		if !done {
-			if staged, err = cmd.stage(&v, &h); err != nil {
+			if staged, err = cmd.stage(&v, &h); err == nil {
+				err = c.TrimHistory(&v, &h.Bounds, keptEvents, staged)
+			}
+			if err != nil {
 				return nil, c.Fail(err)
 			}
 			index = h.Frontier
@@ -115,7 +118,8 @@ func (c counters) list(at uint64) (map[string]string, error) {
 }
 
 const (
-	now = math.MaxUint64
+	now        = math.MaxUint64
+	keptEvents = 110
 
 	// countersFormat is the first byte of a checkpoint record. No other machine's has it.
 	countersFormat = 'c'

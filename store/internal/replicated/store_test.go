@@ -95,7 +95,7 @@ func TestReplicasAgree(t *testing.T) {
 	const flushed, interrupted, last = 49, 99, 150
 	want := open(t, options(t))
 	replay(t, want, last)
-	if h := want.Engine.Head(); h.Frontier != last-last/5 || len(list(t, want, now)) == 0 {
+	if h := want.Engine.Head(); h.Frontier != last-last/5 || h.Oldest != h.Frontier-keptEvents+1 || len(list(t, want, now)) == 0 {
 		t.Fatalf("%d entries, of which every fifth is a duplicate, give %+v", last, h)
 	}
 	for name, c := range map[string]struct {
