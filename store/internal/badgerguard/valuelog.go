@@ -60,7 +60,7 @@ const (
 	rewritesPerCall = 2
 )
 
-// CollectValueLog frees the value logs that are at least half garbage, a few at a time. The writer
+// CollectValueLog frees the value logs that are mostly garbage, a few at a time. The writer
 // calls it after its writes. With nothing to do it does not touch the disk.
 func (d *DB) CollectValueLog() error {
 	if d.values.unrotated >= d.values.rotateAt {
@@ -72,11 +72,30 @@ func (d *DB) CollectValueLog() error {
 		if _, most := d.garbageCounts().MaxDiscard(); most < d.Badger.Opts().ValueLogFileSize/2 {
 			break
 		}
-		if rewritten, err := d.RewriteValueLog(0.5, d.headroom()); !rewritten {
+		share, err := d.dueShare()
+		if err != nil {
+			return fmt.Errorf("store: collect value log: %w", err)
+		}
+		if rewritten, err := d.RewriteValueLog(share, d.headroom()); !rewritten {
 			return err
 		}
 	}
 	return nil
+}
+
+// dueShare returns the share of garbage from which a log is rewritten. The rest of a log often
+// becomes garbage soon, so half of it is copied only if a third of all logs is garbage.
+func (d *DB) dueShare() (float64, error) {
+	closed, _, err := listValueLogs(d.dir)
+	counts := d.garbageCounts()
+	var garbage int64
+	for _, log := range closed {
+		garbage += counts.Update(uint32(log), 0) // 0 only reads
+	}
+	if 3*garbage >= int64(len(closed))*d.Badger.Opts().ValueLogFileSize {
+		return 0.5, err
+	}
+	return 0.9, err
 }
 
 // releasePointers sends the pointers of the memtable on their way to the compactions. It also
@@ -150,7 +169,7 @@ func (u logUsage) worthRewriting(share float64, room int64) bool {
 func (d *DB) worstFirst(logs []valueLog, share float64, room int64) (worth []valueLog) {
 	counts, shares := d.garbageCounts(), map[valueLog]float64{}
 	for _, log := range logs {
-		garbage := counts.Update(uint32(log), 0) // 0 only reads
+		garbage := counts.Update(uint32(log), 0)
 		if d.values.excluded[log] {
 			d.setGarbage(log, 0) // or it would look like work for ever
 		}
