@@ -18,10 +18,14 @@ import (
 )
 
 const (
-	compactionKeys      = 150
-	compactionWrites    = 40       // per round
-	compactionValueSize = 60 << 10 // large, so that a compaction creates many tables
-	compactionFullTime  = 300 * time.Millisecond
+	compactionKeys   = 1200
+	compactionWrites = 320 // per round
+	// Most values are nearly the longest that stay in Badger's tables, so that a compaction creates
+	// many of those. Every compactionLogEvery-th goes to its value log.
+	compactionValueSize    = 3800
+	compactionLogValueSize = 60 << 10
+	compactionLogEvery     = 32
+	compactionFullTime     = 300 * time.Millisecond
 )
 
 // compactionDiskFull checks that no key is lost when the disk fills during a compaction. Badger
@@ -97,8 +101,12 @@ func (s *compactionDiskFull) execute(ctx context.Context, run *harness.Run) erro
 // fillDuringCompaction writes large values, triggers compactions, and fills the disk while they run.
 func (r *compactionRun) fillDuringCompaction(ctx context.Context, b *workload.Bulk) error {
 	m, disk := r.Cluster.Members[0], r.disk
-	for range compactionWrites {
-		if err := b.Set(ctx, m.Client, fmt.Sprintf("/_brim/%d", r.rng.IntN(compactionKeys)), incompressibleValue()); err != nil {
+	for n := range compactionWrites {
+		size := compactionValueSize
+		if n%compactionLogEvery == 0 {
+			size = compactionLogValueSize
+		}
+		if err := b.Set(ctx, m.Client, fmt.Sprintf("/_brim/%d", r.rng.IntN(compactionKeys)), incompressibleValue(size)); err != nil {
 			return err
 		}
 	}
@@ -153,8 +161,8 @@ func (r *compactionRun) restartAndVerify(ctx context.Context, b *workload.Bulk) 
 	return nil
 }
 
-func incompressibleValue() string {
-	b := make([]byte, compactionValueSize/2)
+func incompressibleValue(size int) string {
+	b := make([]byte, size/2)
 	_, _ = crand.Read(b) // never fails
 	return hex.EncodeToString(b)
 }
