@@ -13,6 +13,8 @@ import (
 type Lock struct {
 	dir  string
 	file *os.File
+	path string      // of file
+	held os.FileInfo // of file; no other file gets its identity while it is open
 }
 
 // LockDir locks a data directory. It fails at once if the directory is locked already, or if this
@@ -21,14 +23,19 @@ func LockDir(dir string) (*Lock, error) {
 	if err := checkWritable(dir); err != nil {
 		return nil, err
 	}
-	file, err := durable.Lock(filepath.Join(dir, LockFile))
+	path := filepath.Join(dir, LockFile)
+	file, err := durable.Lock(path)
 	if errors.Is(err, durable.ErrLocked) {
 		return nil, fmt.Errorf("cluster: the data directory %s is %w", dir, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster: open the data directory: %w", err)
 	}
-	return &Lock{dir: dir, file: file}, nil
+	held, err := file.Stat()
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("cluster: open the data directory: %w", err), file.Close())
+	}
+	return &Lock{dir: dir, file: file, path: path, held: held}, nil
 }
 
 // errLost means that the path of the data directory no longer leads to this member's files.
@@ -37,12 +44,8 @@ var errLost = errors.New("the data directory is lost")
 // Check returns an error if the locked directory is no longer at its path, because it was removed,
 // unmounted or replaced. After that, no file may be created, renamed or removed there.
 func (l *Lock) Check() error {
-	held, err := l.file.Stat()
-	if err != nil {
-		return fmt.Errorf("cluster: %w: the lock of %s: %w", errLost, l.dir, err)
-	}
-	now, err := os.Stat(filepath.Join(l.dir, LockFile))
-	if err == nil && os.SameFile(held, now) {
+	now, err := os.Stat(l.path)
+	if err == nil && os.SameFile(l.held, now) {
 		return nil
 	}
 	what := "there is another one in its place"

@@ -43,7 +43,7 @@ func LowWater(groups int, size uint64) uint64 {
 // quarter of the mark it deletes a reserve file. If that is not enough, it stops.
 //
 // The check runs periodically and before every write to the log or a store. Its result is not
-// cached: it costs under a hundredth of a write, and one allocation can fill the disk.
+// cached: it costs two system calls, and one allocation can fill the disk.
 type Space struct {
 	lock   *Lock
 	groups int
