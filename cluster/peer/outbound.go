@@ -102,6 +102,7 @@ type messageConn struct {
 	to     uint64
 	link   *link // nil when not connected
 	buf    []byte
+	acks   ackFilter
 	nextAt time.Time // earliest time of the next dial
 }
 
@@ -119,6 +120,9 @@ func (c *messageConn) drop() {
 // sends the batch again; raft tolerates duplicates. While the member is unreachable, batches are
 // dropped. It never returns an error, which would open Dragonboat's circuit breaker.
 func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
+	if batch.Requests = c.acks.filter(batch.Requests, time.Now()); len(batch.Requests) == 0 {
+		return nil
+	}
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
 		c.buf = make([]byte, need)
