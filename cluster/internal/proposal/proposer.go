@@ -196,7 +196,7 @@ func (p *Proposer[C, R]) Complete(commands []C, results []R, raftIndex uint64) {
 		prop.result = Result[R]{results[i], raftIndex}
 		p.answerLocked(prop)
 		if b := prop.bundle; b.unanswered == 0 {
-			p.bundles.complete(b)
+			p.bundles.complete(b, time.Now())
 		}
 	}
 }

@@ -70,13 +70,25 @@ func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error 
 	}
 }
 
-// seal keeps further commands out of b. It first yields the processor, so that goroutines that are
-// about to propose can still join. Unlike a timer, this does not delay a single writer.
+// seal keeps further commands out of b. It first lingers if many writers are expected, and yields
+// the processor, so that goroutines that are about to propose can still join. Neither delays a
+// single writer.
 func (p *Proposer[C, R]) seal(b *bundle[R]) {
+	p.mu.Lock()
+	gathered, limit := p.bundles.linger(b, time.Now())
+	p.mu.Unlock()
+	if gathered != nil {
+		timer := time.NewTimer(limit)
+		select {
+		case <-gathered:
+		case <-timer.C:
+		}
+		timer.Stop()
+	}
 	runtime.Gosched()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bundles.seal(b)
+	p.bundles.seal(b, time.Now())
 }
 
 // attempt proposes b, or takes over the attempt of the previous driver, and waits for the result.
@@ -138,10 +150,11 @@ func (p *Proposer[C, R]) timeoutError(b *bundle[R]) error {
 // finish removes b from the pipeline, and fails its pending proposals with err.
 func (p *Proposer[C, R]) finish(b *bundle[R], err error) {
 	defer b.release()
-	p.latency.Observe(time.Since(b.created).Seconds())
+	now := time.Now()
+	p.latency.Observe(now.Sub(b.created).Seconds())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bundles.seal(b)
+	p.bundles.seal(b, now)
 	b.entry.release()
 	b.entry = nil
 	for _, prop := range b.proposals {
@@ -151,5 +164,5 @@ func (p *Proposer[C, R]) finish(b *bundle[R], err error) {
 			p.answerLocked(prop)
 		}
 	}
-	p.bundles.complete(b)
+	p.bundles.complete(b, now)
 }
