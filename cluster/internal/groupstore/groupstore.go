@@ -65,18 +65,28 @@ func (c *Config) existing(group int) store.Options {
 //
 // A store that is too old for its log is marked as corrupt, so that the next start rebuilds it.
 func (c *Config) CheckLog(group int, st Store, log *raftlog.Log) error {
+	return c.check(group, st, logExtent{exists: log.Exists, start: log.SnapshotApplied(), last: log.Last, hasStore: log.SnapshotHasStore})
+}
+
+// logExtent is what CheckLog needs to know of a raft log.
+type logExtent struct {
+	exists      bool
+	start, last uint64      // the log continues a store that has applied from start to last
+	hasStore    func() bool // its snapshot contains the store as of start
+}
+
+func (c *Config) check(group int, st Store, log logExtent) error {
 	applied := st.Applied()
-	if !log.Exists {
+	if !log.exists {
 		if applied > 0 {
 			return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", group, c.DataDir, datadir.LossAdvice)
 		}
 		return nil
 	}
-	start := log.SnapshotApplied()
-	gap := applied < start && !log.SnapshotHasStore()
-	lacksInitialState := applied == 0 && start == 0 && st.Lineage() != c.Identity.Lineage
+	gap := applied < log.start && !log.hasStore()
+	lacksInitialState := applied == 0 && log.start == 0 && st.Lineage() != c.Identity.Lineage
 	if gap || lacksInitialState {
-		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, start)
+		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, log.start)
 		if err := store.MarkCorrupt(datadir.GroupDir(c.DataDir, group), reason); err != nil {
 			return err
 		}
@@ -86,9 +96,9 @@ func (c *Config) CheckLog(group int, st Store, log *raftlog.Log) error {
 	if err := st.ClearCorrupt(); err != nil {
 		return err
 	}
-	if log.Last < applied && c.Identity.Rebuilt[group] != applied {
+	if log.last < applied && c.Identity.Rebuilt[group] != applied {
 		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
-			group, c.DataDir, log.Last, applied, datadir.LossAdvice)
+			group, c.DataDir, log.last, applied, datadir.LossAdvice)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -13,13 +14,25 @@ import (
 )
 
 const (
-	fetchTimeout = 20 * time.Second // for all attempts to fetch one store
+	fetchTimeout = 20 * time.Second // for all attempts to begin the transfer of one store
 	fetchPause   = 500 * time.Millisecond
+	stallTimeout = 20 * time.Second // for the next bytes of a transfer
 )
+
+var (
+	errNoneReady = errors.New("cluster: none was ready in time")
+	errSilent    = errors.New("it has sent nothing for too long")
+)
+
+// Transport asks another member for its store. *peer.Transport implements it.
+type Transport interface {
+	// FetchStore returns a snapshot of the store. Reading it fails once ctx has ended.
+	FetchStore(ctx context.Context, peerURL string, group int) (io.ReadCloser, error)
+}
 
 // Peers are the members from which a store can be fetched.
 type Peers struct {
-	Transport *peer.Transport
+	Transport Transport
 	URLs      []string // peer URLs, tried in order
 }
 
@@ -72,15 +85,19 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, group int, from Peer
 }
 
 // fetch fills st from the first member that supplies its store. It retries until fetchTimeout,
-// except with members that have refused.
+// except with members that have refused. A transfer that has begun by then may take any time.
 func (p Peers) fetch(ctx context.Context, group int, st Store) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, fetchTimeout, errors.New("cluster: none was ready in time"))
+	deadline := time.Now().Add(fetchTimeout)
+	retrying, cancel := context.WithDeadlineCause(ctx, deadline, errNoneReady)
 	defer cancel()
 	urls := slices.Clone(p.URLs)
 	failure := errors.New("cluster: no other member is known")
-	for len(urls) > 0 {
+	for {
 		for _, u := range slices.Clone(urls) {
-			err := p.fetchFrom(ctx, u, group, st)
+			if retrying.Err() != nil {
+				break
+			}
+			err := p.fetchFrom(ctx, deadline, u, group, st)
 			if err == nil {
 				return nil
 			}
@@ -88,20 +105,43 @@ func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 				urls = slices.DeleteFunc(urls, func(other string) bool { return other == u })
 			}
 		}
+		if len(urls) == 0 {
+			return failure
+		}
 		select {
 		case <-time.After(fetchPause):
-		case <-ctx.Done():
-			return errors.Join(failure, context.Cause(ctx))
+		case <-retrying.Done():
+			return errors.Join(failure, context.Cause(retrying))
 		}
 	}
-	return failure
 }
 
-func (p Peers) fetchFrom(ctx context.Context, url string, group int, st Store) error {
+// fetchFrom fills st from one member, which must answer by deadline and must not stall afterwards.
+func (p Peers) fetchFrom(ctx context.Context, deadline time.Time, url string, group int, st Store) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	giveUp := time.AfterFunc(time.Until(deadline), func() { cancel(errSilent) })
 	in, err := p.Transport.FetchStore(ctx, url, group)
+	giveUp.Stop()
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	return st.Restore(in, ctx.Done())
+	if err := st.Restore(stallReader{in, giveUp}, ctx.Done()); err != nil {
+		return errors.Join(err, context.Cause(ctx))
+	}
+	return nil
+}
+
+// stallReader fires a timer when one read has waited for stallTimeout. The time between reads is
+// the local disk's, and does not count.
+type stallReader struct {
+	in    io.Reader
+	timer *time.Timer
+}
+
+func (r stallReader) Read(b []byte) (int, error) {
+	r.timer.Reset(stallTimeout)
+	defer r.timer.Stop()
+	return r.in.Read(b)
 }
