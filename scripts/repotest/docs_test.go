@@ -166,14 +166,16 @@ func anchors(page string) map[string]bool {
 	return found
 }
 
+// witan reaches into private parts of these libraries, which any version may change.
 func TestLibrariesPageHasPinnedVersions(t *testing.T) {
-	pins := regexp.MustCompile(`(dragonboat|badger)/v4 (\S+)`).FindAllStringSubmatch(read(t, "go.mod"), -1)
-	if len(pins) != 2 {
-		t.Fatalf("go.mod pins %v, want Dragonboat and Badger", pins)
-	}
-	for _, pin := range pins {
-		if !strings.Contains(read(t, "docs/internals/libraries.md"), "`"+pin[2]+"`") {
-			t.Errorf("docs/internals/libraries.md is not about %s %s: check its facts, then change the version in it", pin[1], pin[2])
+	for _, library := range []string{
+		"github.com/lni/dragonboat/v4", "github.com/dgraph-io/badger/v4", "github.com/cockroachdb/pebble", "golang.org/x/sys",
+	} {
+		pin := regexp.MustCompile(`\s` + regexp.QuoteMeta(library) + ` (v\S+)`).FindStringSubmatch(read(t, "go.mod"))
+		if pin == nil {
+			t.Errorf("go.mod does not pin %s", library)
+		} else if !strings.Contains(read(t, "docs/internals/libraries.md"), "| `"+library+"` | `"+pin[1]+"` |") {
+			t.Errorf("docs/internals/libraries.md is not about %s %s: check its facts, then change the version in it", library, pin[1])
 		}
 	}
 }
