@@ -171,7 +171,7 @@ func newServer(c Config) *Server {
 		Logger:        s.log,
 	})
 	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
-	s.http = httpserver.New(handler, base, c.Limits, s.log)
+	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
 	return s
 }

@@ -123,7 +123,7 @@ func Open(c Config) *Gateway {
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
-	g.http = httpserver.New(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
+	g.http = httpserver.NewWithHTTP2(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
 	g.work.Go(func() { g.healthLoop(g.closing) })
 	return g
 }

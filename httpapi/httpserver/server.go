@@ -9,12 +9,18 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/httpapi/v3compat"
 )
 
-// New returns a server for h whose request contexts derive from base. Its connections must
-// implement Conn; see CountLengths. limits must come from Limits.WithDefaults. h also gets the
-// requests over HTTP/2; v3compat.Wrap answers those.
+// New is NewWithHTTP2 for a handler that knows only HTTP/1. Package v3compat answers the rest.
 func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // base does not govern this call
+	return NewWithHTTP2(v3compat.Wrap(h), base, limits, logger)
+}
+
+// NewWithHTTP2 returns a server that passes all requests to h, with contexts that derive from base. Its
+// connections must implement Conn; see CountLengths. limits must come from Limits.WithDefaults.
+func NewWithHTTP2(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // as for New
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers

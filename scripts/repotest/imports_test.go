@@ -42,7 +42,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver reply route refusal", "members and gateways share it"},
 	{"httpapi/observe", "httpserver route", "members and gateways share it"},
-	{"httpapi/httpserver", "budget reply route refusal store v2code", "members and gateways share it; only the released WriteError names store"},
+	{"httpapi/httpserver", "budget reply route refusal store v2code v3compat", "members and gateways share it; only the released WriteError and New name store and v3compat"},
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
