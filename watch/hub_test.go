@@ -184,15 +184,13 @@ func TestSourceFailure(t *testing.T) {
 func TestSeveralEventsAtOneIndex(t *testing.T) {
 	s := newMergeFixture(1<<20, 0, 0)
 	live, poll := s.root(t), s.mustWatch(t, "/", recursive)
-	var events []*store.Event
+	var all []*store.Event
 	for i := range 100 {
-		events = append(events, change(uint64(2+i/50*2), fmt.Sprint("/a/", i)))
+		all = append(all, change(uint64(3+i/50), fmt.Sprint("/a/", i)))
 	}
-	s.commitIn(0, 4, events...)
-	between := change(3, "/b")
-	s.commitIn(1, 5, between)
-	all := slices.Insert(slices.Clone(events), 50, between)
-	for w, want := range map[*Watcher][]*store.Event{live: all, poll: all[:50], s.root(t, from(3)): all[50:]} {
+	s.commitIn(0, 4, all[50:]...)
+	s.commitIn(1, 5, all[:50]...)
+	for w, want := range map[*Watcher][]*store.Event{live: all, poll: all[:50], s.root(t, from(4)): all[50:]} {
 		var got []*store.Event
 		for e, _ := w.Poll(nil); e != nil; e, _ = w.Poll(nil) {
 			got = append(got, e)

@@ -21,6 +21,11 @@ func TestAgainstModel(t *testing.T) {
 			"event":   func(t *rapid.T) { m.read(t, m.pick(t), false) },
 			"index":   func(t *rapid.T) { m.read(t, m.pick(t), true) },
 			"drop":    func(t *rapid.T) { m.pick(t).DropBuffered() },
+			"stall": func(t *rapid.T) {
+				w := m.pick(t)
+				m.read(t, w, false)
+				w.DropBuffered()
+			},
 		})
 		for _, w := range m.watchers {
 			for m.read(t, w, true) {
