@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/fault"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
@@ -150,6 +151,11 @@ func (r *compactionRun) restartAndVerify(ctx context.Context, b *workload.Bulk) 
 	if err := r.WaitReady(ctx); err != nil {
 		return r.NotHealed(ctx, fmt.Errorf("after a full disk: %w", err))
 	}
+	return verifyBulk(ctx, r.Run, b, m)
+}
+
+// verifyBulk reports each value of b that m does not have as a violation.
+func verifyBulk(ctx context.Context, r *harness.Run, b *workload.Bulk, m *procs.Member) error {
 	wrong, unread, err := b.Verify(ctx, m)
 	if err != nil {
 		return err

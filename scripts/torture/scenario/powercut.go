@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/fault"
@@ -25,6 +27,7 @@ type powerCut struct {
 	entries    string
 	fresh      bool
 	ignoreSync bool
+	large      bool
 }
 
 func newPowerCut() *powerCut {
@@ -45,6 +48,7 @@ func (s *powerCut) flags(f *flag.FlagSet) {
 		"when names become durable: kept (at once), ordered (any fsync; sizes too), journaled (any fsync), strict (fsync of the directory)")
 	f.BoolVar(&s.fresh, "fresh", s.fresh, "use empty disks for each round")
 	f.BoolVar(&s.ignoreSync, "lying-disk", s.ignoreSync, "the disk ignores fsync; must fail")
+	f.BoolVar(&s.large, "large-values", s.large, "also overwrite large values, with a history so short that their value logs are collected")
 }
 
 type powerCutRun struct {
@@ -53,8 +57,9 @@ type powerCutRun struct {
 	clients *workload.Driver
 	rng     *rand.Rand
 	disks   *fault.Disks
-	firstOp int          // position in the history at which the current disks were mounted
-	loss    powerfs.Loss // sum over all rounds
+	bulk    *workload.Bulk // the large values on the current disks
+	firstOp int            // position in the history at which the current disks were mounted
+	loss    powerfs.Loss   // sum over all rounds
 }
 
 func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
@@ -94,7 +99,10 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 	r.Shutdown()
 	c := r.Config.Cluster()
 	c.Dir = filepath.Join(r.Config.Dir, fmt.Sprint(round))
-	r.firstOp = len(r.History.Ops())
+	r.firstOp, r.bulk = len(r.History.Ops()), workload.NewBulk()
+	if r.opt.large {
+		c.Extra = append(slices.Clip(c.Extra), "--event-history=100")
+	}
 	options := powerfs.Options{Entries: powerfs.Entries(r.opt.entries), Lying: r.opt.ignoreSync}
 	var err error
 	if r.disks, err = fault.MountDisks(r.Run, &c, options); err != nil {
@@ -106,11 +114,17 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 // round cuts the power of all members under load, and checks that no acknowledged write is lost.
 func (r *powerCutRun) round(ctx context.Context, round int) error {
 	stop := r.clients.StartDurabilityWriters(ctx, round)
-	err := harness.Sleep(ctx, harness.Between(r.rng, 200*time.Millisecond, 1500*time.Millisecond))
+	stopLarge := r.startLargeWriter(ctx, round)
+	longest := 1500 * time.Millisecond
+	if r.opt.large {
+		longest *= 5 // a collection begins after several logs
+	}
+	err := harness.Sleep(ctx, harness.Between(r.rng, 200*time.Millisecond, longest))
 	if err == nil {
 		err = r.cut()
 	}
 	stop()
+	stopLarge()
 	if err != nil {
 		return err
 	}
@@ -131,7 +145,33 @@ func (r *powerCutRun) round(ctx context.Context, round int) error {
 	if err := r.WaitReady(ctx); err != nil {
 		return r.NotHealed(ctx, fmt.Errorf("after the power cut: %w", err))
 	}
-	return r.clients.CheckDurable(ctx, round, r.firstOp)
+	if err := r.clients.CheckDurable(ctx, round, r.firstOp); err != nil || !r.opt.large {
+		return err
+	}
+	// The quorum read of that check has brought this member up to date.
+	return verifyBulk(ctx, r.Run, r.bulk, r.Cluster.Members[round%r.Config.Members])
+}
+
+// startLargeWriter overwrites large values through the first member, if that is asked for. Some
+// keys are written rarely, so that collecting a value log has something to copy.
+func (r *powerCutRun) startLargeWriter(ctx context.Context, round int) (stop func()) {
+	const size, hotKeys, coldKeys, coldOdds = 512 << 10, 4, 30, 20
+	if !r.opt.large {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	rng, member := r.Rand(1<<34+uint64(round)), r.Cluster.Members[0].Client
+	var done sync.WaitGroup
+	done.Go(func() {
+		for err := error(nil); err == nil; { // until the power is cut
+			key := rng.IntN(hotKeys)
+			if rng.IntN(coldOdds) == 0 {
+				key = hotKeys + rng.IntN(coldKeys)
+			}
+			err = r.bulk.Set(ctx, member, fmt.Sprintf("/_large/%d", key), incompressibleValue(size))
+		}
+	})
+	return func() { cancel(); done.Wait() }
 }
 
 // cut kills all members and drops the unsynced data of their disks.
