@@ -20,8 +20,9 @@ func newLogDB(config.NodeHostConfig, config.LogDBCallback, []string, []string) (
 // memory are applied. With a single client that is after every write. The default is 512 entries,
 // or 40 KB. minEntrySliceSize is how much of the capacity must be free.
 //
-// With 64, such a write allocates 9 KB instead of 46 KB, and costs a sixth less without HTTP
-// (BenchmarkPut). The only public way to set them is a file in the working directory.
+// Few entries are in flight, because concurrent commands share one. So 8 are enough, and make such
+// a write a sixth cheaper without HTTP (BenchmarkPut).
+// The only public way to set them is a file in the working directory.
 //
 //go:linkname entrySliceSize github.com/lni/dragonboat/v4/internal/raft.entrySliceSize
 var entrySliceSize uint64
@@ -30,4 +31,4 @@ var entrySliceSize uint64
 var minEntrySliceSize uint64
 
 // shrinkEntrySlices must run before the first replica starts, because replicas read the variables.
-var shrinkEntrySlices = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize = 64, 16 })
+var shrinkEntrySlices = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize = 8, 2 })
