@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 )
@@ -73,6 +74,19 @@ func (d *DB) CompactWithin(l Limits, share float64) (soon bool, err error) {
 	err = c.compactDue()
 	d.takeOverLocked(len(d.tablesOf(0)) < d.Badger.Opts().NumLevelZeroTablesStall-stallMargin)
 	return !c.skipped, err
+}
+
+// Rest stops Badger's compactors if no compaction is due, and reports whether it did. Each of them
+// wakes up twenty times a second to look for work. The owner of the DB must call CompactWithin when
+// writes resume, which starts them again within a second.
+func (d *DB) Rest() bool {
+	d.compacting.Lock()
+	defer d.compacting.Unlock()
+	if slices.ContainsFunc(d.Badger.Levels(), func(l badger.LevelInfo) bool { return l.Score >= 1 }) {
+		return false
+	}
+	d.takeOverLocked(true)
+	return true
 }
 
 // compactDue drains level 0 if it is full, and brings the other levels down to their target sizes,

@@ -150,6 +150,24 @@ func TestCompactWithin(t *testing.T) {
 	}
 }
 
+func TestRestOnlyWhileNothingIsDue(t *testing.T) {
+	d := openSmall(t, t.TempDir())
+	defer d.mustClose()
+	if _, err := d.CompactWithin(limitedTo(1<<30), 0.5); err != nil || !d.Rest() || !d.takenOver {
+		t.Fatalf("an empty database does not rest: %v", err)
+	}
+	for n := range d.Badger.Opts().NumLevelZeroTables {
+		d.set(numbered(n), "value")
+		d.flush()
+	}
+	if d.Rest() {
+		t.Error("it rests with a full level 0")
+	}
+	if _, err := d.CompactWithin(limitedTo(1<<30), 0.5); err != nil || d.takenOver {
+		t.Errorf("the compactors are not started again: %v", err)
+	}
+}
+
 // Rewriting a value log copies the pointer of a deleted value above its tombstone.
 func TestReclaimAfterRewrite(t *testing.T) {
 	d := openSmall(t, t.TempDir())

@@ -10,30 +10,52 @@ import (
 const (
 	ampleCompactPause = 250 * time.Millisecond
 	tightCompactPause = 50 * time.Millisecond
+	// An idle store still looks, because reclaiming space makes tables without changing the head.
+	idleCompactPause = 5 * time.Second
 )
+
+// idleLooks is the number of looks without a change after which the store counts as idle.
+const idleLooks = 8
 
 // runCompactor keeps compactions within Options.Headroom until the store closes. The flusher may be
 // waiting for a compaction, so this goroutine must never wait for the flusher.
 func (s *Store[H]) runCompactor() {
-	for {
+	for unchanged := 0; ; unchanged++ {
+		select {
+		case <-s.changed:
+			unchanged = 0
+		default:
+		}
 		v, err := s.currentView()
 		if err != nil {
 			return
 		}
-		// All groups may compact at once, and go on writing.
-		share := 0.5 / float64(s.opt.Groups)
-		soon, _ := v.DB().Guard.CompactWithin(s.compactionLimits(nil), share) // the monitor reports a failure
+		pause := s.compact(v.DB().Guard, unchanged >= idleLooks)
 		v.Release()
-		pause := ampleCompactPause
-		if soon {
-			pause = tightCompactPause
+		var wake <-chan struct{}
+		if pause == idleCompactPause {
+			wake = s.changed
 		}
 		select {
 		case <-time.After(pause):
+		case <-wake:
+			unchanged = 0
 		case <-s.closing:
 			return
 		}
 	}
+}
+
+// compact takes one look at the compactions, and returns the pause before the next.
+func (s *Store[H]) compact(db *badgerguard.DB, idle bool) time.Duration {
+	if idle && db.Rest() {
+		return idleCompactPause
+	}
+	// All groups may compact at once, and go on writing. The monitor reports a failure.
+	if soon, _ := db.CompactWithin(s.compactionLimits(nil), 0.5/float64(s.opt.Groups)); soon {
+		return tightCompactPause
+	}
+	return ampleCompactPause
 }
 
 func (s *Store[H]) compactionLimits(stop <-chan struct{}) badgerguard.Limits {

@@ -126,11 +126,20 @@ func isRebuilding(dir string) bool {
 // text must not change.
 const rebuildingReason = "it is being rebuilt, which has not been finished"
 
-// runMonitor polls the database until it fails or the store is closed.
+// runMonitor polls the database until it fails or the store is closed. It also tells the
+// compactor of changes, so that an idle store has only this one frequent timer.
 func (s *Store[H]) runMonitor() {
 	ticker := time.NewTicker(badgerguard.PollInterval)
 	defer ticker.Stop()
+	var last H
 	for s.Poll() {
+		if head := s.Engine.Head(); head != last {
+			last = head
+			select {
+			case s.changed <- struct{}{}:
+			default:
+			}
+		}
 		select {
 		case <-ticker.C:
 		case <-s.Engine.DB().Guard.Failed():

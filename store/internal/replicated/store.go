@@ -30,6 +30,7 @@ type Store[H AnyHead] struct {
 
 	lock       *os.File       // lock on the directory, held until Close
 	background sync.WaitGroup // see Go
+	changed    chan struct{}  // ready when the monitor has seen a new head; for the compactor
 	closing    chan struct{}
 	closeOnce  sync.Once
 	closeErr   error
@@ -46,7 +47,7 @@ type Store[H AnyHead] struct {
 // New returns a store without a database and without goroutines. Call Open or Inspect next.
 func New[H AnyHead](o Options, m Machine[H]) *Store[H] {
 	o.setDefaults()
-	s := &Store[H]{opt: o, machine: m, closing: make(chan struct{})}
+	s := &Store[H]{opt: o, machine: m, changed: make(chan struct{}, 1), closing: make(chan struct{})}
 	s.Engine = mvcc.New(mvcc.Config[H]{
 		WriteLock:     &s.WriteLock,
 		Encode:        s.encodeCheckpoint,
