@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
 // Auth returns the users and roles with every change acknowledged so far. It normally reads local
@@ -30,6 +31,5 @@ func (n *Node) seedAuth(ctx context.Context) error {
 	if err := n.members.SeedAuth(ctx, n.id.Auth); err != nil {
 		return fmt.Errorf("cluster: restore users and roles: %w", err)
 	}
-	n.id.Auth = nil
-	return n.id.Save(n.cfg.DataDir)
+	return n.updateIdentity(func(id *datadir.Identity) { id.Auth = nil })
 }

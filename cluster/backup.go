@@ -17,10 +17,14 @@ import (
 const backupTries = 5
 
 // OpenBackup pins the whole tree at an index that includes every write acknowledged before the
-// call. It needs a quorum. The caller writes the backup, and must close it before the node.
+// call. It needs a quorum. The caller writes the backup, and must close it before the node. It fails
+// if the cluster has data that a backup cannot hold.
 func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	users, err := n.authLease.Renew(ctx)
 	if err != nil {
+		return nil, fmt.Errorf("cluster: backup: %w", err)
+	}
+	if err := n.checkOnlyTreeHasData(ctx); err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
 	for try := 1; ; try++ {

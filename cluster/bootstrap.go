@@ -8,7 +8,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -70,7 +69,7 @@ func (n *Node) recallFounding() error {
 	if n.id.Founding != 0 || !n.id.Started {
 		return nil
 	}
-	log, err := n.nh.ReadLog(raftlog.MetaShard)
+	log, err := n.nh.ReadLog(n.id.MetaReplica())
 	if err != nil {
 		return err
 	}
@@ -88,11 +87,12 @@ func (n *Node) saveFounding() error {
 		return nil
 	}
 	n.transport.Recheck() // learns the id from members that the table now knows, and drops other foundings
-	if n.id.Founding = n.peers.Founding(); n.id.Founding == 0 {
+	founding := n.peers.Founding()
+	if founding == 0 {
 		return nil
 	}
-	n.log.Info().Str("founding", peer.Target(n.id.Founding)).Msg("the founding of the cluster is known")
-	return n.id.Save(n.cfg.DataDir)
+	n.log.Info().Str("founding", peer.Target(founding)).Msg("the founding of the cluster is known")
+	return n.updateIdentity(func(id *datadir.Identity) { id.Founding = founding })
 }
 
 // describeData tells other founders whether this member is empty.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
 // catchUpPause is the pause between two attempts. It is short because most attempts fail by a
@@ -47,12 +47,13 @@ func (n *Node) catchUp(ctx context.Context) error {
 }
 
 func (n *Node) catchUpOnce(ctx context.Context) error {
-	if err := replica.ReadIndexAll(ctx, n.raftGroups()); err != nil {
+	groups, err := n.currentGroups(ctx)
+	if err != nil {
 		return fmt.Errorf("cluster: catch up: %w", err)
 	}
-	for _, g := range n.keys.Groups {
+	for _, g := range groups {
 		if err := g.DropLogStart(ctx); err != nil {
-			return fmt.Errorf("cluster: group %d: drop the beginning of the log: %w", g.ID, err)
+			return fmt.Errorf("cluster: group %s: drop the beginning of the log: %w", g.Name(), err)
 		}
 	}
 	if err := n.seedAuth(ctx); err != nil {
@@ -65,8 +66,7 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if n.id.Published {
 		return nil
 	}
-	n.id.Published = true
-	return n.id.Save(n.cfg.DataDir)
+	return n.updateIdentity(func(id *datadir.Identity) { id.Published = true })
 }
 
 // untilRefused returns a context that also ends when this member fails or is removed, with the

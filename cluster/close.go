@@ -41,7 +41,7 @@ func (n *Node) close() error {
 // handOver moves this member's leaderships to others, as far as they accept. It never fails.
 func (n *Node) handOver() error {
 	if n.life.Reached(lifecycle.Serving) {
-		leadership.HandOver(n.raftGroups(), n.peers.OtherIDs(), n.transport)
+		leadership.HandOver(n.replicas(), n.peers.OtherIDs(), n.transport)
 	}
 	return nil
 }
@@ -64,8 +64,8 @@ func (n *Node) closeRaft() error {
 // closeStores is needed because Dragonboat does not always close its state machines (docs/internals/libraries.md §6.3).
 func (n *Node) closeStores() error {
 	var errs []error
-	for _, st := range n.keys.Stores() {
-		errs = append(errs, st.Close())
+	for _, g := range n.groups.all() {
+		errs = append(errs, g.store.Close())
 	}
 	return errors.Join(errs...)
 }

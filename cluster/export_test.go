@@ -20,3 +20,21 @@ func (n *Node) FreezeMeta() (thaw func()) { return n.meta.Freeze() }
 
 // RootReadWait is how long a plain read of the root waits for the other groups.
 const RootReadWait = rootReadWait
+
+// LeadAll asks for the leadership of all groups with a store, and reports whether this member has them.
+func (n *Node) LeadAll() bool {
+	all := true
+	for _, g := range n.groups.all() {
+		if !g.IsLeader() {
+			all = false
+			_ = n.nh.RequestLeaderTransfer(g.Shard, n.id.MemberID) // the caller tries again
+		}
+	}
+	return all
+}
+
+// StopLastGroup stops this member's replica of the newest group.
+func (n *Node) StopLastGroup() error {
+	groups := n.groups.all()
+	return n.nh.StopShard(groups[len(groups)-1].Shard)
+}

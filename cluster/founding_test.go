@@ -13,8 +13,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -252,7 +252,7 @@ func TestFoundingBehindSnapshot(t *testing.T) {
 			c.Stop(0)
 		}
 		c.Restart(0)
-		awaitSnapshot(t, c, raftlog.MetaShard)
+		awaitSnapshot(t, c, catalog.MetaShard)
 		if len(dirs) == 1 {
 			joined := c.Join(0)
 			if got, want := identityOf(t, c, joined).Founding, identityOf(t, c, 0).Founding; got != want || got == 0 {

@@ -27,16 +27,16 @@ func (n *Node) halt(err error) {
 	select {}
 }
 
-// haltGroup halts the member for an error of a key group's store. If halt returns, it returns that
+// haltGroup halts the member for an error of a group's store. If halt returns, it returns that
 // error with advice for the operator.
-func (n *Node) haltGroup(group int, err error) error {
+func (n *Node) haltGroup(group string, err error) error {
 	if errors.Is(err, raftgroup.ErrOtherLineage) {
 		err = fmt.Errorf("%w; %s", err, datadir.LossAdvice)
 	}
 	if errors.Is(err, stored.ErrNotUnderstood) { // the disk is not at fault
-		err = fmt.Errorf("cluster: group %d: %w", group, err)
+		err = fmt.Errorf("cluster: group %s: %w", group, err)
 	} else {
-		err = datadir.DiskError(fmt.Sprintf("group %d", group), err)
+		err = datadir.DiskError("group "+group, err)
 	}
 	n.halt(err)
 	return err

@@ -31,15 +31,17 @@ type Node struct {
 	processNonce uint64 // random; tells this process from others with the same boot count
 
 	// The data directory.
-	id         *datadir.Identity
-	lock       *datadir.Lock
-	space      *datadir.Space
-	raftUsage  datadir.Usage
-	storeUsage []datadir.Usage // by group
+	id        *datadir.Identity
+	idMu      sync.Mutex // held to change and save id, once the background work has begun
+	lock      *datadir.Lock
+	space     *datadir.Space
+	raftUsage datadir.Usage
+	diskSize  uint64 // at the start
 
 	// Raft.
 	nh        *raftlog.Host
 	metaGroup *replica.Replica
+	groups    *groupList // all others
 	keys      *keyspace.Keyspace
 	latency   metrics.Latencies
 
@@ -70,6 +72,7 @@ func newNode(cfg Config) *Node {
 		life:         lifecycle.New(),
 		started:      time.Now(),
 		processNonce: rand.Uint64(),
+		groups:       newGroupList(),
 		keys:         new(keyspace.Keyspace),
 		latency:      metrics.NewLatencies(),
 		failedDials:  healthlog.NewFailedDials(),
@@ -86,9 +89,15 @@ func (n *Node) Failed() <-chan error { return n.life.Failed() }
 // ClusterID returns the id of the cluster.
 func (n *Node) ClusterID() uint64 { return n.id.ClusterID }
 
-// raftGroups lists the meta group and the key groups.
-func (n *Node) raftGroups() []*replica.Replica {
-	return append([]*replica.Replica{n.metaGroup}, n.keys.Replicas()...)
+// updateIdentity changes the identity and saves it.
+func (n *Node) updateIdentity(change func(*datadir.Identity)) error {
+	n.idMu.Lock()
+	defer n.idMu.Unlock()
+	if err := n.lock.Check(); err != nil {
+		return err
+	}
+	change(n.id)
+	return n.id.Save(n.cfg.DataDir)
 }
 
 // Removed is closed when the member learns that it was removed from the cluster. The caller should

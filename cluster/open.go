@@ -3,19 +3,17 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -119,11 +117,11 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 // setUpMembership creates the table of members, the transport, and the parts that depend on them. It
 // starts nothing.
 func (n *Node) setUpMembership() {
-	n.metaGroup = replica.New(raftlog.MetaShard, n.cfg.replicaConfig(n.id.MemberID, n.life))
+	n.metaGroup = replica.New(catalog.Meta(), n.cfg.replicaConfig(n.id.MemberID, n.life))
 	n.meta = membership.NewState(n.id)
 	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
 	n.refusals = bootstrap.NewRefusalHandler(n.cfg.bootstrap(), n.id, n.peers, n.life)
-	n.peerHandler = &peerHandler{self: n.id.MemberID, life: n.life, meta: n.meta, peers: n.peers, keys: n.keys, log: n.log}
+	n.peerHandler = &peerHandler{self: n.id.MemberID, life: n.life, meta: n.meta, peers: n.peers, groups: n.groups, log: n.log}
 	n.transport = n.newTransport()
 	n.members = &membership.Manager{
 		Identity: n.id, State: n.meta, Directory: n.peers, MetaGroup: n.metaGroup,
@@ -133,56 +131,22 @@ func (n *Node) setUpMembership() {
 	n.upgrader = n.newUpgrader()
 }
 
-// openStores opens the store of every key group and sets up n.keys.
-func (n *Node) openStores(ctx context.Context) error {
-	n.cfg.reportWaiting("it opens its stores")
-	n.space = datadir.NewSpace(n.lock, n.id.Groups, n.halt, n.log)
-	if err := n.space.Check(); err != nil {
-		return err
-	}
-	_, size, err := datadir.FreeSpace(n.cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	n.storeUsage = make([]datadir.Usage, n.id.Groups)
-	peers := groupstore.Peers{Transport: n.transport, URLs: rebuildSources(&n.cfg, n.id)}
-	for i := range n.id.Groups {
-		st, err := n.storeConfig().OpenOrRebuild(ctx, i, peers)
-		if err != nil {
-			return fmt.Errorf("cluster: group %d: %w", i, err)
-		}
-		n.keys.AddGroup(keyspace.GroupConfig{
-			Replica:   replica.New(raftlog.KeyShard(i), n.metaGroup.Config),
-			Store:     st,
-			BootCount: n.id.Boots,
-			Lineage:   n.id.Lineage,
-			TailBytes: n.cfg.tailBytes(n.id.Groups),
-			LogBytes:  keyspace.LogBytes(n.id.Groups, size),
-			Halt:      func(err error) error { return n.haltGroup(i, err) },
-			Latency:   keyspace.Latency{Proposal: n.latency.Proposal, Apply: n.latency.Apply, Snapshot: n.latency.Snapshot},
-			Log:       n.log,
-		})
-	}
-	n.keys.MergeGroups(n.cfg.tailBytes(1))
-	return nil
-}
-
 // startBackground starts the goroutines that run until Close.
 func (n *Node) startBackground() {
 	ctx, stop := context.WithCancel(context.Background())
 	n.stop = stop
-	n.wg.Go(func() { n.keys.Run(ctx, n.cfg.Now) })
-	n.wg.Go(func() { n.keys.Reclaim(ctx, n.space, n.log) })
-	for _, g := range n.raftGroups() {
-		reconciler := membership.Reconciler{Manager: n.members, Group: g, ElectionTimeout: n.cfg.ElectionTimeout}
-		n.wg.Go(func() { reconciler.Run(ctx) })
-		n.wg.Go(func() { leadership.CampaignIfAlone(ctx, g, n.transport) })
+	n.runReplica(ctx, n.metaGroup)
+	for _, g := range n.groups.all() {
+		n.runGroup(ctx, g)
 	}
+	n.wg.Go(func() { n.keys.RunMerger(ctx) })
+	n.wg.Go(func() { raftgroup.Reclaim(ctx, n.groups.raftGroups, n.space, n.log) })
+	n.wg.Go(func() { n.gainGroups(ctx) })
 	n.wg.Go(func() { n.members.WatchRemovals(ctx) })
 	n.wg.Go(func() { n.refusals.Run(ctx) })
 	n.wg.Go(func() { n.runUpgrader(ctx) })
 	monitor := healthlog.Monitor{
-		Replicas: n.raftGroups(), Transport: n.transport, FailedDials: n.failedDials,
+		Meta: n.metaGroup, Replicas: n.replicas, Transport: n.transport, FailedDials: n.failedDials,
 		Life: n.life, Started: n.started, ElectionTimeout: n.cfg.ElectionTimeout,
 		Waiting: n.cfg.reportWaiting, Log: n.log, Members: n.meta, Directory: n.peers,
 		Flags: n.cfg.memberFlags(), Restored: n.id.Lineage != "" && !n.id.Published,
@@ -190,7 +154,7 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { monitor.Run(ctx) })
 	n.wg.Go(func() { membership.LogChanges(ctx, n.meta, n.life, n.log) })
 	balancer := leadership.Balancer{
-		Groups: n.keys.Replicas(), Members: n.meta, Directory: n.peers,
+		Groups: n.groups.replicas, Members: n.meta, Directory: n.peers,
 		Transport: n.transport, ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })

@@ -8,7 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -46,7 +46,7 @@ func TestJoinAfterDataDirMoved(t *testing.T) {
 		c.Stop(0)
 		c.Restart(0)
 	}
-	awaitSnapshot(t, c, raftlog.MetaShard)
+	awaitSnapshot(t, c, catalog.MetaShard)
 	c.Stop(0)
 	c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
 	c.MoveData(0)

@@ -9,8 +9,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/added"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
@@ -19,16 +20,16 @@ import (
 )
 
 // peerHandler gives the peer port access to this member's replicas, to validate raft messages and to
-// serve copies of the stores. The port opens before the replicas exist, so host and the groups of
-// keys may be used only from lifecycle.StartingReplicas on.
+// serve copies of the stores. The port opens before the replicas exist, so host and groups
+// may be used only from lifecycle.StartingReplicas on.
 type peerHandler struct {
-	self  uint64
-	life  *lifecycle.State
-	meta  *membership.State
-	peers *membership.Directory
-	keys  *keyspace.Keyspace
-	host  *raftlog.Host
-	log   zerolog.Logger
+	self   uint64
+	life   *lifecycle.State
+	meta   *membership.State
+	peers  *membership.Directory
+	groups *groupList
+	host   *raftlog.Host
+	log    zerolog.Logger
 }
 
 var _ peer.Replicas = (*peerHandler)(nil)
@@ -63,16 +64,20 @@ func (h *peerHandler) Votes(shard uint64) bool {
 
 // Behind implements peer.Replicas.
 func (h *peerHandler) Behind(shard, last, expected uint64) {
+	group := catalog.Meta()
+	if g := h.groups.byShard(shard); g != nil {
+		group = g.Entry
+	}
 	h.life.Fail(fmt.Errorf("cluster: the log of group %s ends at %d, but its leader knows that it went to %d: the data directory was rolled back; %s",
-		raftlog.GroupName(shard), last, expected, datadir.RejoinAdvice))
+		group.Name(), last, expected, datadir.RejoinAdvice))
 }
 
 // CheckProposal implements peer.Replicas.
 func (h *peerHandler) CheckProposal(shard, member uint64, c *peer.Claim, command []byte) error {
-	if shard == raftlog.MetaShard {
-		return membership.CheckCommand(command)
+	if shard == catalog.MetaShard {
+		return membership.CheckCommand(command, added.Names()...)
 	}
-	return h.keys.CheckEntry(command, member, c.Boots)
+	return h.groups.byShard(shard).checkEntry(command, member, c.Boots) // it has a Position, so it is in the list
 }
 
 // sendStore writes a snapshot of a store for a member that is rebuilding its own.
@@ -80,7 +85,11 @@ func (h *peerHandler) sendStore(ctx context.Context, q peer.StoreRequest, w io.W
 	if !h.life.Reached(lifecycle.StartingReplicas) {
 		return errors.New("cluster: this member has not opened its stores yet; try another one or again")
 	}
-	if q.Group < 0 || q.Group >= len(h.keys.Groups) {
+	groups, _ := h.groups.running()
+	i := slices.IndexFunc(groups, func(g *group) bool { return g.Number() == q.Group })
+	if i < 0 && !h.life.Reached(lifecycle.Serving) {
+		return errors.New("cluster: this member does not run that group yet; try another one or again")
+	} else if i < 0 {
 		return &peer.RefusedError{Reason: "cluster: there is no such group"}
 	}
 	// A member that had a store has started before, so an up-to-date table has its instance.
@@ -93,12 +102,12 @@ func (h *peerHandler) sendStore(ctx context.Context, q peer.StoreRequest, w io.W
 	if err := h.peers.Admit(q.Member, q.Claim); err != nil {
 		return &peer.RefusedError{Reason: err.Error()}
 	}
-	g := h.keys.Groups[q.Group]
+	g := groups[i]
 	// After a ReadIndex the store is new enough for any member's log. Without a quorum it may still
 	// be, and the receiver checks that.
 	if h.life.Reached(lifecycle.Serving) {
 		if err := g.ReadIndex(ctx); err != nil {
-			h.log.Warn().Err(err).Int("group", g.ID).Msg("a store is given away that may be behind")
+			h.log.Warn().Err(err).Any("group", g.Label()).Msg("a store is given away that may be behind")
 		}
 	}
 	snap, err := g.Store.Snapshot()
@@ -106,6 +115,6 @@ func (h *peerHandler) sendStore(ctx context.Context, q peer.StoreRequest, w io.W
 		return err
 	}
 	defer snap.Close()
-	h.log.Info().Str("member", peer.Target(q.Member)).Int("group", g.ID).Msg("a member that lost a store gets this one's")
+	h.log.Info().Str("member", peer.Target(q.Member)).Any("group", g.Label()).Msg("a member that lost a store gets this one's")
 	return snap.WriteTo(w, ctx.Done())
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -92,7 +92,7 @@ func TestDamagedStoreOfSingleMember(t *testing.T) {
 				mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 			}
 			if compacted {
-				awaitSnapshot(t, c, raftlog.FirstKeyShard)
+				awaitSnapshot(t, c, int(catalog.Key(0).Shard))
 			}
 			c.Stop(0)
 			corruptTables(t, c, 0, 0)
@@ -216,7 +216,7 @@ func TestDamagedRaftFiles(t *testing.T) {
 				c.Stop(0)
 				c.Restart(0)
 			}
-			awaitSnapshot(t, c, raftlog.MetaShard)
+			awaitSnapshot(t, c, catalog.MetaShard)
 			c.Stop(0)
 			files, err := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), "*", tc.pattern))
 			if err != nil || len(files) == 0 {

@@ -6,11 +6,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/metrics"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -29,6 +28,7 @@ type Status struct {
 	Watchers    int
 	Meta        MetaStatus
 	Groups      []GroupStatus
+	Added       []AddedStatus
 	Upgrade     UpgradeStatus
 
 	// Replication traffic, summed over all groups.
@@ -58,6 +58,17 @@ type GroupStatus struct {
 	StoreBytes int64 // disk space of the store, up to a second old
 }
 
+// AddedStatus is one replica's view of a group that the cluster has gained. See GroupStatus.
+type AddedStatus struct {
+	Kind       string
+	Leader     uint64
+	Term       uint64
+	RaftIndex  uint64
+	Hash       uint64
+	Voters     []uint64
+	StoreBytes int64
+}
+
 // Follower holds the statistics of replication to one other member.
 type Follower struct {
 	ID uint64
@@ -80,15 +91,23 @@ func (n *Node) Status() Status {
 	}
 	voters := replica.VotersByShard(n.nh)
 	leader, term, _ = n.metaGroup.Leader()
-	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[raftlog.MetaShard]}
+	s.Meta = MetaStatus{Leader: leader, Term: term, Voters: voters[catalog.MetaShard]}
 	for _, g := range n.keys.Groups {
 		leader, term, _ := g.Leader()
 		raftIndex, index, hash := g.Store.Digest()
 		s.Groups = append(s.Groups, GroupStatus{
 			Group: g.ID, Leader: leader, Term: term, RaftIndex: raftIndex, Index: index, Hash: hash,
-			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.storeBytes(g),
+			Voters: voters[g.Shard], Keys: g.Store.Stats(), StoreBytes: n.storeBytes(g.Shard),
 		})
 		s.ClosedIndex = index
+	}
+	groups, _ := n.groups.running()
+	for _, g := range groups[len(n.keys.Groups):] {
+		leader, term, _ := g.Leader()
+		raftIndex, _, hash := g.machine.Digest()
+		s.Added = append(s.Added, AddedStatus{
+			Kind: g.Name(), Leader: leader, Term: term, RaftIndex: raftIndex, Hash: hash, Voters: voters[g.Shard], StoreBytes: n.storeBytes(g.Shard),
+		})
 	}
 	for _, hub := range n.keys.Hubs() {
 		s.Watchers += hub.Watchers()
@@ -101,14 +120,15 @@ func (n *Node) Status() Status {
 
 // Healthy returns nil if a quorum of every group answered just now.
 func (n *Node) Healthy(ctx context.Context) error {
-	return replica.ReadIndexAll(ctx, n.raftGroups())
+	return replica.ReadIndexAll(ctx, n.replicas())
 }
 
 // CaughtUp reports whether the member has caught up with its cluster since it started.
 func (n *Node) CaughtUp() bool { return n.life.Reached(lifecycle.Serving) }
 
-func (n *Node) storeBytes(g *keyspace.Group) int64 {
-	return n.storeUsage[g.ID].Bytes(datadir.GroupDir(n.cfg.DataDir, g.ID))
+func (n *Node) storeBytes(shard uint64) int64 {
+	g := n.groups.byShard(shard)
+	return g.usage.Bytes(datadir.StoreDir(n.cfg.DataDir, g.Entry))
 }
 
 // Metrics returns the collector of this member's metrics, which docs/monitoring.md lists. A scrape
@@ -116,7 +136,7 @@ func (n *Node) storeBytes(g *keyspace.Group) int64 {
 func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
-		Meta: n.metaGroup, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
+		Meta: n.metaGroup, Replicas: n.replicas, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
 		Members: n.meta, Position: n.peerHandler.Position, Disk: n.diskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)
@@ -125,7 +145,7 @@ func (n *Node) Metrics() prometheus.Collector {
 func (n *Node) diskMetrics() metrics.Disk {
 	d := metrics.Disk{RaftLog: n.raftUsage.Bytes(datadir.RaftDir(n.cfg.DataDir)), ReadOnly: n.ReadOnly()}
 	for _, g := range n.keys.Groups {
-		d.Stores = append(d.Stores, n.storeBytes(g))
+		d.Stores = append(d.Stores, n.storeBytes(g.Shard))
 	}
 	d.Free, d.Size, d.Err = datadir.FreeSpace(n.cfg.DataDir)
 	d.Required = datadir.LowWater(len(n.keys.Groups), d.Size)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/upgrade"
 	"github.com/witan-kv/witan/internal/formats"
@@ -21,11 +22,7 @@ func (n *Node) newUpgrader() *upgrade.Upgrader {
 	return upgrade.New(upgrade.Config{
 		Members: n.members, Offered: n.cfg.offeredVersion(), Directory: n.id.Required(), Log: n.log,
 		Require: func(version int) error {
-			if err := n.lock.Check(); err != nil {
-				return err
-			}
-			n.id.Require(version)
-			return n.id.Save(n.cfg.DataDir)
+			return n.updateIdentity(func(id *datadir.Identity) { id.Require(version) })
 		},
 	})
 }

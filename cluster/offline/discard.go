@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/store"
 )
@@ -28,7 +27,8 @@ func DiscardIfNeverLed(c Config) (discarded bool, err error) {
 		return false, err
 	}
 	// A founder's log begins with one entry for each founder. The next one is the first leader's.
-	led := slices.ContainsFunc(append(m.logs, m.metaLog), func(l *raftlog.Log) bool { return l.Last > uint64(len(id.Members)) })
+	founding := uint64(len(id.Members))
+	led := m.metaLog.Last > founding || slices.ContainsFunc(m.groups, func(g *group) bool { return g.log.Last > founding })
 	filled := slices.ContainsFunc(m.stores, func(st *store.Store) bool { return st.Applied() > 0 || st.Lineage() != "" })
 	if err := m.close(); err != nil || led || filled {
 		return false, err

@@ -5,14 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
-	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
-	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -22,8 +19,8 @@ import (
 type member struct {
 	id       *datadir.Identity
 	storeCfg *groupstore.Config
-	stores   []*store.Store // by key group
-	logs     []*raftlog.Log // by key group
+	groups   []*group       // the key groups by number, then the added ones
+	stores   []*store.Store // those of the key groups
 	metaLog  *raftlog.Log
 	host     *raftlog.Host
 
@@ -46,18 +43,21 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 			err = errors.Join(err, m.close())
 		}
 	}()
-	for g := range id.Groups {
-		st, err := m.storeCfg.Open(g)
+	for _, r := range id.StoreReplicas() {
+		g, err := openGroup(r, m.storeCfg.Existing(r))
 		if err != nil {
-			return nil, fmt.Errorf("cluster: group %d: %w", g, err)
+			return nil, fmt.Errorf("cluster: group %s: %w", r.Name(), err)
 		}
-		m.stores = append(m.stores, st)
+		m.groups = append(m.groups, g)
+		if t, ok := g.store.(tree); ok {
+			m.stores = append(m.stores, t.Store)
+		}
 	}
 	m.host, err = raftlog.Open(raftlog.Config{
 		DataDir:       c.DataDir,
 		Identity:      id,
 		MemtableBytes: raftlog.MaxMemtableBytes,
-		Applied:       func(group int) uint64 { return m.stores[group].Applied() },
+		Applied:       m.applied,
 		BeforeWrite:   space.BeforeWrite,
 		Halt:          noHalt,
 		Logger:        c.Logger,
@@ -71,12 +71,10 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 	if err := m.host.Verify(); err != nil {
 		return nil, err
 	}
-	for g := range id.Groups {
-		log, err := m.host.ReadLog(raftlog.KeyShard(g))
-		if err != nil {
+	for _, g := range m.groups {
+		if g.log, err = m.host.ReadLog(g.Replica); err != nil {
 			return nil, err
 		}
-		m.logs = append(m.logs, log)
 	}
 	if err := m.loadMeta(); err != nil {
 		return nil, fmt.Errorf("cluster: group meta: %w", err)
@@ -84,20 +82,30 @@ func openMember(c *Config, id *datadir.Identity, lock *datadir.Lock) (_ *member,
 	return m, nil
 }
 
+// applied returns the raft index of a group's store, or 0 if the member has no such group.
+func (m *member) applied(shard uint64) uint64 {
+	for _, g := range m.groups {
+		if g.Shard == shard {
+			return g.store.Applied()
+		}
+	}
+	return 0
+}
+
 // close closes the log and the stores. The directory stays locked.
 func (m *member) close() (err error) {
 	if m.host != nil {
 		err = m.host.Close()
 	}
-	for _, st := range m.stores {
-		err = errors.Join(err, st.Close())
+	for _, g := range m.groups {
+		err = errors.Join(err, g.store.Close())
 	}
 	return err
 }
 
 // loadMeta fills m.meta from the meta group's snapshot and committed entries.
 func (m *member) loadMeta() (err error) {
-	if m.metaLog, err = m.host.ReadLog(raftlog.MetaShard); err != nil {
+	if m.metaLog, err = m.host.ReadLog(m.id.MetaReplica()); err != nil {
 		return err
 	}
 	if m.metaIndex, err = m.meta.Replay(m.metaLog); err != nil {
@@ -114,41 +122,13 @@ func (m *member) founding() uint64 { return cmp.Or(m.id.Founding, m.meta.Foundin
 
 // applyCommitted brings every store up to the commit index of its log, durably.
 func (m *member) applyCommitted(ctx context.Context) error {
-	for g, st := range m.stores {
-		if err := m.storeCfg.CheckLog(g, st, m.logs[g]); err != nil {
+	for _, g := range m.groups {
+		if err := m.storeCfg.CheckLog(g.Replica, g.store, g.log); err != nil {
 			return err
 		}
-		if err := m.applyUpTo(ctx, g, m.logs[g].Commit); err != nil {
-			return fmt.Errorf("group %d: %w", g, err)
+		if err := g.applyUpTo(ctx, g.log.Commit); err != nil {
+			return fmt.Errorf("group %s: %w", g.Name(), err)
 		}
 	}
 	return nil
-}
-
-// applyUpTo applies a key group's log up to the raft index last, and flushes the store.
-func (m *member) applyUpTo(ctx context.Context, group int, last uint64) error {
-	st, log := m.stores[group], m.logs[group]
-	if st.Applied() < log.SnapshotApplied() { // the member stopped while it installed a snapshot
-		if err := log.ReadSnapshot(func(r io.Reader) error { return st.Restore(r, ctx.Done()) }); err != nil {
-			return err
-		}
-	}
-	err := log.Scan(st.Applied()+1, last, func(index uint64, data []byte) error {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if st.Lineage() != m.id.Lineage {
-			return raftgroup.ErrOtherLineage
-		}
-		commands, err := keyspace.DecodeEntry(data)
-		if err != nil {
-			return fmt.Errorf("log entry %d: %w", index, err)
-		}
-		_, err = st.ApplyEntry(index, commands, nil)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return st.Flush()
 }

@@ -61,7 +61,7 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 	if _, err := os.Stat(datadir.RaftDir(c.DataDir)); err != nil {
 		return nil, nil, errors.New("the raft log is gone; use another member's directory, or restore a backup")
 	}
-	if _, err := verifyStores(c, id); err != nil {
+	if err := new(DirReport).verifyStores(c, id); err != nil {
 		return nil, nil, err
 	}
 	if m, err = openMember(c, id, lock); err != nil {
@@ -79,17 +79,17 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 // saveWithUncommitted does step 2 and then applies the rest of each log. The order matters: a store
 // with uncommitted entries must never rejoin the old cluster.
 func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity) error {
-	for g, log := range m.logs {
-		if err := checkReadable(log, m.stores[g].Applied()+1); err != nil {
-			return fmt.Errorf("group %d: %w", g, err)
+	for _, g := range m.groups {
+		if err := checkReadable(g.log, g.store.Applied()+1); err != nil {
+			return fmt.Errorf("group %s: %w", g.Name(), err)
 		}
 	}
 	if err := next.SaveNext(m.storeCfg.DataDir); err != nil {
 		return err
 	}
-	for g, log := range m.logs {
-		if err := m.applyUpTo(context.WithoutCancel(ctx), g, log.Last); err != nil {
-			return fmt.Errorf("group %d: %w", g, err)
+	for _, g := range m.groups {
+		if err := g.applyUpTo(context.WithoutCancel(ctx), g.log.Last); err != nil {
+			return fmt.Errorf("group %s: %w", g.Name(), err)
 		}
 	}
 	return nil
@@ -121,6 +121,14 @@ func (m *member) soleIdentity() (*datadir.Identity, error) {
 	next.Auth, next.FirstVersion = t.Auth, t.Version
 	next.Founding, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.founding()) // the new log gives a new id
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
+	next.Added, next.Inherited = nil, nil
+	for _, g := range id.Added {
+		next.Added = append(next.Added, datadir.AddedGroup{Entry: g.Entry, Founders: next.FounderIDs()})
+		next.Inherited = append(next.Inherited, g.Kind)
+	}
+	if len(id.Added) > 0 { // the stored log may lack the commit index of the rise
+		next.FirstVersion = id.Required()
+	}
 	return &next, nil
 }
 
@@ -131,9 +139,9 @@ func finishRecovery(c *Config) error {
 	if err != nil || next == nil {
 		return err
 	}
-	for g := range next.Groups {
-		if err := startLineage(c.stores(next).Options(g), next.Lineage); err != nil {
-			return fmt.Errorf("cluster: --force-new-cluster: group %d: %w", g, err)
+	for _, r := range next.StoreReplicas() {
+		if err := startLineage(r, c.stores(next).Options(r.Entry)); err != nil {
+			return fmt.Errorf("cluster: --force-new-cluster: group %s: %w", r.Name(), err)
 		}
 	}
 	if err := os.RemoveAll(datadir.RaftDir(dir)); err != nil {
@@ -149,10 +157,10 @@ func finishRecovery(c *Config) error {
 }
 
 // startLineage makes the content of a closed store the initial state of a new log.
-func startLineage(o store.Options, lineage string) error {
-	st, err := store.Open(o)
+func startLineage(r datadir.Replica, o store.Options) error {
+	g, err := openGroup(r, o)
 	if err != nil {
 		return err
 	}
-	return errors.Join(st.StartLineage(lineage), st.Close())
+	return errors.Join(g.store.StartLineage(r.Lineage), g.store.Close())
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/dirglob"
@@ -180,7 +181,7 @@ func loadStores(ctx context.Context, c *Config, in *backup.Reader, first uint64)
 	}()
 	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first})
 	for g := range c.Groups {
-		l, err := store.NewBulkLoader(stores.Options(g))
+		l, err := store.NewBulkLoader(stores.Options(catalog.Key(g)))
 		if err != nil {
 			return "", fmt.Errorf("cluster: restore: group %d: %w", g, err)
 		}

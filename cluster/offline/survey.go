@@ -34,6 +34,8 @@ type Survivor struct {
 	Undecided Changes
 	// MetaBehind says that another directory has newer changes of members or users.
 	MetaBehind bool
+	// AddedBehind names the groups beside the tree of which another directory has more log entries.
+	AddedBehind []string
 
 	// The temporary copy, while Survey runs.
 	open *member
@@ -126,6 +128,13 @@ func (s *Survivor) applied(group int) uint64 { return s.open.stores[group].Appli
 // compare compares each group of s with the directory that is furthest ahead in that group.
 func (s *Survivor) compare(all []*Survivor) error {
 	s.MetaBehind = slices.ContainsFunc(all, func(other *Survivor) bool { return other.open.metaIndex > s.open.metaIndex })
+	for _, other := range all {
+		for _, g := range other.open.groups[len(other.Indexes):] {
+			if g.store.Applied() > s.open.applied(g.Shard) && !slices.Contains(s.AddedBehind, g.Name()) {
+				s.AddedBehind = append(s.AddedBehind, g.Name())
+			}
+		}
+	}
 	for g := range s.Indexes {
 		best := slices.MaxFunc(all, func(a, b *Survivor) int { return cmp.Compare(a.applied(g), b.applied(g)) })
 		if err := errors.Join(s.findMissing(g, best), s.findUndecided(g, best.applied(g)+1)); err != nil {
@@ -162,7 +171,7 @@ func (s *Survivor) findMissing(group int, best *Survivor) error {
 // findUndecided counts the writes in a group's log from the given raft index on.
 func (s *Survivor) findUndecided(group int, from uint64) error {
 	seen := map[[3]uint64]bool{} // a proposal that was sent again is in the log twice
-	log := s.open.logs[group]
+	log := s.open.groups[group].log
 	return log.Scan(from, log.Last, func(_ uint64, data []byte) error {
 		commands, err := keyspace.DecodeEntry(data)
 		if err != nil {
@@ -202,8 +211,8 @@ func copyStopped(from, to string) (_ *datadir.Identity, err error) {
 		return nil, err
 	}
 	names := []string{datadir.RaftDir("")}
-	for g := range id.Groups {
-		names = append(names, datadir.GroupDir("", g))
+	for _, r := range id.StoreReplicas() {
+		names = append(names, datadir.StoreDir("", r.Entry))
 	}
 	for _, name := range names {
 		if _, err := os.Stat(filepath.Join(from, name)); errors.Is(err, os.ErrNotExist) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
@@ -16,11 +17,18 @@ import (
 type DirReport struct {
 	ClusterID, MemberID uint64
 	Lineage             string
-	Members             int // in the table of members
-	Groups              []GroupReport
+	Members             int           // in the table of members
+	Groups              []GroupReport // the key groups
+	Added               []AddedReport
 }
 
-// GroupReport describes the store and the raft log of one key group.
+// AddedReport describes a group that the cluster has gained.
+type AddedReport struct {
+	Kind string
+	GroupReport
+}
+
+// GroupReport describes the store and the raft log of one group.
 type GroupReport struct {
 	store.Report
 	LogFirst, LogLast, Committed uint64 // of the raft log
@@ -36,7 +44,7 @@ func VerifyDir(c Config) (r DirReport, err error) {
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
 	r.ClusterID, r.MemberID, r.Lineage = id.ClusterID, id.MemberID, id.Lineage
-	if r.Groups, err = verifyStores(&c, id); err != nil {
+	if err := r.verifyStores(&c, id); err != nil {
 		return r, err
 	}
 	if !id.Started {
@@ -47,20 +55,27 @@ func VerifyDir(c Config) (r DirReport, err error) {
 	return r, err
 }
 
-// verifyStores verifies the store of every key group, and its lineage.
-func verifyStores(c *Config, id *datadir.Identity) (groups []GroupReport, _ error) {
+// verifyStores verifies the store of every group.
+func (r *DirReport) verifyStores(c *Config, id *datadir.Identity) error {
 	var faults []error
-	for g := range id.Groups {
-		found, err := store.Verify(c.stores(id).Options(g))
-		groups = append(groups, GroupReport{Report: found})
-		if err != nil {
-			faults = append(faults, err)
-		}
-		if err == nil && found.Lineage != id.Lineage && found.RaftIndex > 0 {
-			faults = append(faults, fmt.Errorf("cluster: group %d: the store began as %q, the cluster as %q", g, found.Lineage, id.Lineage))
+	for _, replica := range id.StoreReplicas() {
+		found, err := verifyStore(replica, c.stores(id).Options(replica.Entry))
+		faults = append(faults, err)
+		if replica.Kind == catalog.TreeKind {
+			r.Groups = append(r.Groups, GroupReport{Report: found})
+		} else {
+			r.Added = append(r.Added, AddedReport{replica.Name(), GroupReport{Report: found}})
 		}
 	}
-	return groups, errors.Join(faults...)
+	return errors.Join(faults...)
+}
+
+// group returns the report for an index of member.groups.
+func (r *DirReport) group(i int) *GroupReport {
+	if i < len(r.Groups) {
+		return &r.Groups[i]
+	}
+	return &r.Added[i-len(r.Groups)].GroupReport
 }
 
 // verifyLogs checks the raft log of every group, and counts the members.
@@ -74,9 +89,9 @@ func (r *DirReport) verifyLogs(c *Config, id *datadir.Identity, lock *datadir.Lo
 	}
 	r.Members = len(m.meta.Members())
 	var faults []error
-	for g, log := range m.logs {
-		if err := r.Groups[g].verifyLog(log, id.Rebuilt[g]); err != nil {
-			faults = append(faults, fmt.Errorf("cluster: group %d: %w", g, err))
+	for i, g := range m.groups {
+		if err := r.group(i).verifyLog(g.log, id.Rebuilt[g.Number()]); err != nil {
+			faults = append(faults, fmt.Errorf("cluster: group %s: %w", g.Name(), err))
 		}
 	}
 	return errors.Join(append(faults, m.close())...)

@@ -26,6 +26,8 @@ type Cluster struct {
 	Ancestors  []uint64  `json:"ancestors,omitempty"` // the foundings that it was recovered from
 	// FirstVersion is the cluster version with which the meta group's log begins; 0 means 1.
 	FirstVersion int `json:"firstVersion,omitempty"`
+	// Inherited are the kinds of the added groups with which that log begins.
+	Inherited []string `json:"inherited,omitempty"`
 }
 
 // Founder is one of the members a cluster began with.

@@ -103,6 +103,9 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	if s.MetaBehind {
 		fmt.Fprintln(w, "  another directory has newer records of members or users")
 	}
+	for _, group := range s.AddedBehind {
+		fmt.Fprintf(w, "  another directory has newer changes in group %s\n", group)
+	}
 }
 
 func describeChanges(c offline.Changes) string {

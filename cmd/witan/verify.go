@@ -75,5 +75,8 @@ func verifyDir(dir string, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stdout, "group %d: nodes: %d (directories: %d, with a TTL: %d), events: %d; index %d; %s; hash %016x\n",
 			i, g.Nodes, g.Directories, g.WithTTL, g.Events, g.Index, log, g.Hash)
 	}
+	for _, g := range found.Added {
+		fmt.Fprintf(stdout, "group %s: log: %d to %d, applied: %d; hash %016x\n", g.Kind, g.LogFirst, g.LogLast, g.RaftIndex, g.Hash)
+	}
 	return err
 }

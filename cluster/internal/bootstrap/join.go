@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/membership"
@@ -80,6 +81,9 @@ func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	id.Groups, id.FirstIndex, id.Lineage, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
 	id.Ancestors, id.FirstVersion = c.Ancestors, c.FirstVersion
 	id.Require(r.Version)
+	for _, kind := range c.Inherited {
+		id.Inherited = append(id.Inherited, catalog.Kind(kind))
+	}
 	for _, f := range c.Founders {
 		id.Members = append(id.Members, datadir.Member{ID: f.ID, Name: f.Name, PeerURLs: f.PeerURLs})
 		if f.ID == r.Member {

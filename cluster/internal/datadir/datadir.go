@@ -13,16 +13,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
-// Names in a data directory, besides those of RaftDir and GroupDir.
+// Names in a data directory, besides those of RaftDir and StoreDir.
 const (
 	IdentityFile     = "identity.json"      // see Identity
 	NextIdentityFile = "identity.next.json" // exists while a recovery is unfinished
@@ -38,8 +38,11 @@ const (
 func RaftDir(dir string) string { return filepath.Join(dir, "raft") }
 
 // GroupDir returns the directory of a key group's store.
-func GroupDir(dir string, group int) string {
-	return filepath.Join(dir, "group-"+strconv.Itoa(group))
+func GroupDir(dir string, group int) string { return StoreDir(dir, catalog.Key(group)) }
+
+// StoreDir returns the directory of the store of any group.
+func StoreDir(dir string, group catalog.Entry) string {
+	return filepath.Join(dir, "group-"+group.Name())
 }
 
 // Create creates a data directory with mode 0700, unless it exists.
@@ -63,7 +66,7 @@ func Create(dir string) error {
 // runs before anything is opened, because the databases may take such a file for a damaged one.
 func checkWritable(dir string) error {
 	err := writable.Dir(dir)
-	for _, pattern := range []string{IdentityFile, NextIdentityFile, LockFile, instanceFile, "raft", "group-?", "group-??"} {
+	for _, pattern := range []string{IdentityFile, NextIdentityFile, LockFile, instanceFile, "raft", "group-?", "group-??", "group-[a-z]*"} {
 		found, _ := dirglob.Glob(dir, pattern) // writable.Dir has the better error
 		for _, path := range found {
 			err = cmp.Or(err, writable.Tree(dir, path))
@@ -127,8 +130,8 @@ func CheckUnused(dir string) error {
 // removed last, so a half-emptied directory is still refused.
 func Discard(dir string, id *Identity) error {
 	paths := []string{RaftDir(dir)}
-	for g := range id.Groups {
-		paths = append(paths, GroupDir(dir, g))
+	for _, r := range id.StoreReplicas() {
+		paths = append(paths, StoreDir(dir, r.Entry))
 	}
 	for _, path := range append(paths, filepath.Join(dir, IdentityFile)) {
 		if err := os.RemoveAll(path); err != nil {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
@@ -71,7 +72,7 @@ type Identity struct {
 	Auth *auth.Table `json:"auth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.
 	Removed []uint64 `json:"removed,omitempty"`
-	// Rebuilt maps each group whose store was fetched from another member to the raft index of that
+	// Rebuilt maps the number of each group whose store was fetched from another member to the raft index of that
 	// store. The index may be beyond the end of this member's log.
 	Rebuilt map[int]uint64 `json:"rebuilt,omitempty"`
 	// Forced says that the member was made the only one of its cluster, and has not been started
@@ -83,6 +84,11 @@ type Identity struct {
 	// FirstVersion is the cluster version with which the meta group's log begins. It is 0 unless the
 	// cluster was recovered after its version had risen.
 	FirstVersion int `json:"firstVersion,omitempty"`
+
+	// Added are the groups that the cluster has gained, in that order, as far as this member has got.
+	Added []AddedGroup `json:"added,omitempty"`
+	// Inherited are the kinds of those that a recovery has taken over. The meta group's log begins with them.
+	Inherited []catalog.Kind `json:"inherited,omitempty"`
 
 	// Checksum is the CRC-32C of the file with noChecksum in its place, in hex.
 	Checksum string `json:"checksum,omitempty"`

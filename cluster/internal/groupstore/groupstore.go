@@ -1,4 +1,4 @@
-// Package groupstore opens the store of a key group in a member's data directory. It checks that
+// Package groupstore opens the store of a group in a member's data directory. It checks that
 // the raft log continues the store, and rebuilds a damaged store from another member.
 package groupstore
 
@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
@@ -33,39 +34,38 @@ type Config struct {
 	Logger       zerolog.Logger
 }
 
-// Options returns the options of a key group's store.
-func (c *Config) Options(group int) store.Options {
-	return store.Options{
-		Dir:         datadir.GroupDir(c.DataDir, group),
-		Group:       group,
-		Groups:      c.Identity.Groups,
-		FirstIndex:  c.Identity.FirstIndex,
+// Options returns the options of a group's store. That of an added group is alone in its key space.
+func (c *Config) Options(group catalog.Entry) store.Options {
+	o := store.Options{
+		Dir:         datadir.StoreDir(c.DataDir, group),
+		Groups:      1,
 		History:     c.EventHistory,
 		MemoryBytes: c.MemoryLimit / int64(c.Identity.Groups),
 		Room:        c.BeforeWrite,
 		Headroom:    c.Headroom,
-		Logger:      c.Logger.With().Str("component", "store").Int("group", group).Logger(),
+		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
 	}
-}
-
-// Open opens the store of a key group. It creates the store only before the member's first start.
-// Later, a missing store is store.ErrDamaged.
-func (c *Config) Open(group int) (*store.Store, error) { return store.Open(c.existing(group)) }
-
-// existing returns the Options with which a store is first tried.
-func (c *Config) existing(group int) store.Options {
-	o := c.Options(group)
-	o.MustExist = c.Identity.Started
+	if group.Kind == catalog.TreeKind {
+		o.Group, o.Groups, o.FirstIndex = group.Number(), c.Identity.Groups, c.Identity.FirstIndex
+	}
 	return o
 }
 
-// CheckLog returns an error unless the raft log of a key group continues its store. It must pass
+// Existing returns the Options with which a store is created only before its replica's first start.
+// Later, a missing store is store.ErrDamaged.
+func (c *Config) Existing(r datadir.Replica) store.Options {
+	o := c.Options(r.Entry)
+	o.MustExist = r.Started
+	return o
+}
+
+// CheckLog returns an error unless the raft log of a group continues its store. It must pass
 // before an entry is applied. Dragonboat panics if the log starts after the store. If the log ends
 // before the store, it silently skips new entries up to there (docs/internals/libraries.md §0.4).
 //
 // A store that is too old for its log is marked as corrupt, so that the next start rebuilds it.
-func (c *Config) CheckLog(group int, st Store, log *raftlog.Log) error {
-	return c.check(group, st, logExtent{exists: log.Exists, start: log.SnapshotApplied(), last: log.Last, hasStore: log.SnapshotHasStore})
+func (c *Config) CheckLog(r datadir.Replica, st Store, log *raftlog.Log) error {
+	return c.check(r, st, logExtent{exists: log.Exists, start: log.SnapshotApplied(), last: log.Last, hasStore: log.SnapshotHasStore})
 }
 
 // logExtent is what CheckLog needs to know of a raft log.
@@ -75,29 +75,29 @@ type logExtent struct {
 	hasStore    func() bool // its snapshot contains the store as of start
 }
 
-func (c *Config) check(group int, st Store, log logExtent) error {
-	applied := st.Applied()
+func (c *Config) check(r datadir.Replica, st Store, log logExtent) error {
+	group, applied := r.Name(), st.Applied()
 	if !log.exists {
 		if applied > 0 {
-			return fmt.Errorf("cluster: group %d: the raft log in %s is gone but the store is not; %s", group, c.DataDir, datadir.LossAdvice)
+			return fmt.Errorf("cluster: group %s: the raft log in %s is gone but the store is not; %s", group, c.DataDir, datadir.LossAdvice)
 		}
 		return nil
 	}
 	gap := applied < log.start && !log.hasStore()
-	lacksInitialState := applied == 0 && log.start == 0 && st.Lineage() != c.Identity.Lineage
+	lacksInitialState := applied == 0 && log.start == 0 && st.Lineage() != r.Lineage
 	if gap || lacksInitialState {
 		reason := fmt.Sprintf("the store ends at log entry %d, the log begins after %d", applied, log.start)
-		if err := store.MarkCorrupt(datadir.GroupDir(c.DataDir, group), reason); err != nil {
+		if err := store.MarkCorrupt(datadir.StoreDir(c.DataDir, r.Entry), reason); err != nil {
 			return err
 		}
-		return fmt.Errorf("cluster: group %d: %s: what is in between only other members have; "+
+		return fmt.Errorf("cluster: group %s: %s: what is in between only other members have; "+
 			"start this member when another one runs, which gives it its store, or %s", group, reason, datadir.LossAdvice)
 	}
 	if err := st.ClearCorrupt(); err != nil {
 		return err
 	}
-	if log.last < applied && c.Identity.Rebuilt[group] != applied {
-		return fmt.Errorf("cluster: group %d: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
+	if log.last < applied && c.Identity.Rebuilt[r.Number()] != applied {
+		return fmt.Errorf("cluster: group %s: the raft log in %s ends at %d, behind the store at %d: the directory was rolled back or damaged; %s",
 			group, c.DataDir, log.last, applied, datadir.LossAdvice)
 	}
 	return nil

@@ -10,11 +10,14 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/store"
 )
 
 const group = 1
+
+func replicaOf(c *Config) datadir.Replica { return c.Identity.StoreReplicas()[group] }
 
 func newConfig(t *testing.T) *Config {
 	id := &datadir.Identity{MemberID: 7, Groups: 2, FirstIndex: 3, Started: true}
@@ -73,12 +76,12 @@ func TestCheckLog(t *testing.T) {
 		cfg := newConfig(t)
 		cfg.Identity.Lineage, cfg.Identity.Rebuilt = c.founded, map[int]uint64{group: c.rebuiltAt, group - 1: c.applied}
 		st := &fakeStore{applied: c.applied, lineage: c.lineage}
-		err := cfg.check(group, st, logExtent{!c.noLog, c.start, c.last, func() bool { return c.hasStore }})
+		err := cfg.check(replicaOf(cfg), st, logExtent{!c.noLog, c.start, c.last, func() bool { return c.hasStore }})
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 		// Only a store that is too old is given up, since only then can another member's help.
-		_, statErr := os.Stat(cfg.Options(group).Dir)
+		_, statErr := os.Stat(cfg.Options(catalog.Key(group)).Dir)
 		if marked := statErr == nil; marked != (c.want == gap) || st.cleared != (!marked && !c.noLog) {
 			t.Errorf("%s: marked as corrupt %v, cleared %v", name, marked, st.cleared)
 		}
@@ -87,19 +90,19 @@ func TestCheckLog(t *testing.T) {
 
 func TestStoreIsCreatedOnlyBeforeTheFirstStart(t *testing.T) {
 	cfg := newConfig(t)
-	if _, err := cfg.Open(group); !errors.Is(err, store.ErrDamaged) {
+	if _, err := store.Open(cfg.Existing(replicaOf(cfg))); !errors.Is(err, store.ErrDamaged) {
 		t.Errorf("a missing store of a member that has run: %v", err)
 	}
 	cfg = newConfig(t)
 	cfg.Identity.Started = false
-	st, err := cfg.Open(group)
+	st, err := store.Open(cfg.Existing(replicaOf(cfg)))
 	must(t, err)
 	must(t, st.Close())
 }
 
 func TestGroupsShareTheMemory(t *testing.T) {
 	cfg := newConfig(t)
-	if got := cfg.Options(group).MemoryBytes; got != cfg.MemoryLimit/2 {
+	if got := cfg.Options(catalog.Key(group)).MemoryBytes; got != cfg.MemoryLimit/2 {
 		t.Errorf("one of two groups gets %d of %d bytes", got, cfg.MemoryLimit)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/store"
@@ -36,31 +37,26 @@ type Peers struct {
 	URLs      []string // peer URLs, tried in order
 }
 
-// OpenOrRebuild is like Open, but quarantines a damaged store and fetches another member's. If no
-// member supplies one, it returns an empty store, which the raft log can fill if it still has its
-// first entry. It may change and save c.Identity.
+// OpenOrRebuild opens a store with open, which is like store.Open. It quarantines a damaged store and
+// fetches another member's. If no member supplies one, it returns an empty store, which the raft log
+// can fill if it still has its first entry. After a rebuild it changes and saves c.Identity.
 //
 // The raft log is not touched, so the member keeps its votes and entries. The fetched store may be
 // ahead of that log. This is safe because it holds only committed entries: the leader sends them
 // again, and the replica skips them.
-func (c *Config) OpenOrRebuild(ctx context.Context, group int, from Peers) (*store.Store, error) {
-	return OpenOrRebuild(ctx, c, group, from, store.Open)
-}
-
-// OpenOrRebuild is Config.OpenOrRebuild for a store of any kind, which open opens as store.Open does.
-func OpenOrRebuild[S Store](ctx context.Context, c *Config, group int, from Peers, open func(store.Options) (S, error)) (S, error) {
+func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, from Peers, open func(store.Options) (S, error)) (S, error) {
 	var none S
-	st, err := open(c.existing(group))
-	if !errors.Is(err, store.ErrDamaged) || !c.Identity.Started {
+	st, err := open(c.Existing(r))
+	if !errors.Is(err, store.ErrDamaged) || !r.Started {
 		return st, err
 	}
-	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, raftlog.KeyShard(group), c.Identity.MemberID) {
+	if len(from.URLs) == 0 && raftlog.Compacted(c.DataDir, r.Shard, c.Identity.MemberID) {
 		return none, fmt.Errorf("%w; no other member is there to rebuild it from, and the log does not go back to the beginning: "+
 			"it is left as it is; check the disk, or restore a backup (witan restore)", err)
 	}
-	o := c.Options(group)
-	log := c.Logger.With().Str("component", "cluster").Logger()
-	log.Error().Err(err).Int("group", group).Str("kept", o.Dir+".damaged").Msg("the store of a group is damaged; it is set aside and rebuilt")
+	o := c.Options(r.Entry)
+	log := c.Logger.With().Str("component", "cluster").Any("group", r.Label()).Logger()
+	log.Error().Err(err).Str("kept", o.Dir+".damaged").Msg("the store of a group is damaged; it is set aside and rebuilt")
 	if err := store.Quarantine(o.Dir); err != nil {
 		return none, err
 	}
@@ -69,18 +65,18 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, group int, from Peer
 		return none, err
 	}
 	begin := time.Now()
-	if err = from.fetch(ctx, group, st); err != nil {
-		log.Warn().Err(err).Int("group", group).Msg("no other member gives the store of a group; its log is tried")
+	if err = from.fetch(ctx, r.Number(), st); err != nil {
+		log.Warn().Err(err).Msg("no other member gives the store of a group; its log is tried")
 		return st, nil // CheckLog decides whether the log is enough
 	}
 	if c.Identity.Rebuilt == nil {
 		c.Identity.Rebuilt = map[int]uint64{}
 	}
-	c.Identity.Rebuilt[group] = st.Applied()
+	c.Identity.Rebuilt[r.Number()] = st.Applied()
 	if err := c.Identity.Save(c.DataDir); err != nil {
 		return none, errors.Join(err, st.Close())
 	}
-	log.Info().Int("group", group).Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
+	log.Info().Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
 	return st, nil
 }
 

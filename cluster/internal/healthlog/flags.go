@@ -54,7 +54,7 @@ func (m *Monitor) watchFlags(ctx context.Context) {
 // ownURLProblem says how the flags contradict the peer URLs at which the others look for this
 // member, and what to do. It returns "" if they agree.
 func (m *Monitor) ownURLProblem() string {
-	self, known := m.Members.Record(m.Replicas[0].Self)
+	self, known := m.Members.Record(m.Meta.Self)
 	if !known {
 		return ""
 	}
@@ -91,7 +91,7 @@ func (m *Monitor) urlProblem(member uint64, stored []string, err error) string {
 // stored URLs of the member of that name.
 func (m *Monitor) unknownOthers() (unknown []string) {
 	members := m.Directory.Others()
-	if self, known := m.Members.Record(m.Replicas[0].Self); known {
+	if self, known := m.Members.Record(m.Meta.Self); known {
 		members = append(members, peer.Member{PeerURLs: self.PeerURLs}) // the flag has its former name
 	}
 	for _, given := range m.Flags.Others {

@@ -27,7 +27,8 @@ const (
 
 // Monitor observes the cluster from one member. All fields are required.
 type Monitor struct {
-	Replicas        []*replica.Replica // of all groups, the meta group first
+	Meta            *replica.Replica
+	Replicas        func() []*replica.Replica // of all groups, the meta group first
 	Transport       *peer.Transport
 	FailedDials     FailedDials
 	Life            *lifecycle.State

@@ -125,7 +125,7 @@ func (m *Monitor) watchLeaders(ctx context.Context) {
 // leads returns the current leader of every group.
 func (m *Monitor) leads() []groupLeader {
 	var out []groupLeader
-	for _, g := range m.Replicas {
+	for _, g := range m.Replicas() {
 		info := g.LeaderInfo()
 		out = append(out, groupLeader{g.Name(), info.ID, info.Term, cmp.Or(info.Since, m.Started)})
 	}
@@ -138,7 +138,7 @@ func (m *Monitor) logTakeover(t *takeover) {
 		before = append(before, m.Directory.NameOf(old))
 	}
 	text := "another member leads now"
-	if t.leader == m.Replicas[0].Self {
+	if t.leader == m.Meta.Self {
 		text = "this member leads now"
 	}
 	fields := m.Log.With().Str("leader", m.Directory.NameOf(t.leader)).Strs("groups", t.groups).Uints64("terms", t.terms)

@@ -131,7 +131,7 @@ func failedWith(absences []absence, reason error) bool {
 // this member knows the voters, it assumes that all members vote.
 func (m *Monitor) otherVoters() (others []peer.Member, all int) {
 	others = m.Directory.Others()
-	voters := m.Replicas[0].Voters()
+	voters := m.Meta.Voters()
 	if len(voters) == 0 {
 		return others, len(others) + 1
 	}

@@ -1,35 +1,11 @@
 package keyspace
 
 import (
-	"github.com/rs/zerolog"
-
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
-	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
-
-// GroupConfig holds the parts and settings of one key group. See raftgroup.Config.
-type GroupConfig struct {
-	Replica *replica.Replica
-	Store   *store.Store
-
-	BootCount uint64
-	Lineage   string
-	TailBytes int // limit for the events kept in memory for watchers
-	LogBytes  uint64
-
-	Halt    func(error) error
-	Latency Latency
-	Log     zerolog.Logger
-}
-
-// Latency is raftgroup.Latency.
-type Latency = raftgroup.Latency
-
-// LogBytes is raftgroup.LogBytes.
-func LogBytes(groups int, size uint64) uint64 { return raftgroup.LogBytes(groups, size) }
 
 // Group is this member's replica of one key group. It is safe for concurrent use. Callers must not
 // change its fields.
@@ -43,15 +19,12 @@ type Group struct {
 	merger *merger // nil with one group
 }
 
-func (k *Keyspace) newGroup(id int, c GroupConfig) *Group {
-	g := &Group{ID: id, Store: c.Store, Hub: watch.NewHub(c.Store, c.Store.Frontier(), c.TailBytes)}
-	g.Group, g.Proposer = raftgroup.New(raftgroup.Config{
-		Replica: c.Replica, BootCount: c.BootCount, Lineage: c.Lineage, LogBytes: c.LogBytes,
-		Halt: c.Halt, Latency: c.Latency, Log: c.Log.With().Int("group", id).Logger(),
-	}, raftgroup.Machine[store.Command, store.Result]{
-		Store:     tree{c.Store},
+func (k *Keyspace) newGroup(c raftgroup.Config, st *store.Store, tailBytes int) *Group {
+	g := &Group{ID: len(k.Groups), Store: st, Hub: watch.NewHub(st, st.Frontier(), tailBytes)}
+	g.Group, g.Proposer = raftgroup.New(c, raftgroup.Machine[store.Command, store.Result]{
+		Store:     tree{st},
 		Codec:     codec{},
-		Apply:     c.Store.ApplyEntry,
+		Apply:     st.ApplyEntry,
 		Publish:   g.publish,
 		Restored:  g.skip,
 		Droppable: k.closeIndex,

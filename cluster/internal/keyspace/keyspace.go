@@ -7,11 +7,7 @@ package keyspace
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
-	"time"
-
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -28,9 +24,12 @@ type Keyspace struct {
 	nextInOrder atomic.Uint64 // round-robin counter for in-order keys of the root
 }
 
-// AddGroup adds the group with the next ID.
-func (k *Keyspace) AddGroup(c GroupConfig) {
-	k.Groups = append(k.Groups, k.newGroup(len(k.Groups), c))
+// AddGroup adds the group with the next ID. tailBytes limits the events that are kept in memory for
+// its watchers.
+func (k *Keyspace) AddGroup(c raftgroup.Config, st *store.Store, tailBytes int) *Group {
+	g := k.newGroup(c, st, tailBytes)
+	k.Groups = append(k.Groups, g)
+	return g
 }
 
 // MergeGroups completes the setup. tailBytes limits the events that are kept in memory for watchers
@@ -45,26 +44,12 @@ func (k *Keyspace) MergeGroups(tailBytes int) {
 	}
 }
 
-// Run does the background work of all groups until ctx ends. Their replicas must have started.
-// The group clocks measure time with now.
-func (k *Keyspace) Run(ctx context.Context, now func() time.Time) {
-	var wg sync.WaitGroup
-	for _, g := range k.Groups {
-		wg.Go(func() { g.Run(ctx, now) })
-	}
+// RunMerger merges the events of the groups until ctx ends. Their replicas must have started. With one
+// group it returns at once.
+func (k *Keyspace) RunMerger(ctx context.Context) {
 	if k.merger != nil {
 		k.merger.run(ctx)
 	}
-	wg.Wait()
-}
-
-// Reclaim is raftgroup.Reclaim for the key groups.
-func (k *Keyspace) Reclaim(ctx context.Context, disk raftgroup.Disk, log zerolog.Logger) {
-	groups := make([]*raftgroup.Group, len(k.Groups))
-	for i, g := range k.Groups {
-		groups[i] = g.Group
-	}
-	raftgroup.Reclaim(ctx, func() []*raftgroup.Group { return groups }, disk, log)
 }
 
 // Sharded reports whether there is more than one group.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -13,7 +14,7 @@ import (
 const inOrderDigits = 20
 
 // MaxGroups is the largest number of key groups in a cluster.
-const MaxGroups = 64
+const MaxGroups = catalog.MaxKeyGroups
 
 // GroupOf returns the number of the group that holds a key (docs/internals/design.md §3). It follows from the hash of
 // the first path segment. An in-order key of the root is routed by its number instead, which leads

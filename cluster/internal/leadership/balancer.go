@@ -19,10 +19,10 @@ const (
 	minUptime = 10
 )
 
-// Balancer spreads the leaders of the key groups evenly. Each member runs one, and gives one group
+// Balancer spreads the leaders of the groups with a store evenly. Each member runs one, and gives one group
 // away when it leads at least two more than another member. All fields are required.
 type Balancer struct {
-	Groups          []*replica.Replica // the key groups, by number
+	Groups          func() []*replica.Replica
 	Members         *membership.State
 	Directory       *membership.Directory
 	Transport       *peer.Transport
@@ -47,22 +47,21 @@ func (b *Balancer) Run(ctx context.Context) {
 // balance transfers at most one group: the last that this member leads.
 func (b *Balancer) balance(ctx context.Context) {
 	led := make(map[uint64]int) // number of groups, by leader
-	group := -1
-	for i, r := range b.Groups {
-		leader, _, _ := r.Leader()
+	var r *replica.Replica
+	for _, g := range b.Groups() {
+		leader, _, _ := g.Leader()
 		led[leader]++
-		if leader == r.Self {
-			group = i
+		if leader == g.Self {
+			r = g
 		}
 	}
-	if group < 0 {
+	if r == nil {
 		return
 	}
-	r := b.Groups[group]
-	for _, target := range b.Members.Replicas(group) {
+	for _, target := range b.Members.Replicas(r.Entry) {
 		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) {
 			moved := r.TransferLeader(target, b.ElectionTimeout)
-			b.Log.Info().Int("group", group).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
+			b.Log.Info().Any("group", r.Label()).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
 				Msg("leadership given away to spread the load")
 			return
 		}

@@ -4,10 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
@@ -39,6 +41,7 @@ type command struct {
 
 	Version  int               `json:"version,omitempty"`  // of the cluster
 	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
+	Kind     catalog.Kind      `json:"kind,omitempty"`
 }
 
 type op string
@@ -55,12 +58,13 @@ const (
 	opAuthSeen   op = "authSeen"   // record that a member enforces AuthVersion
 	opAuthSeed   op = "authSeed"   // install AuthSeed, after a restore or a recovery
 
-	opRaise op = "raise" // set the cluster's Version, which all members have promised
+	opRaise    op = "raise"    // set the cluster's Version, which all members have promised
+	opAddGroup op = "addGroup" // add the group of Kind, if the cluster has Version
 )
 
 // format returns the format of an entry with this operation.
 func (o op) format() int {
-	if o == opRaise {
+	if o == opRaise || o == opAddGroup {
 		return formats.MetaVersioned
 	}
 	return formats.MetaPlain
@@ -82,7 +86,7 @@ func (c *command) checkOp() error {
 	switch c.Op {
 	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed:
 		return nil
-	case opRaise:
+	case opRaise, opAddGroup:
 		return formats.CheckCluster(c.Version)
 	case opAuthChange:
 		if c.Auth == nil {
@@ -99,11 +103,15 @@ func (c *command) checkOp() error {
 }
 
 // CheckCommand validates an entry that another member proposes to the meta group, before it enters
-// the log. There, an entry that cannot be decoded would stop every member.
-func CheckCommand(data []byte) error {
+// the log. There, an entry that cannot be decoded would stop every member. So would a group that is
+// not of one of the given kinds.
+func CheckCommand(data []byte, kinds ...catalog.Kind) error {
 	cmd, err := decodeCommand(data)
 	if err == nil && (cmd.Op == opAdd || cmd.Op == opUpdate) {
 		_, err = ParsePeerURLs(cmd.PeerURLs)
+	}
+	if err == nil && cmd.Op == opAddGroup && !slices.Contains(kinds, cmd.Kind) {
+		err = fmt.Errorf("the kind of group %q is unknown", cmd.Kind)
 	}
 	return err
 }
@@ -123,6 +131,7 @@ const (
 	rolledBack
 	authOutdated
 	promiseMissing
+	versionTooLow
 )
 
 // result is the state machine's answer to a command.
@@ -169,6 +178,8 @@ func (r result) err() error {
 		return ErrAuthOutdated
 	case promiseMissing:
 		return fmt.Errorf("cluster: member %s has not promised the version since its last start", r.reason)
+	case versionTooLow:
+		return errors.New("cluster: " + r.reason)
 	case unsafeChange:
 		return &UnsafeChangeError{r.reason}
 	case changePending:

@@ -107,6 +107,9 @@ func (m *Manager) clusterInfo() peer.Cluster {
 		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Lineage, Removed: m.Identity.Removed,
 		Ancestors: m.Identity.Ancestors, FirstVersion: m.Identity.FirstVersion,
 	}
+	for _, kind := range m.Identity.Inherited {
+		c.Inherited = append(c.Inherited, string(kind))
+	}
 	for _, member := range m.Identity.Members {
 		c.Founders = append(c.Founders, peer.Founder{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})
 	}

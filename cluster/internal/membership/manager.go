@@ -112,7 +112,8 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 	defer timer.Stop()
 	for {
 		changed := m.State.Changed()
-		c := m.State.Table().Change
+		table := m.State.Table()
+		c := table.Change
 		if c == nil || c.ID != id {
 			return nil
 		}
@@ -122,7 +123,7 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 		select {
 		case <-changed:
 		case <-timer.C:
-			return &UnfinishedError{Member: c.Member, Remove: c.Remove, Groups: c.pendingGroups()}
+			return &UnfinishedError{Member: c.Member, Remove: c.Remove, Groups: table.pendingGroups()}
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-m.Life.Stopped():

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 )
 
 // stepKind names an action of a group's leader. The names appear in the log.
@@ -35,18 +35,8 @@ type plan struct {
 }
 
 // plan returns the desired membership of a group.
-func (t *Table) plan(shard uint64) plan {
-	p := plan{shard: shard, ready: make(map[uint64]bool), change: t.Change}
-	if shard == raftlog.MetaShard {
-		for id, r := range t.Members {
-			if !r.Leaving {
-				p.replicas = append(p.replicas, id)
-			}
-		}
-	} else {
-		p.replicas = slices.Clone(t.Replicas[shard-raftlog.FirstKeyShard])
-	}
-	slices.Sort(p.replicas)
+func (t *Table) plan(group catalog.Entry) plan {
+	p := plan{shard: group.Shard, replicas: slices.Sorted(slices.Values(t.replicasOf(group))), ready: make(map[uint64]bool), change: t.Change}
 	for _, id := range p.replicas {
 		r := t.Members[id]
 		p.ready[id] = r.Started()
@@ -113,7 +103,7 @@ func (p *plan) leaving(have *dragonboat.Membership) (uint64, bool) {
 // group last, because it needs that group to follow its own removal.
 func (p *plan) mayLeave() bool {
 	c := p.change
-	return p.shard != raftlog.MetaShard || c == nil || !c.Remove || c.onlyMetaPending()
+	return p.shard != catalog.MetaShard || c == nil || !c.Remove || c.onlyMetaPending()
 }
 
 func has[V any](m map[uint64]V, id uint64) bool {

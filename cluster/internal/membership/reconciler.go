@@ -82,7 +82,7 @@ func (r *Reconciler) step(ctx context.Context) (s step, pause time.Duration, err
 		return step{}, 0, err
 	}
 	table := r.Manager.State.Table()
-	p := table.plan(r.Group.Shard)
+	p := table.plan(r.Group.Entry)
 	have, err := r.Group.Host.SyncGetShardMembership(ctx, r.Group.Shard)
 	if err != nil {
 		return step{}, 0, fmt.Errorf("cluster: read the membership of group %s: %w", r.Group.Name(), err)

@@ -12,6 +12,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/formats"
@@ -38,13 +39,14 @@ var _ sm.IStateMachine = (*State)(nil)
 // identity that are equal on all members.
 func NewState(id *datadir.Identity) *State {
 	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed), Version: id.FirstVersion}
-	var ids []uint64
 	for _, im := range id.Members {
-		ids = append(ids, im.ID)
 		t.Members[im.ID] = Record{Member: Member{ID: im.ID, PeerURLs: im.PeerURLs}}
 	}
 	for range id.Groups {
-		t.Replicas = append(t.Replicas, slices.Clone(ids))
+		t.Replicas = append(t.Replicas, id.FounderIDs())
+	}
+	for i, kind := range id.Inherited {
+		t.Added = append(t.Added, AddedGroup{Entry: catalog.Added(kind, i), Founders: id.FounderIDs(), Replicas: id.FounderIDs()})
 	}
 	s := &State{table: t, changed: make(chan struct{})}
 	s.auth.Store(noAuth)
@@ -82,11 +84,11 @@ func (s *State) removed(id uint64) bool {
 	return slices.Contains(s.table.Removed, id)
 }
 
-// Replicas lists the members that should hold a replica of a key group.
-func (s *State) Replicas(group int) []uint64 {
+// Replicas lists the members that should hold a replica of a group.
+func (s *State) Replicas(group catalog.Entry) []uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.table.Replicas[group]
+	return s.table.replicasOf(group)
 }
 
 // Table returns a copy of the table that later commands do not affect.
@@ -94,7 +96,7 @@ func (s *State) Table() Table {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	t := s.table
-	t.Members, t.Replicas = maps.Clone(t.Members), slices.Clone(t.Replicas)
+	t.Members, t.Replicas, t.Added = maps.Clone(t.Members), slices.Clone(t.Replicas), slices.Clone(t.Added)
 	return t
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/internal/raftlog"
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 )
 
 // Table is the replicated state of the meta group. It describes the desired membership; the
@@ -29,6 +29,8 @@ type Table struct {
 	AuthNonces []uint64 `json:"authNonces,omitempty"`
 	// Version is 0 until the cluster's version first rises. Use ClusterVersion.
 	Version int `json:"version,omitempty"`
+	// Added lists the groups that the cluster has gained, in that order.
+	Added []AddedGroup `json:"added,omitempty"`
 }
 
 // change is the addition or removal of a member, until all groups have applied it.
@@ -62,6 +64,8 @@ func (t *Table) apply(cmd *command, index uint64) result {
 		return t.seedAuth(cmd)
 	case opRaise:
 		return t.raise(cmd)
+	case opAddGroup:
+		return t.addGroup(cmd)
 	}
 	panic("membership: decodeCommand has passed the operation " + cmd.Op)
 }
@@ -124,7 +128,7 @@ func (t *Table) add(cmd *command, index uint64) result {
 		return result{status: idTaken}
 	}
 	if t.Change != nil {
-		return result{status: changePending, reason: t.Change.describe()}
+		return result{status: changePending, reason: t.describeChange()}
 	}
 	started, all := t.count(0)
 	if quorum := (all+1)/2 + 1; cmd.Strict && started < quorum && (started != 1 || all != 1) {
@@ -133,9 +137,7 @@ func (t *Table) add(cmd *command, index uint64) result {
 			all+1, started, quorum)}
 	}
 	t.Members[cmd.ID] = Record{Member: Member{ID: cmd.ID, PeerURLs: cmd.PeerURLs}, AddNonce: cmd.Nonce}
-	for i, ids := range t.Replicas {
-		t.Replicas[i] = append(slices.Clone(ids), cmd.ID)
-	}
+	t.editReplicas(func(ids []uint64) []uint64 { return append(ids, cmd.ID) })
 	t.begin(cmd.ID, index, false)
 	return result{status: done, change: index}
 }
@@ -150,16 +152,16 @@ func (t *Table) remove(cmd *command, index uint64) result {
 		return result{status: st}
 	}
 	if t.Change != nil {
-		return result{status: changePending, reason: t.Change.describe()}
+		return result{status: changePending, reason: t.describeChange()}
 	}
 	if reason := t.unsafeToRemove(&r, cmd.Strict); reason != "" {
 		return result{status: unsafeChange, reason: reason}
 	}
 	r.Leaving = true
 	t.Members[cmd.ID] = r
-	for i, ids := range t.Replicas {
-		t.Replicas[i] = slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool { return id == cmd.ID })
-	}
+	t.editReplicas(func(ids []uint64) []uint64 {
+		return slices.DeleteFunc(ids, func(id uint64) bool { return id == cmd.ID })
+	})
 	t.begin(cmd.ID, index, true)
 	return result{status: done, change: index}
 }
@@ -195,9 +197,9 @@ func (t *Table) update(cmd *command) result {
 
 // begin sets the change in progress, with all groups pending.
 func (t *Table) begin(member, index uint64, remove bool) {
-	c := &change{ID: index, Member: member, Remove: remove, Pending: []uint64{raftlog.MetaShard}}
-	for g := range t.Replicas {
-		c.Pending = append(c.Pending, raftlog.KeyShard(g))
+	c := &change{ID: index, Member: member, Remove: remove}
+	for _, g := range t.groups() {
+		c.Pending = append(c.Pending, g.Shard)
 	}
 	t.Change = c
 }
@@ -270,23 +272,14 @@ func (t *Table) peerURLsTaken(urls []string, except uint64) bool {
 	return false
 }
 
-// describe explains the change to a client whose own change has to wait.
-func (c *change) describe() string {
-	what := "addition"
+// describeChange explains the change in progress to a client whose own change has to wait.
+func (t *Table) describeChange() string {
+	c, what := t.Change, "addition"
 	if c.Remove {
 		what = "removal"
 	}
-	return fmt.Sprintf("the %s of member %x is not through in %s", what, c.Member, c.pendingGroups())
+	return fmt.Sprintf("the %s of member %x is not through in %s", what, c.Member, t.pendingGroups())
 }
 
-// pendingGroups returns the names of the groups that have not applied the change.
-func (c *change) pendingGroups() []string {
-	names := make([]string, len(c.Pending))
-	for i, shard := range c.Pending {
-		names[i] = raftlog.GroupName(shard)
-	}
-	return names
-}
-
-// onlyMetaPending reports whether all key groups have applied the change, but not the meta group.
-func (c *change) onlyMetaPending() bool { return slices.Equal(c.Pending, []uint64{raftlog.MetaShard}) }
+// onlyMetaPending reports whether all other groups have applied the change, but not the meta group.
+func (c *change) onlyMetaPending() bool { return slices.Equal(c.Pending, []uint64{catalog.MetaShard}) }

@@ -38,6 +38,7 @@ type Source struct {
 	ClusterID uint64
 	Name      string
 	Meta      *replica.Replica
+	Replicas  func() []*replica.Replica // of all groups
 	Keys      *keyspace.Keyspace
 	Transport *peer.Transport
 	Latencies Latencies
@@ -107,7 +108,7 @@ func (m *Source) collectMembers(s samples) {
 
 func (m *Source) collectLeaders(s samples) {
 	all := true
-	for _, g := range append(m.Keys.Replicas(), m.Meta) {
+	for _, g := range m.Replicas() {
 		s := s.with("group", g.Name())
 		leader, term, _ := g.Leader()
 		all = all && leader != 0

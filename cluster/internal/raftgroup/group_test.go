@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
@@ -54,7 +55,7 @@ func newMember(t *testing.T, boot uint64, lineage string) *member {
 	machine.Restored = func() { m.published <- -1 }
 	ignore := prometheus.ObserverFunc(func(float64) {})
 	m.Group, m.proposer = raftgroup.New(raftgroup.Config{
-		Replica:   replica.New(raftlog.KeyShard(0), replica.Config{Self: 1, Timeout: time.Minute, ElectionTimeout: time.Second, Tick: 5 * time.Millisecond}),
+		Replica:   replica.New(catalog.Key(0), replica.Config{Self: 1, Timeout: time.Minute, ElectionTimeout: time.Second, Tick: 5 * time.Millisecond}),
 		BootCount: boot,
 		Lineage:   lineage,
 		LogBytes:  1 << 20,
@@ -67,20 +68,21 @@ func newMember(t *testing.T, boot uint64, lineage string) *member {
 // start runs the member on the raft log in dir.
 func (m *member) start(t *testing.T, dir string) (stop func()) {
 	t.Helper()
+	id := &datadir.Identity{ClusterID: 1, MemberID: 1, Groups: 1, Members: []datadir.Member{{ID: 1}}}
 	host, err := raftlog.Open(raftlog.Config{
 		DataDir:       dir,
-		Identity:      &datadir.Identity{ClusterID: 1, MemberID: 1, Groups: 1, Members: []datadir.Member{{ID: 1}}},
+		Identity:      id,
 		Transport:     peer.New(peer.Config{Cluster: 1, Self: 1, Logger: zerolog.Nop()}),
-		Listener:      replica.LeaderListener([]*replica.Replica{m.Replica}),
+		Listener:      replica.LeaderListener(func(uint64) *replica.Replica { return m.Replica }),
 		Timing:        raftlog.NewTiming(10*time.Millisecond, 0),
 		MemtableBytes: 1 << 20,
-		Applied:       func(int) uint64 { return m.counter.Applied() },
+		Applied:       func(uint64) uint64 { return m.counter.Applied() },
 		BeforeWrite:   func() {},
 		Halt:          func(err error) { t.Error(err) },
 		Logger:        zerolog.Nop(),
 	})
 	must(t, err)
-	must(t, errors.Join(host.Verify(), host.StartKeyGroup(0, m.NewStateMachine)))
+	must(t, errors.Join(host.Verify(), host.StartGroup(id.StoreReplicas()[0], func(*raftlog.Log) error { return nil }, m.NewStateMachine)))
 	m.Attach(host)
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

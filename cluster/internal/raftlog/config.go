@@ -24,8 +24,8 @@ type Config struct {
 	MemtableBytes uint64 // size of each of Pebble's up to four memtables; at most MaxMemtableBytes
 	QueueBytes    uint64 // limit of each message queue and each log in memory; 0 means none
 
-	// Applied returns the raft index up to which a key group's store is on disk.
-	Applied func(group int) uint64
+	// Applied returns the raft index up to which a group's store is on disk.
+	Applied func(shard uint64) uint64
 	// BeforeWrite is called before each write to the log, before a file is created, and when the
 	// disk is full. It may free some space.
 	BeforeWrite func()
@@ -98,9 +98,9 @@ func (c *Config) nodeHostConfig(log config.LogDBFactory) config.NodeHostConfig {
 }
 
 // replicaConfig returns the settings of this member's replica of a group.
-func (c *Config) replicaConfig(shard uint64) config.Config {
+func (c *Config) replicaConfig(r datadir.Replica) config.Config {
 	return config.Config{
-		ShardID:             shard,
+		ShardID:             r.Shard,
 		ReplicaID:           c.Identity.MemberID,
 		ElectionRTT:         c.Timing.election,
 		HeartbeatRTT:        c.Timing.heartbeat,
@@ -115,6 +115,6 @@ func (c *Config) replicaConfig(shard uint64) config.Config {
 		// goroutine of Dragonboat, which panics if the disk has just filled up. Host.Purge forces
 		// one only when space is short, and after a check for room.
 		DisableAutoCompactions: true,
-		IsNonVoting:            c.Identity.Joined, // a later promotion is in the log
+		IsNonVoting:            r.Joined, // a later promotion is in the log
 	}
 }

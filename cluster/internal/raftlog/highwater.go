@@ -9,6 +9,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/durable"
@@ -42,20 +43,20 @@ type highWaterLog struct {
 	marks map[uint64]mark // by shard
 }
 
-// openHighWaterLog wraps db, and loads the marks of the meta group and the key groups from dir.
-func openHighWaterLog(db raftio.ILogDB, dir string, groups int) (*highWaterLog, error) {
+// openHighWaterLog wraps db, and loads the marks of the replicas from dir.
+func openHighWaterLog(db raftio.ILogDB, dir string, replicas []datadir.Replica) (*highWaterLog, error) {
 	file, err := durable.OpenHighWater(filepath.Join(dir, highWaterFile), highWaterSlotSize)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
 	l := &highWaterLog{ILogDB: db, file: file, marks: map[uint64]mark{}}
 	l.positions.at = map[uint64]peer.Position{}
-	for shard := uint64(MetaShard); shard < KeyShard(groups); shard++ {
-		n, err := file.Recorded(int(shard), 3)
+	for _, r := range replicas {
+		n, err := file.Recorded(int(r.Shard), 3)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("cluster: %w", err), file.Close())
 		}
-		l.marks[shard] = mark{term: n[0], vote: n[1], last: n[2]}
+		l.marks[r.Shard] = mark{term: n[0], vote: n[1], last: n[2]}
 	}
 	return l, nil
 }
@@ -145,9 +146,9 @@ func (l *highWaterLog) Close() error { return errors.Join(l.ILogDB.Close(), l.fi
 // Verify checks that the log of every group still has each entry and vote that this member has
 // acknowledged, and that the meta group's snapshot is intact. No replica may be running.
 func (h *Host) Verify() error {
-	for shard := uint64(MetaShard); shard < KeyShard(h.cfg.Identity.Groups); shard++ {
-		if err := h.verifyLog(shard); err != nil {
-			return h.damaged("the raft log of group "+GroupName(shard), err)
+	for _, r := range h.cfg.Identity.Replicas() {
+		if err := h.verifyLog(r.Shard); err != nil {
+			return h.damaged("the raft log of group "+r.Name(), err)
 		}
 	}
 	return nil
@@ -161,7 +162,7 @@ func (h *Host) verifyLog(shard uint64) error {
 	if !l.Exists {
 		return nil // hasLog decides whether that is a loss
 	}
-	if shard == MetaShard && l.HasSnapshot() {
+	if shard == catalog.MetaShard && l.HasSnapshot() {
 		if err := l.verifySnapshot(); err != nil {
 			return err
 		}

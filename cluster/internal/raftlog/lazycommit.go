@@ -9,6 +9,7 @@ import (
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
@@ -21,7 +22,7 @@ import (
 // maxCommitDelay.
 type lazyCommitLog struct {
 	raftio.ILogDB
-	applied     func(group int) uint64
+	applied     func(shard uint64) uint64
 	halt        func(error)
 	beforeWrite func()
 	slow        *slowDisk
@@ -179,11 +180,11 @@ func (l *lazyCommitLog) RemoveEntriesTo(shard, replica, index uint64) error {
 // raises the index to that of the group's store: applied entries are committed.
 func (l *lazyCommitLog) ReadRaftState(shard, replica, lastIndex uint64) (raftio.RaftState, error) {
 	s, err := l.ILogDB.ReadRaftState(shard, replica, lastIndex)
-	if err != nil || shard == MetaShard || raftpb.IsEmptyState(s.State) {
+	if err != nil || shard == catalog.MetaShard || raftpb.IsEmptyState(s.State) {
 		return s, err
 	}
 	// A log that ends before the store is left alone here; groupstore.CheckLog handles it.
-	if applied := l.applied(int(shard - FirstKeyShard)); applied > s.State.Commit && applied < s.FirstIndex+s.EntryCount {
+	if applied := l.applied(shard); applied > s.State.Commit && applied < s.FirstIndex+s.EntryCount {
 		s.State.Commit = applied
 	}
 	return s, nil

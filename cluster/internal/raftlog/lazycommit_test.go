@@ -33,7 +33,7 @@ func (l *recordingLog) ReadRaftState(uint64, uint64, uint64) (raftio.RaftState, 
 func newTestLog(applied uint64) (*lazyCommitLog, *recordingLog) {
 	under := &recordingLog{}
 	l := newLazyCommitLog(under, &Config{
-		Applied:     func(int) uint64 { return applied },
+		Applied:     func(uint64) uint64 { return applied },
 		Halt:        func(err error) { panic(err) },
 		BeforeWrite: func() {},
 	})

@@ -84,7 +84,7 @@ func (f logFactory) Create(c config.NodeHostConfig, call config.LogDBCallback, d
 		}
 	}
 	db = newLazyCommitLog(relocatedLog{db, f.h.cfg.DataDir}, &f.h.cfg)
-	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Groups); err != nil {
+	if f.h.log, err = openHighWaterLog(db, f.h.dir, f.h.cfg.Identity.Replicas()); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return f.h.log, nil

@@ -6,6 +6,8 @@ import (
 
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/datadir"
 )
 
 // readBatchBytes limits how much of a log is in memory while it is read.
@@ -24,17 +26,17 @@ type Log struct {
 	snapshot raftpb.Snapshot
 }
 
-// ReadLog returns the log of a group whose replica is not running. It fails if the member has run
+// ReadLog returns the log of a group whose replica is not running. It fails if the replica has run
 // before and the log is missing.
-func (h *Host) ReadLog(shard uint64) (*Log, error) {
-	if exists, err := h.hasLog(shard); err != nil {
+func (h *Host) ReadLog(r datadir.Replica) (*Log, error) {
+	if exists, err := h.hasLog(r); err != nil {
 		return nil, err
 	} else if !exists {
 		return &Log{}, nil
 	}
-	l, err := h.readLog(shard)
+	l, err := h.readLog(r.Shard)
 	if err != nil {
-		return nil, h.damaged("the raft log of group "+GroupName(shard), err)
+		return nil, h.damaged("the raft log of group "+r.Name(), err)
 	}
 	return l, nil
 }

@@ -15,6 +15,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
 )
@@ -72,7 +73,7 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 	must(t, h.StartMetaGroup(func(_, _ uint64) sm.IStateMachine { return fixedState{snapshot: state} }))
 	propose := func(data string) {
 		for {
-			_, err := h.SyncPropose(ctx, h.GetNoOPSession(MetaShard), []byte(data))
+			_, err := h.SyncPropose(ctx, h.GetNoOPSession(catalog.MetaShard), []byte(data))
 			if !errors.Is(err, dragonboat.ErrShardNotReady) {
 				must(t, err)
 				return
@@ -81,7 +82,7 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 		}
 	}
 	propose("before")
-	index, err := h.SyncRequestSnapshot(ctx, MetaShard, dragonboat.SnapshotOption{})
+	index, err := h.SyncRequestSnapshot(ctx, catalog.MetaShard, dragonboat.SnapshotOption{})
 	must(t, err)
 	want := []string{"a", "", "b"}
 	for _, data := range want {
@@ -91,7 +92,7 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 
 	h = mustOpen(t, c)
 	defer h.Close()
-	l, err := h.ReadLog(MetaShard)
+	l, err := h.ReadLog(h.cfg.Identity.MetaReplica())
 	must(t, err)
 	if l.First != index+1 || l.Last != index+3 || l.Commit != l.Last {
 		t.Errorf("entries %d to %d, commit %d; want three committed ones after %d", l.First, l.Last, l.Commit, index)

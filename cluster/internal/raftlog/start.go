@@ -12,50 +12,59 @@ import (
 
 // StartMetaGroup starts this member's replica of the meta group.
 func (h *Host) StartMetaGroup(machine sm.CreateStateMachineFunc) error {
-	members, join, err := h.initialMembers(MetaShard)
+	r := h.cfg.Identity.MetaReplica()
+	members, join, err := h.initialMembers(r)
 	if err != nil {
 		return err
 	}
-	if err := h.StartReplica(members, join, machine, h.cfg.replicaConfig(MetaShard)); err != nil {
+	if err := h.StartReplica(members, join, machine, h.cfg.replicaConfig(r)); err != nil {
 		return fmt.Errorf("cluster: start the meta group: %w", err)
 	}
 	return nil
 }
 
-// StartKeyGroup starts this member's replica of a key group. The caller must have checked that the
-// log continues the state machine's data.
-func (h *Host) StartKeyGroup(group int, machine sm.CreateOnDiskStateMachineFunc) error {
-	shard := KeyShard(group)
-	members, join, err := h.initialMembers(shard)
-	if err != nil {
-		return err
-	}
-	if err := h.StartOnDiskReplica(members, join, machine, h.cfg.replicaConfig(shard)); err != nil {
-		return fmt.Errorf("cluster: start group %d: %w", group, err)
-	}
-	return nil
+// StartGroup starts this member's replica of a group with a store, if check accepts its log: that log
+// must continue the state machine's data. It may be called while other replicas run, or Close does.
+func (h *Host) StartGroup(r datadir.Replica, check func(*Log) error, machine sm.CreateOnDiskStateMachineFunc) error {
+	return h.call(func() error {
+		log, err := h.ReadLog(r)
+		if err != nil {
+			return err
+		}
+		if err := check(log); err != nil {
+			return err
+		}
+		members, join, err := h.initialMembers(r)
+		if err != nil {
+			return err
+		}
+		if err := h.StartOnDiskReplica(members, join, machine, h.cfg.replicaConfig(r)); err != nil {
+			return fmt.Errorf("cluster: start group %s: %w", r.Name(), err)
+		}
+		return nil
+	})
 }
 
 // initialMembers returns how a replica starts: with the founders as members, by joining, or with
 // neither if it has run before.
-func (h *Host) initialMembers(shard uint64) (members map[uint64]dragonboat.Target, join bool, err error) {
-	if exists, err := h.hasLog(shard); exists || err != nil {
+func (h *Host) initialMembers(r datadir.Replica) (members map[uint64]dragonboat.Target, join bool, err error) {
+	if exists, err := h.hasLog(r); exists || err != nil {
 		return nil, false, err
 	}
-	if h.cfg.Identity.Joined {
+	if r.Joined {
 		return nil, true, nil
 	}
 	members = make(map[uint64]dragonboat.Target)
-	for _, m := range h.cfg.Identity.Members {
-		members[m.ID] = peer.Target(m.ID)
+	for _, id := range r.Founders {
+		members[id] = peer.Target(id)
 	}
 	return members, false, nil
 }
 
-// hasLog reports whether a group has a log. A missing log is an error if the member has run before.
-func (h *Host) hasLog(shard uint64) (bool, error) {
-	exists := h.HasNodeInfo(shard, h.cfg.Identity.MemberID)
-	if !exists && h.cfg.Identity.Started {
+// hasLog reports whether a replica has a log. A missing log is an error if it has run before.
+func (h *Host) hasLog(r datadir.Replica) (bool, error) {
+	exists := h.HasNodeInfo(r.Shard, h.cfg.Identity.MemberID)
+	if !exists && r.Started {
 		return false, fmt.Errorf("cluster: the raft log in %s is gone; %s", h.cfg.DataDir, datadir.LossAdvice)
 	}
 	return exists, nil

@@ -69,17 +69,16 @@ func (r *Replica) TransferLeader(target uint64, wait time.Duration) bool {
 	return true
 }
 
-// LeaderListener passes Dragonboat's leader changes on to the replicas of a member.
-type LeaderListener []*Replica
+// LeaderListener passes Dragonboat's leader changes on to the replicas of a member. It returns the
+// replica of a shard, or nil.
+type LeaderListener func(shard uint64) *Replica
 
 var _ raftio.IRaftEventListener = LeaderListener(nil)
 
 // LeaderUpdated implements raftio.IRaftEventListener. It must not block, because Dragonboat
 // delivers the events of all groups from one goroutine.
 func (l LeaderListener) LeaderUpdated(info raftio.LeaderInfo) {
-	for _, r := range l {
-		if r.Shard == info.ShardID {
-			r.setLeader(info.LeaderID, info.Term)
-		}
+	if r := l(info.ShardID); r != nil {
+		r.setLeader(info.LeaderID, info.Term)
 	}
 }

@@ -4,10 +4,13 @@ import (
 	"testing"
 
 	"github.com/lni/dragonboat/v4/raftio"
+
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 )
 
 func TestLeaderChanges(t *testing.T) {
-	r, other := New(1, Config{Self: 7}), New(2, Config{Self: 7})
+	r, other := New(catalog.Meta(), Config{Self: 7}), New(catalog.Key(0), Config{Self: 7})
+	listener := LeaderListener(func(shard uint64) *Replica { return map[uint64]*Replica{r.Shard: r, other.Shard: other}[shard] })
 	for _, step := range []struct {
 		leader, term uint64
 		signalled    bool
@@ -19,7 +22,7 @@ func TestLeaderChanges(t *testing.T) {
 		{8, 2, true, 2},
 	} {
 		_, _, changed := r.Leader()
-		LeaderListener{other, r}.LeaderUpdated(raftio.LeaderInfo{ShardID: 1, LeaderID: step.leader, Term: step.term})
+		listener.LeaderUpdated(raftio.LeaderInfo{ShardID: 1, LeaderID: step.leader, Term: step.term})
 		signalled := false
 		select {
 		case <-changed:

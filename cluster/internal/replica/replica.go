@@ -12,6 +12,7 @@ import (
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 )
 
@@ -41,8 +42,8 @@ type Config struct {
 // Callers must not change its fields.
 type Replica struct {
 	Config
-	Shard uint64        // Dragonboat's id of the group
-	Host  *raftlog.Host // nil before Attach
+	catalog.Entry
+	Host *raftlog.Host // nil before Attach
 
 	session *client.Session
 
@@ -52,8 +53,8 @@ type Replica struct {
 }
 
 // New returns the handle for a replica that Dragonboat has not started yet.
-func New(shard uint64, cfg Config) *Replica {
-	return &Replica{Config: cfg, Shard: shard, changed: make(chan struct{})}
+func New(group catalog.Entry, cfg Config) *Replica {
+	return &Replica{Config: cfg, Entry: group, changed: make(chan struct{})}
 }
 
 // Attach connects the handle to the host on which the replica has been started.
@@ -63,9 +64,6 @@ func (r *Replica) Attach(host *raftlog.Host) {
 		r.setLeader(leader, term)
 	}
 }
-
-// Name returns the group's name in logs and metrics: "meta", or the number of a key group.
-func (r *Replica) Name() string { return raftlog.GroupName(r.Shard) }
 
 // Voters returns the ids of the group's voters in ascending order, as far as this replica has
 // applied them. It returns nil before the first entry is applied and after the host is closed.

@@ -1,0 +1,123 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/internal/added"
+	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
+	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/replica"
+)
+
+// This file lets a running cluster gain groups. The table of the meta group says which there are. The
+// identity says of which this member has a replica, because stores are opened before the table is read.
+
+// gainRetry is the pause after a failed proposal to add a group.
+const gainRetry = time.Second
+
+// gainGroups starts a replica of each group that the table gains, and proposes the groups that the
+// cluster's version calls for. It runs until ctx ends.
+func (n *Node) gainGroups(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := n.meta.Changed()
+		table := n.meta.Table()
+		for _, g := range table.Added {
+			if n.groups.byShard(g.Shard) != nil {
+				continue
+			}
+			if err := n.gainGroup(ctx, g); err != nil {
+				if ctx.Err() == nil {
+					n.life.Fail(fmt.Errorf("cluster: add a replica of group %s: %w", g.Name(), err))
+				}
+				return
+			}
+		}
+		var retry <-chan time.Time
+		var serving <-chan struct{}
+		if !n.life.Reached(lifecycle.Serving) { // until then the table is old
+			serving = n.life.Entered(lifecycle.Serving)
+		} else if err := n.proposeGroups(ctx, &table); err != nil {
+			n.log.Debug().Err(err).Msg("a group is not added yet")
+			retry = time.After(gainRetry)
+		}
+		select {
+		case <-changed:
+		case <-serving:
+		case <-retry:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// proposeGroups adds the groups that the table lacks. It waits for the end of a change of members,
+// which changes the table again.
+func (n *Node) proposeGroups(ctx context.Context, table *membership.Table) error {
+	for _, kind := range added.Kinds {
+		if table.Change == nil && table.ClusterVersion() >= kind.Since && !table.HasGroup(kind.Name) {
+			if err := n.members.AddGroup(ctx, kind.Name, kind.Since); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// gainGroup creates and starts this member's replica of an added group. The identity names the group
+// before its store exists, so a start after a crash at any point finds it.
+func (n *Node) gainGroup(ctx context.Context, of membership.AddedGroup) error {
+	entry := datadir.AddedGroup{Entry: of.Entry, Founders: of.Founders}
+	if err := n.updateIdentity(func(id *datadir.Identity) { id.Added = append(id.Added, entry) }); err != nil {
+		return err
+	}
+	g, err := n.openAddedGroup(ctx, n.id.AddedReplica(entry))
+	if err != nil {
+		return err
+	}
+	if err := n.startGroup(g); err != nil {
+		return err
+	}
+	if err := n.updateIdentity(func(id *datadir.Identity) { id.Added[len(id.Added)-1].Started = true }); err != nil {
+		return err
+	}
+	n.runGroup(ctx, g)
+	n.log.Info().Str("group", g.Name()).Bool("founder", !g.begin.Joined).Msg("the cluster has gained a group, and this member runs its replica")
+	return nil
+}
+
+// currentGroups returns all groups with a store that the cluster had when it was called, each with all
+// that was committed by then applied. It needs their quorums.
+func (n *Node) currentGroups(ctx context.Context) ([]*group, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, n.metaGroup.Timeout, ErrTimeout)
+	defer cancel()
+	if err := n.metaGroup.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	want := n.id.Groups + len(n.meta.Table().Added)
+	groups, changed := n.groups.running()
+	for ; len(groups) < want; groups, changed = n.groups.running() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+	replicas := make([]*replica.Replica, len(groups))
+	for i, g := range groups {
+		replicas[i] = g.Replica
+	}
+	return groups, replica.ReadIndexAll(ctx, replicas)
+}
+
+// checkOnlyTreeHasData returns an error if an added group holds data. A backup has room only for the
+// tree and the users, and must not pass for complete.
+func (n *Node) checkOnlyTreeHasData(ctx context.Context) error {
+	groups, err := n.currentGroups(ctx)
+	if i := slices.IndexFunc(groups, func(g *group) bool { return g.machine != nil && !g.machine.Empty() }); err == nil && i >= 0 {
+		err = fmt.Errorf("group %s holds data, which a backup cannot contain", groups[i].Name())
+	}
+	return err
+}
