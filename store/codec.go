@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
@@ -13,10 +14,10 @@ import (
 // rules. So replicas agree, whichever release has applied an entry.
 //
 // A new operation or flag needs no new format, because no old command has it. Like a new format, it
-// needs a new version of the peer protocol and of the database layout.
+// needs a new cluster version (docs/internals/formats.md).
 const (
-	commandFormatOld = 1 // no limit on the depth of a key
-	commandFormat    = 2
+	commandFormatOld = formats.CommandAnyDepth // no limit on the depth of a key
+	commandFormat    = formats.CommandLimitedDepth
 )
 
 // maxStoredValue is the longest value that the database accepts. Members enforce a lower limit.

@@ -15,11 +15,12 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 const (
 	dumpFormatPrefix = "witan-dump/"
-	dumpFormat       = dumpFormatPrefix + "1"
+	dumpFormat       = formats.Dump
 )
 
 type dumpNode struct {
