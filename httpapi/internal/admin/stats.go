@@ -161,6 +161,17 @@ type groupStats struct {
 	StoreBytes int64 `json:"storeBytes"` // on the disk
 }
 
+// addedStats is a group that the cluster has gained. See groupStats.
+type addedStats struct {
+	Kind       string   `json:"kind"`
+	Leader     string   `json:"leader"`
+	Term       uint64   `json:"term"`
+	RaftIndex  uint64   `json:"raftIndex"`
+	Hash       string   `json:"hash"`
+	Voters     []string `json:"voters"`
+	StoreBytes int64    `json:"storeBytes"`
+}
+
 // metaStats is the meta group in /v2/stats/groups.
 type metaStats struct {
 	Leader string   `json:"leader"`
@@ -195,7 +206,7 @@ func newUpgradeStats(u *cluster.UpgradeStatus) *upgradeStats {
 	return stats
 }
 
-// handleGroupStats reports this member's replica of each key group, the voters of each group as
+// handleGroupStats reports this member's replica of each group, the voters of each group as
 // known here, the closed index (docs/internals/design.md §3), and the cluster's version.
 func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 	status := s.backend.Status()
@@ -207,14 +218,21 @@ func (s *Server) handleGroupStats(w http.ResponseWriter, _ *http.Request) {
 			StoreBytes: g.StoreBytes,
 		})
 	}
+	var added []addedStats
+	for _, g := range status.Added {
+		added = append(added, addedStats{
+			g.Kind, formatID(g.Leader), g.Term, g.RaftIndex, strconv.FormatUint(g.Hash, 16), formatIDs(g.Voters), g.StoreBytes,
+		})
+	}
 	reply.JSON(w, http.StatusOK, struct {
 		ClosedIndex uint64        `json:"closedIndex"`
 		Groups      []groupStats  `json:"groups"`
 		Meta        metaStats     `json:"meta"`
+		Added       []addedStats  `json:"added,omitempty"`
 		Upgrade     *upgradeStats `json:"upgrade,omitempty"`
 	}{
 		status.ClosedIndex, groups, metaStats{formatID(status.Meta.Leader), status.Meta.Term, formatIDs(status.Meta.Voters)},
-		newUpgradeStats(&status.Upgrade),
+		added, newUpgradeStats(&status.Upgrade),
 	}, "")
 }
 

@@ -83,14 +83,14 @@ func (f *findings) checkQuorum(members []*member) {
 // checkReplicas compares the replicas that have applied the same log entries.
 func (f *findings) checkReplicas(members []*member) {
 	for i, a := range members {
-		for _, r := range a.Groups {
+		for _, r := range a.replicas() {
 			if r.Skipped > 0 {
 				f.add(problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Keep its log and report a bug.")
 			}
-			differs := func(o replica) bool { return o.Group == r.Group && o.RaftIndex == r.RaftIndex && o.Hash != r.Hash }
+			differs := func(o replica) bool { return o.name() == r.name() && o.RaftIndex == r.RaftIndex && o.Hash != r.Hash }
 			for _, b := range members[i+1:] {
-				if slices.ContainsFunc(b.Groups, differs) {
-					f.add(problem, fmt.Sprintf("%s and %s hold different data in group %d", a.label(), b.label(), r.Group),
+				if slices.ContainsFunc(b.replicas(), differs) {
+					f.add(problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()),
 						"Make a backup of each, replace the member that differs from the rest, and report a bug.")
 				}
 			}

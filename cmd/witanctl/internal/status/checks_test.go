@@ -13,6 +13,7 @@ import (
 func TestDiagnose(t *testing.T) {
 	for want, fault := range map[string]func(*member){
 		"different data":             func(m *member) { m.Groups[0].Hash = "other" },
+		"data in group flat":         func(m *member) { m.Added[0].Hash = "other" },
 		"unreadable log":             func(m *member) { m.Groups[0].Skipped = 1 },
 		"8999 log entries":           func(m *member) { m.Groups[0] = replica{RaftIndex: 1, Hash: "older"} },
 		"different versions":         func(m *member) { m.readMetrics(`witan_build_info{commit="c",version="2"} 1`) },
@@ -26,7 +27,7 @@ func TestDiagnose(t *testing.T) {
 	} {
 		members := make([]*member, 3)
 		for i := range members {
-			members[i] = &member{State: stateReady, Version: "1", Groups: []replica{{RaftIndex: 9000}}}
+			members[i] = &member{State: stateReady, Version: "1", Groups: []replica{{RaftIndex: 9000}}, Added: []replica{{Kind: "flat", RaftIndex: 9000}}}
 			members[i].readMetrics("witan_backup_interval_seconds 60")
 		}
 		if found := diagnose(members, nil, nil); len(found) > 0 {

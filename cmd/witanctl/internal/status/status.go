@@ -133,9 +133,9 @@ func (m *member) supports() string {
 
 func (m *member) ledGroups() string {
 	var groups []string
-	for _, r := range m.Groups {
+	for _, r := range m.replicas() {
 		if r.Leader == m.ID {
-			groups = append(groups, "g"+strconv.Itoa(r.Group))
+			groups = append(groups, cmp.Or(cli.Printable(r.Kind), "g"+r.name()))
 		}
 	}
 	return cmp.Or(strings.Join(groups, ","), "-")

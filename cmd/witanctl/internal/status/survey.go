@@ -40,6 +40,7 @@ type member struct {
 	SizeBytes   uint64    `json:"sizeBytes"`
 	MemoryBytes uint64    `json:"memoryBytes"`
 	Groups      []replica `json:"groups,omitempty"`
+	Added       []replica `json:"added,omitempty"`
 	Upgrade     *upgrade  `json:"upgrade,omitempty"`
 
 	err         error // why it is unreachable
@@ -51,6 +52,7 @@ type member struct {
 
 // replica is one entry of /v2/stats/groups.
 type replica struct {
+	Kind      string   `json:"kind,omitempty"` // of an added group
 	Group     int      `json:"group"`
 	Leader    string   `json:"leader"`
 	Term      uint64   `json:"term"`
@@ -60,6 +62,12 @@ type replica struct {
 	Voters    []string `json:"voters"`
 	Skipped   uint64   `json:"skippedEntries"`
 }
+
+// name returns the number of a key group, or the kind of an added one.
+func (r *replica) name() string { return cmp.Or(cli.Printable(r.Kind), strconv.Itoa(r.Group)) }
+
+// replicas returns those of the key groups and of the added groups.
+func (m *member) replicas() []replica { return slices.Concat(m.Groups, m.Added) }
 
 // survey asks all members at the same time, and returns them sorted by name.
 func survey(ctx context.Context, c *cli.Cluster) ([]*member, error) {
@@ -169,13 +177,13 @@ func (m *member) read(ctx context.Context, c *cli.Cluster) error {
 		return err
 	}
 	var stats struct {
-		Groups  []replica
-		Upgrade *upgrade
+		Groups, Added []replica
+		Upgrade       *upgrade
 	}
 	if json.Unmarshal(answer.Body, &stats) != nil {
 		return answerError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
 	}
-	m.Groups, m.Upgrade = stats.Groups, cmp.Or(stats.Upgrade, knowsNoVersions())
+	m.Groups, m.Added, m.Upgrade = stats.Groups, stats.Added, cmp.Or(stats.Upgrade, knowsNoVersions())
 	if answer, err = c.Probe(ctx, m.Endpoint, "/metrics"); err != nil {
 		return err
 	}
@@ -207,15 +215,15 @@ func (m *member) readMetrics(text string) {
 }
 
 func measureLag(members []*member) {
-	newest := map[int]uint64{}
+	newest := map[string]uint64{}
 	for _, m := range members {
-		for _, r := range m.Groups {
-			newest[r.Group] = max(newest[r.Group], r.RaftIndex)
+		for _, r := range m.replicas() {
+			newest[r.name()] = max(newest[r.name()], r.RaftIndex)
 		}
 	}
 	for _, m := range members {
-		for _, r := range m.Groups {
-			m.Index, m.Lag = max(m.Index, r.Index), m.Lag+newest[r.Group]-r.RaftIndex
+		for _, r := range m.replicas() {
+			m.Index, m.Lag = max(m.Index, r.Index), m.Lag+newest[r.name()]-r.RaftIndex
 		}
 	}
 }
