@@ -134,9 +134,11 @@ func testObserverCost(f fixture) {
 	})
 	next, stop := iter.Pull2(Election{Client: observer.client, Dir: f.dir}.Observe(f.ctx))
 	defer stop()
-	next()
+	first, err, _ := next()
+	f.wantEqual(must(first, err).Value, "a")
 	f.wantError(leader.Release(f.ctx), nil)
-	next()
+	second, err, _ := next()
+	f.wantEqual(must(second, err), Leader{})
 	f.wantEqual(<-watched, "/v2/keys"+leader.Key())
 }
 
