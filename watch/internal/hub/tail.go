@@ -36,7 +36,7 @@ func (t *tail[E, F]) push(index uint64, events []E) {
 		if oldest == index {
 			return
 		}
-		for t.dropOldest(); t.index(0) == oldest; {
+		for t.index(0) == oldest {
 			t.dropOldest()
 		}
 		t.start = oldest + 1
