@@ -89,7 +89,8 @@ func (h *peerHandler) sendStore(ctx context.Context, q peer.StoreRequest, w io.W
 	i := slices.IndexFunc(groups, func(g *group) bool { return g.Number() == q.Group })
 	if i < 0 && !h.life.Reached(lifecycle.Serving) {
 		return errors.New("cluster: this member does not run that group yet; try another one or again")
-	} else if i < 0 {
+	}
+	if i < 0 {
 		return &peer.RefusedError{Reason: "cluster: there is no such group"}
 	}
 	// A member that had a store has started before, so an up-to-date table has its instance.

@@ -36,16 +36,16 @@ func (n *Node) runUpgrader(ctx context.Context) {
 	}
 }
 
-// logWayBack tells the operator, before anything is opened, that an earlier release still accepts the
+// logWayBack tells the operator, before the stores are opened, that an earlier release still accepts the
 // data directory, and for how long.
 func (n *Node) logWayBack() {
 	required := n.id.Required()
 	if !n.id.Started || required >= formats.Cluster {
 		return
 	}
-	n.log.Info().Int("version", required).Int("supported", formats.Cluster).Str("release", formats.OldestRelease(required)).
-		Bool("held", n.cfg.offeredVersion() <= required).
-		Msg("this member can go back to the earlier release until all members support a newer cluster version; --max-cluster-version keeps that way open")
+	n.log.Info().Int("version", required).Int("supported", formats.Cluster).Bool("held", n.cfg.offeredVersion() <= required).
+		Msgf("this member can go back to release %s until all members support a newer cluster version; --max-cluster-version keeps that way open",
+			formats.OldestRelease(required))
 }
 
 // offeredVersion returns the newest cluster version that this member agrees to.
