@@ -66,6 +66,9 @@ func (m *Member) Start() error {
 	cmd := exec.Command(m.config.binary(m), m.config.args(m)...) //nolint:gosec // the binary is what the caller asked to test
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = cleanEnvironment(os.Environ())
+	if m.config.OtherBinary != "" { // or the removal of the last older member would lock its release out
+		cmd.Env = append(cmd.Env, "WITAN_MAX_CLUSTER_VERSION=1")
+	}
 	if m.Seam != "" {
 		cmd.Env = append(cmd.Env, seamVariable+"="+Address(string(m.Seam)))
 	}
