@@ -103,8 +103,8 @@ linters:
       - {linters: [gosec], path: ^cluster/internal/membership/member\.go, text: "G(401|505)"}
       # Deduplication nonces and the order in which members are tried need no secure randomness.
       - {linters: [gosec], path: ^(cluster/(internal/membership/(auth|manager)|node)|httpapi/gateway/(gateway|endpoints))\.go, text: G404}
-      # Strings over bytes that do not change while they are in use, which saves a copy on every read.
-      - {linters: [gosec], path: ^store/internal/mvcc/(diskget|nodecache)\.go, text: G103}
+      # Strings over bytes that do not change while they are in use, which saves a copy on every read or write.
+      - {linters: [gosec], path: ^(store/internal/mvcc/(diskget|nodecache|view|write)|cluster/internal/keyspace/codec|httpapi/httpserver/params)\.go, text: G103}
       # The data that is decompressed here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
       # This code reads responses from raw connections, and must inspect unfinished bodies too.

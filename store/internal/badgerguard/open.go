@@ -34,8 +34,8 @@ const (
 	valueLogSize      = 16 << 20 // at this size Badger starts a new value log
 )
 
-// BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, the
-// value threshold as far as ValueThreshold. It must not enlarge the memtables or change the
+// BadgerOptions returns the options for a database in dir. The caller may reduce the sizes, and
+// the value threshold down to ValueThreshold. It must not enlarge the memtables or change the
 // compression: the guards depend on them.
 //
 // Tables are small because a compaction holds about twenty of them in memory, uncompressed.
