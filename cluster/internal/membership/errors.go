@@ -40,7 +40,7 @@ func (e *UnsafeChangeError) Error() string {
 type UnfinishedError struct {
 	Member uint64
 	Remove bool
-	Groups []string // "meta" and the numbers of key groups
+	Groups []string // "meta", the numbers of key groups, and the kinds of added ones
 }
 
 func (e *UnfinishedError) Error() string {

@@ -39,11 +39,11 @@ var errSnapshotDamaged = errors.New("the snapshot is damaged")
 // HasSnapshot reports whether the log starts with a snapshot.
 func (l *Log) HasSnapshot() bool { return l.snapshot.Index > 0 }
 
-// SnapshotApplied returns the raft index that a key group's store had when the snapshot was taken,
+// SnapshotApplied returns the raft index that a group's store had when the snapshot was taken,
 // or 0 if there is no snapshot.
 func (l *Log) SnapshotApplied() uint64 { return l.snapshot.OnDiskIndex }
 
-// SnapshotHasStore reports whether a key group's snapshot contains a copy of the store. Only a
+// SnapshotHasStore reports whether a group's snapshot contains a copy of the store. Only a
 // snapshot from another member does, and only until the local store has installed it.
 func (l *Log) SnapshotHasStore() bool {
 	const searchBytes = 64 << 10 // well beyond the header and the sessions
