@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 
+	"github.com/witan-kv/witan/cmd/witan/internal/timerslack"
 	_ "github.com/witan-kv/witan/cmd/witan/internal/workdir"
 	"github.com/witan-kv/witan/internal/buildinfo"
 )
@@ -16,6 +17,7 @@ var (
 
 func main() {
 	version, commit = buildinfo.Complete(version, commit)
+	timerslack.Widen()
 	ctx, release := catchSignals(context.Background())
 	status := run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 	release()
