@@ -56,7 +56,7 @@ func BadgerOptions(dir string) badger.Options {
 }
 
 // Open opens or creates a database in managed mode. o must be derived from BadgerOptions.
-// For an existing database the caller then calls VerifyComplete.
+// For an existing database the caller then calls VerifyComplete and VerifyValues.
 //
 // The caller must have locked the directory and checked that it is writable, because every error
 // from Badger that is not a disk error is reported as ErrDamaged.
@@ -102,12 +102,11 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 }
 
 // VerifyComplete returns ErrDamaged if the database has lost a memtable, the end of its newest
-// log, the end of its manifest, or a value. lastCommit is the highest version written by Commit that
-// the caller can read. It must be called before the first write to an existing database.
+// log, or the end of its manifest. lastCommit is the highest version written by Commit that the
+// caller can read. It must be called before the first write to an existing database.
 func (d *DB) VerifyComplete(lastCommit uint64) error {
 	found := progress{commit: lastCommit, table: d.tableAtOpen}
-	_, lost := d.verifyValues(nil, math.MaxInt64)
-	return errors.Join(d.highWater.verify(found), d.verifyMarks(), lost)
+	return errors.Join(d.highWater.verify(found), d.verifyMarks())
 }
 
 // recoverFiles repairs the effects of a crash and verifies the files. It returns the highest

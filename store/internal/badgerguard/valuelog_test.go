@@ -93,7 +93,7 @@ func TestReplacedValuesAreCollected(t *testing.T) {
 			t.Errorf("key %d has changed", n)
 		}
 	}
-	must(t, d.VerifyComplete(d.version))
+	must(t, errors.Join(d.VerifyComplete(d.version), d.VerifyValues()))
 }
 
 func TestRewrittenValueStaysDeleted(t *testing.T) {
@@ -129,13 +129,42 @@ func TestLostValuesAreNoticed(t *testing.T) {
 	if err := ReadValue(item, func([]byte) error { return nil }); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a read gives %v", err)
 	}
-	if err := d.VerifyComplete(d.version); !errors.Is(err, ErrDamaged) {
+	if err := d.VerifyValues(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("the verification gives %v", err)
 	}
 	d.poll.calls = scrubEvery - 1
 	if err := d.Poll(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("the scrub gives %v", err)
 	}
+}
+
+// The log of a replaced value may be gone while a lower level still points to it.
+func TestOnlyNeededValuesAreVerified(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{})
+	defer d.mustClose()
+	d.set("/a", large("r"))
+	d.set("/a", large("k"))
+	replacedAt := d.versionOf("/a")
+	flipBit(t, d.dir, "r")
+	d.Badger.SetDiscardTs(replacedAt - 1)
+	if err := d.VerifyValues(); !errors.Is(err, ErrDamaged) {
+		t.Errorf("while the old value can be read: %v", err)
+	}
+	d.Badger.SetDiscardTs(replacedAt)
+	must(t, d.VerifyValues())
+	flipBit(t, d.dir, "k")
+	if err := d.VerifyValues(); !errors.Is(err, ErrDamaged) {
+		t.Errorf("with the current value damaged: %v", err)
+	}
+}
+
+func (d *testDB) versionOf(key string) uint64 {
+	txn := d.Badger.NewTransactionAt(math.MaxUint64, false)
+	defer txn.Discard()
+	item, err := txn.Get([]byte(key))
+	must(d.t, err)
+	return item.Version()
 }
 
 func TestScrubOfValuesContinues(t *testing.T) {

@@ -1,6 +1,7 @@
 package badgerguard
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 
@@ -26,26 +27,41 @@ func ReadValue(item *badger.Item, use func([]byte) error) error {
 // ValueThreshold is the smallest size from which a database may keep values in its value log.
 const ValueThreshold = 4 << 10
 
+// VerifyValues returns ErrDamaged if a value is lost that a read may need. The caller must have told
+// Badger which versions it may discard.
+func (d *DB) VerifyValues() error {
+	_, err := d.verifyValues(nil, math.MaxInt64)
+	return err
+}
+
 // verifyValues reads the values that the entries from a key on point to. It stops before the first
 // key after about limit bytes of entries, and returns that key, or nil at the end.
 //
 // The logs alone cannot be verified: a torn write at their end is harmless, and a missing end is not.
+// Obsolete versions are skipped. A rewrite leaves their old pointers in the lower levels, where they
+// show again when a compaction has dropped the copy.
 func (d *DB) verifyValues(from []byte, limit int64) (next []byte, err error) {
 	txn := d.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{AllVersions: true})
 	defer it.Close()
-	var last []byte
+	discardTs := d.discardTs() // after the iterator has its tables, so no lower than their compactions used
+	var (
+		key      []byte
+		obsolete bool // the remaining versions of key
+	)
 	for it.Seek(from); it.Valid(); it.Next() {
 		item := it.Item()
-		if limit <= 0 && string(item.Key()) != string(last) {
-			return item.KeyCopy(nil), nil
+		if !bytes.Equal(item.Key(), key) {
+			if limit <= 0 {
+				return item.KeyCopy(nil), nil
+			}
+			key, obsolete = item.KeyCopy(key), false
 		}
 		size := item.EstimatedSize()
-		if limit -= size + entryOverhead; limit <= 0 {
-			last = item.KeyCopy(last)
-		}
-		if size < ValueThreshold {
+		limit -= size + entryOverhead
+		skip := obsolete || size < ValueThreshold
+		if obsolete = item.Version() <= discardTs; skip {
 			continue
 		}
 		if err := ReadValue(item, func([]byte) error { return nil }); err != nil {

@@ -100,6 +100,13 @@ func open(options badger.Options, o DBOptions) (*DB, error) {
 	return &DB{Guard: guard, inspect: o.Inspect, pins: map[uint64]int{}, closed: make(chan struct{})}, nil
 }
 
+// VerifyValues checks the large values that reads within the bounds of the checkpoint can need. It must
+// be called after OpenDB and before [Engine.Use].
+func (d *DB) VerifyValues(b Bounds) error {
+	d.discardBelow(b.Base())
+	return d.Guard.VerifyValues()
+}
+
 // Close closes a database that no engine owns.
 func (d *DB) Close() error {
 	d.retire(false)

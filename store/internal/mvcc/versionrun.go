@@ -17,12 +17,15 @@ const maxRunBytes = 256 << 10
 type versionRun struct {
 	key      string
 	length   int       // the number of versions to read at once
+	low      uint64    // versions before the one that was current at this index may have lost their values
 	versions []Version // descending
 	upTo     uint64    // the first version is current up to this index at least
 }
 
 // ReadBack announces that about n versions of key will be read, from newer to older ones.
-func (v *View) ReadBack(key string, n int) { v.run = &versionRun{key: key, length: max(n, 1)} }
+func (v *View) ReadBack(key string, n int) {
+	v.run = &versionRun{key: key, length: max(n, 1), low: v.low}
+}
 
 // at returns the version that was current at index, if the run has it.
 func (r *versionRun) at(index uint64) (Version, bool) {
@@ -50,7 +53,7 @@ func (r *versionRun) read(d *DB, at, end uint64) error {
 				lowest, v.Value = v.Index, strings.Clone(v.Value)
 				r.versions = append(r.versions, v)
 				size += len(v.Value)
-				more = len(r.versions) < r.length && size < maxRunBytes
+				more = len(r.versions) < r.length && size < maxRunBytes && v.Index > r.low
 			}
 			return more
 		})

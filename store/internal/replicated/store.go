@@ -158,7 +158,9 @@ func (s *Store[H]) openDatabase(dir string, o mvcc.DBOptions) (*mvcc.DB, Checkpo
 		err = fmt.Errorf("store: %s is of group %d of %d, not of group %d of %d",
 			dir, c.Group, c.Groups, s.opt.Group, s.opt.Groups)
 	default:
-		err = db.DropTornSegments(c.Head.base().Frontier)
+		if err = db.VerifyValues(c.Head.base().Bounds); err == nil {
+			err = db.DropTornSegments(c.Head.base().Frontier)
+		}
 	}
 	if err != nil {
 		_ = db.Close()
