@@ -46,7 +46,7 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 		slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(dir, "-") }):
 		err = &config.UsageError{Err: errors.New("write witan recover DIR... for a dry run, or witan recover --apply DIR")}
 	case *apply:
-		cfg.DataDir = dirs[0]
+		cfg.DataDir, cfg.Logger = dirs[0], newLogger(stderr, "warn") // warnings now concern the real directory
 		err = applyRecovery(ctx, cfg, *keep, stdout)
 	default:
 		err = planRecovery(ctx, cfg, dirs, stdout)

@@ -63,7 +63,7 @@ func verifyBackup(r io.Reader, name string, stdout io.Writer) error {
 }
 
 func verifyDir(dir string, stdout, stderr io.Writer) error {
-	found, err := offline.VerifyDir(offline.Config{DataDir: dir, Logger: newLogger(stderr, "error")})
+	found, err := offline.VerifyDir(offline.Config{DataDir: dir, Logger: newLogger(stderr, "warn")})
 	if found.ClusterID != 0 {
 		fmt.Fprintf(stdout, "%s: member %x of cluster %x; members: %d, groups: %d\n", dir, found.MemberID, found.ClusterID, found.Members, len(found.Groups))
 	}
