@@ -18,8 +18,13 @@ import (
 
 // The first bytes of the keys, and the key ranges [start, end) of all nodes and of the expiry queue.
 const (
-	SpaceNode, NodesStart, NodesEnd     = mvcc.SpaceVersioned, mvcc.VersionedStart, mvcc.VersionedEnd
-	SpaceExpiry, ExpiryStart, ExpiryEnd = mvcc.SpaceCurrent, mvcc.CurrentStart, mvcc.CurrentEnd
+	SpaceNode  = mvcc.SpaceVersioned
+	NodesStart = mvcc.VersionedStart
+	NodesEnd   = mvcc.VersionedEnd
+
+	SpaceExpiry = mvcc.SpaceCurrent
+	ExpiryStart = mvcc.CurrentStart
+	ExpiryEnd   = mvcc.CurrentEnd
 )
 
 // AppendNode appends the key of the node at path, which is not the root.
