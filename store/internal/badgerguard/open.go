@@ -95,6 +95,7 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if d.values.uncounted, d.values.active, err = listValueLogs(d.dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("store: %w", err), d.Badger.Close())
 	}
+	d.values.firstInMemtable, d.values.deferred = d.values.active, map[valueLog]uint64{}
 	if d.highWater, err = openHighWater(d.dir); err != nil {
 		return nil, errors.Join(err, d.Badger.Close())
 	}

@@ -40,7 +40,8 @@ func (d *DB) rotate(room int64, valueLog bool) (done bool, err error) {
 	d.active.marked = true
 	d.rewrites.Store(0)
 	d.values.unrotated = 0
-	return true, nil
+	_, d.values.firstInMemtable, err = listValueLogs(d.dir)
+	return err == nil, err
 }
 
 // CompactionBytes estimates the free space that Badger's own compactions may need at once. It is

@@ -29,6 +29,10 @@ type valueLogs struct {
 	// Logs that must not be rewritten: they wait for their deletion, or Badger cannot read them to
 	// their end and would drop the rest.
 	excluded map[valueLog]bool
+	// The active memtable has no pointers into the logs before this one.
+	firstInMemtable valueLog
+	// Logs whose rewrite waits until a table has left level 0; see pointsFromLevelZero.
+	deferred map[valueLog]uint64
 	// Bytes that the running rewrite may write into the next log, which Badger then creates.
 	overflow atomic.Int64
 }
@@ -141,11 +145,14 @@ func (d *DB) RewriteValueLog(share float64, room int64) (rewritten bool, err err
 		d.setGarbage(valueLog(log), 0)
 	}
 	for _, log := range d.worstFirst(closed, share, room) {
+		if d.mustWait(log) {
+			continue
+		}
 		s, err := d.survey(log)
 		if err != nil {
 			return false, err
 		}
-		if s == nil || !s.worthRewriting(share, room) {
+		if s == nil || !s.worthRewriting(share, room) || d.pointsFromLevelZero(log, s) {
 			continue
 		}
 		if err := d.rewrite(log, s); err != nil {

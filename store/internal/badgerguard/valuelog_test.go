@@ -167,6 +167,38 @@ func (d *testDB) versionOf(key string) uint64 {
 	return item.Version()
 }
 
+func TestRewriteWaitsForLevelZero(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{})
+	defer d.mustClose()
+	d.set("/replaced", large("r"))
+	d.set("/replaced", "short")
+	_, err := d.rotate(math.MaxInt64, false)
+	must(t, err)
+	d.Badger.SetDiscardTs(d.version)
+	d.compactLikeBadger() // counts the garbage
+	for n := 0; !inUse(valueLog(2).path(d.dir)); n++ {
+		d.set(numbered(n), large("k"))
+	}
+	rewrites := func() bool {
+		waitFor(t, func() bool { return !d.flushing() })
+		done, err := d.RewriteValueLog(0.01, math.MaxInt64)
+		must(t, err)
+		return done
+	}
+	if rewrites() {
+		t.Fatal("a log was rewritten while the memtable pointed to it")
+	}
+	_, err = d.rotate(math.MaxInt64, false)
+	must(t, err)
+	if rewrites() || d.values.deferred[1] == 0 {
+		t.Fatal("a log was not deferred while level 0 pointed to it")
+	}
+	if d.compactLikeBadger(); !rewrites() {
+		t.Fatal("the log is not rewritten after the compaction")
+	}
+}
+
 func TestScrubOfValuesContinues(t *testing.T) {
 	t.Parallel()
 	d := openForValues(t, t.TempDir(), Options{})
