@@ -30,8 +30,8 @@ type heapCost struct{ objects, bytes uint64 }
 func TestAllocationsOfAMember(t *testing.T) {
 	var (
 		small, large = strings.Repeat("v", 64), strings.Repeat("v", 64<<10)
-		list100      = heapCost{300, 42_000}
-		list1        = heapCost{48, 5000}
+		list100      = heapCost{256, 35_500}
+		list1        = heapCost{33, 3900}
 	)
 	c := clustertest.Start(t, clustertest.Options{})
 	conn := dialMember(t, c.Nodes[0])
@@ -58,8 +58,8 @@ func TestAllocationsOfAMember(t *testing.T) {
 	}
 	setListed := `{"op":"set","key":"/list/{n}","value":"` + small + `"}`
 
-	check("PUT", "PUT /v2/keys/queue/job", "value="+small, heapCost{84, 17_000})
-	check("GET", "GET /v2/keys/queue/job", "", heapCost{30, 3700})
+	check("PUT", "PUT /v2/keys/queue/job", "value="+small, heapCost{70, 8600})
+	check("GET", "GET /v2/keys/queue/job", "", heapCost{23, 2700})
 	batch(0, setListed)
 	checkListings("written once")
 	for i := range 20 {
@@ -67,8 +67,8 @@ func TestAllocationsOfAMember(t *testing.T) {
 		batch(100*i, `{"op":"set","key":"/queue/{n}","value":"v"},{"op":"delete","key":"/queue/{n}"}`)
 	}
 	checkListings("after updates and deletes")
-	check("PUT of 64 KiB", "PUT /v2/keys/large", "value="+large, heapCost{100, 880_000})
-	check("GET of 64 KiB", "GET /v2/keys/large", "", heapCost{36, 3900})
+	check("PUT of 64 KiB", "PUT /v2/keys/large", "value="+large, heapCost{77, 252_000})
+	check("GET of 64 KiB", "GET /v2/keys/large", "", heapCost{29, 2900})
 
 	conn.close()
 	c.Stop(0)
