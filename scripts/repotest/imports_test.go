@@ -31,6 +31,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
+	{"httpapi/internal/v3api", "budget flatapi", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
@@ -88,6 +89,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/client/...", "openapi/client/... freeport", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/refusal", "", "it knows no wire format"},
+	{"internal/flatapi", "", "it only declares the boundary between the v3 API and a member"},
 	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/formats", "", "it is a list of numbers"},

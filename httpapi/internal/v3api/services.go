@@ -1,0 +1,51 @@
+// Package v3api has the services of etcd's v3 API, written once for gRPC and JSON.
+//
+// An encoding is a grpc.ServiceRegistrar. It gets the services from [Services.Register], and calls their
+// methods through [Services.Unary] and [Services.Stream].
+package v3api
+
+import (
+	"context"
+
+	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/internal/flatapi"
+)
+
+// Member is what the services need of a member. *cluster.Node implements it.
+type Member interface {
+	// Flat returns the flat key space. Its error says why the member has none yet.
+	Flat() (flatapi.Space, error)
+}
+
+// Config configures the services.
+type Config struct {
+	Logger zerolog.Logger
+	Memory *budget.Budget // for large responses
+
+	// Closing is canceled when the server begins to close. It ends streams and waits.
+	Closing context.Context
+}
+
+// Services are the v3 services of one member. They are safe for concurrent use.
+type Services struct {
+	member Member
+	config Config
+}
+
+// New returns the services of m.
+func New(m Member, c Config) *Services { return &Services{member: m, config: c} }
+
+// Register gives all services to an encoding.
+func (s *Services) Register(r grpc.ServiceRegistrar) {
+	pb.RegisterKVServer(r, pb.UnimplementedKVServer{})
+	pb.RegisterLeaseServer(r, pb.UnimplementedLeaseServer{})
+
+	pb.RegisterWatchServer(r, pb.UnimplementedWatchServer{})
+
+	pb.RegisterClusterServer(r, pb.UnimplementedClusterServer{})
+	pb.RegisterMaintenanceServer(r, pb.UnimplementedMaintenanceServer{})
+}

@@ -1,0 +1,4 @@
+package flatapi
+
+// Watches follows changes of keys.
+type Watches interface{}
