@@ -158,6 +158,10 @@ clean: ## remove bin/ and the data of make run and make cluster
 bin/conformance bin/torture bin/bench: bin/%:
 	go build -trimpath -o $@ ./scripts/$*
 
+# The reference for the v3 API. The module scripts/v3test names its version.
+bin/etcd-3.7: scripts/v3test/go.mod
+	CGO_ENABLED=0 go -C scripts/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
+
 # Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture
 bin/witan-torture:
