@@ -41,8 +41,8 @@ func New(m Member, c Config) *Services { return &Services{member: m, config: c} 
 
 // Register gives all services to an encoding.
 func (s *Services) Register(r grpc.ServiceRegistrar) {
-	pb.RegisterKVServer(r, pb.UnimplementedKVServer{})
-	pb.RegisterLeaseServer(r, pb.UnimplementedLeaseServer{})
+	pb.RegisterKVServer(r, kvService{Services: s})
+	pb.RegisterLeaseServer(r, leaseService{Services: s})
 
 	pb.RegisterWatchServer(r, pb.UnimplementedWatchServer{})
 
