@@ -13,8 +13,9 @@ type Kind string
 
 // The servers that this package can start.
 const (
-	Witan Kind = "witan"
-	Etcd  Kind = "etcd"
+	Witan  Kind = "witan"
+	Etcd   Kind = "etcd"     // 3.4, with the v2 API
+	Etcd37 Kind = "etcd-3.7" // has no v2 API, so only the methods in v3.go can ask it
 )
 
 // Config describes a cluster.
