@@ -11,12 +11,23 @@ import (
 	"github.com/witan-kv/witan/store/internal/wire"
 )
 
-// Backup is the tree of all groups at one index, ready to be written as a backup file. It does
-// not block Apply or reads. Its versions stay on disk until it is closed. A Backup is not safe
-// for concurrent use.
+// Backup is the tree of all groups at one index, and the flat key space if it was included, ready to
+// be written as a backup file. It does not block Apply or reads. Its versions stay on disk until it is
+// closed. A Backup is not safe for concurrent use.
 type Backup struct {
 	info   backup.Info
 	pagers []*backupPager
+	flat   FlatSource // may be nil
+}
+
+// FlatSource is the flat key space with its leases, pinned at one revision.
+type FlatSource interface {
+	Revision() int64
+	// Empty reports whether it has neither keys nor leases.
+	Empty() bool
+	// WriteTo adds the leases and then the keys. Its errors are those of Backup.WriteTo.
+	WriteTo(w *backup.Writer, stop <-chan struct{}) error
+	Close()
 }
 
 // NewBackup pins the tree of the stores at info.Index, which all of them must have reached. The
@@ -43,6 +54,11 @@ func NewBackup(stores []*Store, info backup.Info) (*Backup, error) {
 	return b, nil
 }
 
+// Include adds the flat key space, and closes it when the Backup is closed. It may be called once.
+func (b *Backup) Include(flat FlatSource) {
+	b.flat, b.info.Revision, b.info.HasFlat = flat, flat.Revision(), !flat.Empty()
+}
+
 // Info returns the description of the backup, with its final index.
 func (b *Backup) Info() backup.Info { return b.info }
 
@@ -51,7 +67,10 @@ func (b *Backup) Close() {
 	for _, p := range b.pagers {
 		p.view.Release()
 	}
-	b.pagers = nil
+	if b.flat != nil {
+		b.flat.Close()
+	}
+	b.pagers, b.flat = nil, nil
 }
 
 // WriteTo writes the backup file. It may be called once, and uses a few megabytes of memory even
@@ -61,6 +80,11 @@ func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	out, err := backup.NewWriter(w, b.info)
 	if err != nil {
 		return err
+	}
+	if b.flat != nil {
+		if err := b.flat.WriteTo(out, stop); err != nil {
+			return err
+		}
 	}
 	for {
 		first, err := b.lowest(stop)

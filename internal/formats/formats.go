@@ -74,6 +74,7 @@ const (
 const (
 	BackupPlain = "witan-backup/1"
 	BackupAuth  = "witan-backup/2"
+	BackupFlat  = "witan-backup/3"
 	Dump        = "witan-dump/1"
 	MirrorState = 1
 )
@@ -117,6 +118,7 @@ var All = []Format{
 
 	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
 	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups"},
+	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys and leases of the flat key space"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -19,14 +19,18 @@ const (
 	// versions refuse the file instead of restoring it without access control.
 	formatAuth   = formats.BackupAuth
 	maxAuthBytes = 16 << 20 // a reader treats a larger size as damage
+	// formatFlat is that of a backup with keys or leases of the flat key space, for the same reason.
+	formatFlat = formats.BackupFlat
 
 	blockSize        = 512
 	blockContentSize = blockSize - 8 - 1 - 4
 
-	blockHeader  = 'H'
-	blockAuth    = 'A'
-	blockChunk   = 'C'
-	blockTrailer = 'E'
+	blockHeader   = 'H'
+	blockAuth     = 'A'
+	blockLeases   = 'L'
+	blockFlatKeys = 'K'
+	blockChunk    = 'C'
+	blockTrailer  = 'E'
 
 	// A writer ends a chunk when it reaches chunkBytes. A reader treats a chunk above maxChunkBytes
 	// as damage; that is far more than the largest value.
@@ -37,6 +41,16 @@ const (
 	flagTTL = 2
 )
 
+// sections are the letters of the blocks that announce chunks, in the order in which they come.
+const sections = string(blockLeases) + string(blockFlatKeys) + string(blockChunk)
+
+// follows reports whether a chunk of the section next may come after one of current, which is 0 before
+// the first chunk.
+func follows(next, current byte, hasFlat bool) bool {
+	i := strings.IndexByte(sections, next)
+	return i >= 0 && i >= strings.IndexByte(sections, current) && (hasFlat || next == blockChunk)
+}
+
 // Info describes the origin of a backup.
 type Info struct {
 	ClusterID uint64
@@ -45,6 +59,32 @@ type Info struct {
 	Time      time.Time // when it was taken, by the clock of the member
 	Version   string    // of the program
 	Auth      string    `json:"-"` // users and roles as JSON, with password hashes; "" if there are none
+
+	// Revision is that of the flat key space, or 0 if the cluster had none.
+	Revision int64 `json:",omitempty"`
+	// HasFlat says that the backup has keys or leases of that space. Earlier releases refuse it then.
+	HasFlat bool `json:",omitempty"`
+	// FoundedWithV3 says that the cluster was founded by a release with the v3 API.
+	FoundedWithV3 bool `json:",omitempty"`
+}
+
+// FileName suggests a name for the backup. It differs between any two states of a cluster's keys.
+func (i Info) FileName() string {
+	if i.Revision > 1 {
+		return fmt.Sprintf("witan-%x-%d-r%d.wbk", i.ClusterID, i.Index, i.Revision)
+	}
+	return fmt.Sprintf("witan-%x-%d.wbk", i.ClusterID, i.Index)
+}
+
+// format returns the oldest format that has room for all the data.
+func (i Info) format() string {
+	switch {
+	case i.HasFlat:
+		return formatFlat
+	case i.Auth != "":
+		return formatAuth
+	}
+	return formatPlain
 }
 
 // header is the JSON form of Info.
@@ -56,12 +96,27 @@ type header struct {
 	Time      time.Time `json:"time"`
 	Version   string    `json:"version"`
 	AuthBytes int       `json:"authBytes,omitempty"`
+
+	// Every format may have these. Earlier releases skip them, and lose no data by that.
+	Revision      int64 `json:"revision,omitempty"`
+	FoundedWithV3 bool  `json:"foundedWithV3,omitempty"`
 }
 
 // trailer is the content of the last block.
 type trailer struct {
-	Nodes  uint64 `json:"nodes"`
+	counts
 	SHA256 string `json:"sha256"` // of everything before this block
+}
+
+// counts are the numbers of records in a backup.
+type counts struct {
+	Nodes    uint64 `json:"nodes"`
+	FlatKeys uint64 `json:"flatKeys,omitempty"`
+	Leases   uint64 `json:"leases,omitempty"`
+}
+
+func (c counts) String() string {
+	return fmt.Sprintf("%d nodes, %d v3 keys, %d leases", c.Nodes, c.FlatKeys, c.Leases)
 }
 
 // Node is a file or directory in a backup. Hidden nodes are included; the root is not.
@@ -153,7 +208,7 @@ func makeJSONBlock(letter byte, v any) ([]byte, error) {
 	return makeBlock(letter, content)
 }
 
-// chunkHeader is the content of a block 'C'. It describes the frame that follows.
+// chunkHeader is the content of a block 'L', 'K' or 'C'. It describes the frame that follows.
 type chunkHeader struct {
 	number           uint64
 	packed, unpacked uint32

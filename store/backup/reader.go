@@ -35,13 +35,16 @@ type Reader struct {
 	sum     hash.Hash
 	end     trailer
 
-	number uint64 // of the chunk that is being read
-	packed []byte
-	plain  []byte
-	chunk  wire.Reader
-	nodes  uint64
-	last   string              // key of the previous node
-	dirs   map[uint64]struct{} // hashes of the directories so far
+	flatUnread bool // ReadFlat has yet to reach the tree
+
+	number  uint64 // of the chunk that is being read
+	section byte   // its letter
+	packed  []byte
+	plain   []byte
+	chunk   wire.Reader
+	counts  counts
+	last    string              // key of the previous node
+	dirs    map[uint64]struct{} // hashes of the directories so far
 }
 
 // NewReader reads the header of a backup. The caller must close the Reader.
@@ -65,7 +68,7 @@ func (r *Reader) Close() { r.decoder.Close() }
 func (r *Reader) Info() Info { return r.info }
 
 // Nodes returns how many nodes were read.
-func (r *Reader) Nodes() uint64 { return r.nodes }
+func (r *Reader) Nodes() uint64 { return r.counts.Nodes }
 
 // SHA256 returns the checksum that identifies the backup, in hexadecimal. It is empty until Next
 // has returned io.EOF.
@@ -119,15 +122,19 @@ func (r *Reader) readHeader() error {
 	if err := json.Unmarshal(content, &h); err != nil || letter != blockHeader {
 		return r.damaged("its header cannot be read")
 	}
-	if h.Format != formatPlain && h.Format != formatAuth {
+	if h.Format != formatPlain && h.Format != formatAuth && h.Format != formatFlat {
 		return fmt.Errorf("store: the backup has the format %q, this version knows %q: use the version that wrote it, or a newer one",
-			h.Format, formatAuth)
+			h.Format, formatFlat)
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
-	if err != nil || h.Groups < 1 || h.AuthBytes > maxAuthBytes {
+	r.flatUnread = h.Format == formatFlat
+	if err != nil || h.Groups < 1 || h.AuthBytes > maxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
 		return r.damaged("its header is invalid")
 	}
-	r.info = Info{ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version}
+	r.info = Info{
+		ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version,
+		Revision: h.Revision, HasFlat: r.flatUnread, FoundedWithV3: h.FoundedWithV3,
+	}
 	return r.readAuth(h.AuthBytes)
 }
 
@@ -149,26 +156,31 @@ func (r *Reader) readAuth(size int) error {
 }
 
 // Next returns the next node. A directory comes before its children. io.EOF means that the backup
-// is complete and intact. The strings of a node share memory with its whole chunk.
+// is complete and intact. The strings of a node share memory with its whole chunk. If Info.HasFlat is
+// set, ReadFlat must be called first.
 func (r *Reader) Next() (Node, error) {
-	for r.chunk.Rest() == "" {
-		if err := r.nextChunk(); err != nil {
-			return Node{}, err
-		}
+	if r.flatUnread {
+		return Node{}, ErrFlatUnread
+	}
+	if err := r.fill(); err != nil {
+		return Node{}, err
 	}
 	n, err := readNode(&r.chunk)
 	if err != nil {
-		return Node{}, r.damaged("node %d cannot be read", r.nodes+1)
+		return Node{}, r.damaged("node %d cannot be read", r.counts.Nodes+1)
 	}
 	if err := r.check(&n); err != nil {
 		return Node{}, err
 	}
-	r.nodes++
+	r.counts.Nodes++
 	return n, nil
 }
 
-// nextChunk loads the next chunk. It returns io.EOF after a valid trailer.
-func (r *Reader) nextChunk() error {
+// fill loads the next chunk if this one is used up. It returns io.EOF after a valid trailer.
+func (r *Reader) fill() error {
+	if r.chunk.Rest() != "" {
+		return nil
+	}
 	if r.end.SHA256 != "" {
 		return io.EOF
 	}
@@ -176,12 +188,13 @@ func (r *Reader) nextChunk() error {
 	if err != nil {
 		return err
 	}
-	switch letter {
-	case blockChunk:
+	switch {
+	case follows(letter, r.section, r.info.HasFlat):
+		r.section = letter
 		head := make([]byte, 20)
 		copy(head, content) // zeros at the end of a block are not returned
 		return r.unpackChunk(decodeChunkHeader(head))
-	case blockTrailer:
+	case letter == blockTrailer:
 		return r.finish(content, sum)
 	}
 	return r.damaged("there is a block %q", letter)
@@ -218,8 +231,8 @@ func (r *Reader) finish(content []byte, sum string) error {
 	if err := json.Unmarshal(content, &end); err != nil {
 		return r.damaged("its end cannot be read")
 	}
-	if end.Nodes != r.nodes || end.SHA256 != sum {
-		return r.damaged("it has %d nodes and the checksum %s, its end says %d and %s", r.nodes, sum, end.Nodes, end.SHA256)
+	if end.counts != r.counts || end.SHA256 != sum {
+		return r.damaged("it has %v and the checksum %s, its end says %v and %s", r.counts, sum, end.counts, end.SHA256)
 	}
 	if n, err := r.src.Read(make([]byte, 1)); n > 0 {
 		return r.damaged("something follows its end")

@@ -64,7 +64,7 @@ func forged(t *testing.T, content []byte, pack bool) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.chunk = content; pack {
+	if out.section, out.chunk = blockChunk, content; pack {
 		err = out.flush()
 	} else {
 		head := chunkHeader{number: 1, packed: uint32(len(content)), unpacked: 100, sum: wire.Checksum(content)}
@@ -76,7 +76,7 @@ func forged(t *testing.T, content []byte, pack bool) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	end, err := makeJSONBlock(blockTrailer, trailer{Nodes: 1 << 40, SHA256: hex.EncodeToString(out.sum.Sum(nil))})
+	end, err := makeJSONBlock(blockTrailer, trailer{counts: counts{Nodes: 1 << 40}, SHA256: hex.EncodeToString(out.sum.Sum(nil))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,9 @@ type Writer struct {
 	chunk   []byte
 	packed  []byte
 	number  uint64
-	nodes   uint64
+	counts  counts
+	hasFlat bool
+	section byte // the letter of the current chunk
 }
 
 // NewWriter writes the header of a backup to w.
@@ -31,14 +33,11 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Writer{dst: w, encoder: encoder, sum: sha256.New()}
-	format := formatPlain
-	if info.Auth != "" {
-		format = formatAuth
-	}
+	out := &Writer{dst: w, encoder: encoder, sum: sha256.New(), hasFlat: info.HasFlat}
 	head, err := makeJSONBlock(blockHeader, header{
-		Format: format, ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
+		Format: info.format(), ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
 		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
+		Revision: info.Revision, FoundedWithV3: info.FoundedWithV3,
 	})
 	if err != nil {
 		return nil, err
@@ -63,8 +62,30 @@ func (w *Writer) write(b []byte) error {
 
 // Add appends a node. The caller must add the nodes in the order of the file format.
 func (w *Writer) Add(n *Node) error {
+	if err := w.enter(blockChunk); err != nil {
+		return err
+	}
 	w.chunk = n.appendTo(w.chunk)
-	w.nodes++
+	w.counts.Nodes++
+	return w.flushIfFull()
+}
+
+// enter ends the current chunk if it is of another section.
+func (w *Writer) enter(section byte) (err error) {
+	if section == w.section {
+		return nil
+	}
+	if !follows(section, w.section, w.hasFlat) {
+		return errMisplaced
+	}
+	if len(w.chunk) > 0 {
+		err = w.flush()
+	}
+	w.section = section
+	return err
+}
+
+func (w *Writer) flushIfFull() error {
 	if len(w.chunk) < chunkBytes {
 		return nil
 	}
@@ -79,7 +100,7 @@ func (w *Writer) flush() error {
 		number: w.number, packed: uint32(len(w.packed)), unpacked: uint32(len(w.chunk)), sum: wire.Checksum(w.packed),
 	}
 	w.chunk = w.chunk[:0]
-	block, err := makeBlock(blockChunk, head.encode())
+	block, err := makeBlock(w.section, head.encode())
 	if err != nil {
 		return err
 	}
@@ -96,7 +117,7 @@ func (w *Writer) Finish() error {
 			return err
 		}
 	}
-	end, err := makeJSONBlock(blockTrailer, trailer{Nodes: w.nodes, SHA256: hex.EncodeToString(w.sum.Sum(nil))})
+	end, err := makeJSONBlock(blockTrailer, trailer{counts: w.counts, SHA256: hex.EncodeToString(w.sum.Sum(nil))})
 	if err != nil {
 		return err
 	}
