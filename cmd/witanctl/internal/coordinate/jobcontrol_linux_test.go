@@ -81,7 +81,7 @@ func TestE2ENoProcessOutlivesTheLock(t *testing.T) {
 				pids := s.awaitJob()
 				s.signal(sig)
 				s.awaitGone(pids)
-				s.awaitStopped()
+				s.awaitStopped("ctl")
 			})
 		}
 	}
@@ -137,13 +137,15 @@ func TestE2EKeyboard(t *testing.T) {
 	all := newScenarios(t)
 	defer all.Wait()
 	const ctrlC, ctrlZ = "\x03", "\x1a"
-	const reader = `sh ctl.sh lock $NAME --ttl 1h -- sh -c 'echo up >up; read x </dev/tty; echo "got $x"'`
+	const reader = `sh ctl.sh lock $NAME --ttl 1h -- sh -c 'echo $$ >reader; echo up >up; read x </dev/tty; echo "got $x"'`
 	for _, way := range []string{"terminal", "pipe", "null"} {
 		all.add(way+" reads the terminal after Ctrl-Z and fg", func(s *session) {
 			s.startAs(ways[way], reader)
 			s.await("up", "up")
 			s.press(ctrlZ)
 			s.await("screen", "Stopped")
+			// The shell waits only for witanctl. A reader that has not run since would take the f of fg.
+			s.awaitStopped("reader")
 			s.press("fg\nanswer\n")
 			s.await("screen", "got answer")
 			s.awaitKeys(0)

@@ -161,10 +161,11 @@ func (s *session) awaitGone(pids []int) {
 	witantest.Eventually(s.T, "the processes are gone", func() bool { return s.running(pids) == 0 })
 }
 
-func (s *session) awaitStopped() {
+// awaitStopped waits until the process whose id is in a file is stopped.
+func (s *session) awaitStopped(file string) {
 	s.Helper()
-	witantest.Eventually(s.T, "witanctl is stopped", func() bool {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.pids("ctl")[0]))
+	witantest.Eventually(s.T, file+" is stopped", func() bool {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.pids(file)[0]))
 		return strings.Contains(string(stat), ") T ")
 	})
 }
