@@ -128,6 +128,10 @@ torture: build bin/torture bin/witan-torture ## a quick round of clusters under 
 bench: build bin/bench bin/witan-$(RELEASE) ## compare performance with etcd 3.4 and the last release, in about ten minutes
 	bin/bench --against bin/witan-$(RELEASE) $(ARGS)
 
+.PHONY: bench-v3
+bench-v3: build bin/bench bin/etcd-3.7 ## compare the v3 API with etcd 3.7, in about ten minutes
+	bin/bench --v3 $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)

@@ -86,6 +86,21 @@ func TestEveryWorkloadRunsOnEtcd(t *testing.T) {
 	}
 }
 
+func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts etcd for each series")
+	}
+	etcd, err := exec.LookPath("../../" + etcd37)
+	if err != nil {
+		t.Skip("no etcd 3.7 (make " + etcd37 + "); nothing to measure")
+	}
+	out := runHere(t, "--v3 --servers etcd --etcd "+etcd+" --keys 150 --jobs 50 --watchers 20 --updates 50ms --rounds 1 --duration 30ms --warm-up 0s")
+	_, table, _ := strings.Cut(out, "\nmeasurement")
+	if rows := strings.Count(table, "\n") - 1; rows != len(v3Workloads()) {
+		t.Errorf("%d rows for %d workloads:\n%s", rows, len(v3Workloads()), out)
+	}
+}
+
 // TestStopsWhenTold cancels a long measurement and checks that the server exits.
 func TestStopsWhenTold(t *testing.T) {
 	needProc(t)
@@ -95,7 +110,7 @@ func TestStopsWhenTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &session{options: o, products: []product{{witanName, os.Args[0]}}, dir: t.TempDir(), progress: t.Output()}
+	s := &session{options: o, products: []product{{name: witanName, binary: os.Args[0]}}, dir: t.TempDir(), progress: t.Output()}
 	var pid int
 	err = s.runSeries(ctx, []workload{{
 		parameters: parameters{members: 1, connections: 2},

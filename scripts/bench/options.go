@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,7 +21,7 @@ type options struct {
 	replace          parameters // those that are not 0 replace the workloads' own
 	groups, rounds   int
 	warmUp, duration time.Duration
-	sizing           bool
+	sizing, v3       bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -29,17 +30,19 @@ type options struct {
 }
 
 func parseFlags(args []string, stderr io.Writer) (options, error) {
-	o := options{workloads: workloadNames(), sizes: []int{100_000, 1_000_000, 10_000_000}}
+	o := options{sizes: []int{100_000, 1_000_000, 10_000_000}}
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.etcd, "etcd", "etcd", "the etcd 3.4 `binary`")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default etcd, which must be 3.4; with --v3, "+etcd37+")")
 	fs.StringVar(&o.witan, "binary", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
-	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(workloadNames(), ", ")+" (default all)", words(&o.workloads))
+	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(namesOf(workloads()), ", ")+
+		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
 	fs.IntVar(&o.replace.members, "members", 0, "members of a cluster"+own)
 	fs.IntVar(&o.replace.connections, "connections", 0, "connections that send requests"+own)
+	fs.IntVar(&o.replace.callers, "callers", 0, "gRPC calls in flight, on all connections together"+own)
 	fs.IntVar(&o.replace.watchers, "watchers", 0, "connections that watch"+own)
 	fs.IntVar(&o.replace.keys, "keys", 0, "keys that are stored"+own)
 	fs.IntVar(&o.replace.valueSize, "value-size", 0, "`bytes` of a value"+own)
@@ -50,6 +53,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each server is measured, in turn with the others")
 	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round")
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
+	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -63,6 +67,13 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if fs.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	}
+	if o.workloads == nil {
+		o.workloads = namesOf(o.all())
+	}
+	if o.v3 {
+		o.etcd = cmp.Or(o.etcd, etcd37)
+	}
+	o.etcd = cmp.Or(o.etcd, "etcd")
 	switch {
 	case o.servers != nil:
 	case o.sizing:
@@ -92,17 +103,18 @@ func (o options) validate() error {
 		check(s != otherName || o.against != "", "--servers: %q needs --against", s)
 	}
 	for _, w := range o.workloads {
-		check(slices.Contains(workloadNames(), w), "--workloads: there is no %q", w)
+		check(slices.Contains(namesOf(o.all()), w), "--workloads: there is no %q", w)
 	}
 	between("--members", o.replace.members, 0, 9)
 	between("--connections", o.replace.connections, 0, 10_000)
+	between("--callers", o.replace.callers, 0, 10_000)
 	between("--watchers", o.replace.watchers, 0, 50_000)
 	between("--keys", o.replace.keys, 0, 100_000_000)
 	between("--value-size", o.replace.valueSize, 0, 1<<20)
 	for _, n := range o.sizes {
 		between("--sizes", n, 1, 100_000_000)
 	}
-	check(!o.sizing || slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && len(o.workloads) == len(workloads()),
+	check(!o.sizing || !o.v3 && slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && len(o.workloads) == len(workloads()),
 		"--sizing has its own servers, workloads and parameters")
 	between("--groups", o.groups, 1, 64)
 	between("--rounds", o.rounds, 1, 1000)
@@ -112,12 +124,20 @@ func (o options) validate() error {
 	return errors.Join(errs...)
 }
 
+// all returns the workloads of the API that is measured.
+func (o options) all() []workload {
+	if o.v3 {
+		return v3Workloads()
+	}
+	return workloads()
+}
+
 // selected returns the workloads to run, with the parameters of the flags.
 func (o options) selected() (list []workload) {
 	if o.sizing {
 		return sizingWorkloads(o.sizes)
 	}
-	for _, w := range workloads() {
+	for _, w := range o.all() {
 		if slices.Contains(o.workloads, w.name) {
 			w.parameters = w.replacedBy(o.replace)
 			list = append(list, w)
@@ -128,14 +148,17 @@ func (o options) selected() (list []workload) {
 
 // section returns the name of the part of reportFile that --write replaces.
 func (o options) section() string {
-	if o.sizing {
+	switch {
+	case o.sizing:
 		return "sizing"
+	case o.v3:
+		return "v3"
 	}
 	return "result"
 }
 
-func workloadNames() (names []string) {
-	for _, w := range workloads() {
+func namesOf(list []workload) (names []string) {
+	for _, w := range list {
 		names = append(names, w.name)
 	}
 	return names

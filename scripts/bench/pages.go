@@ -27,7 +27,7 @@ func (r report) writePages() error {
 		return err
 	}
 	headline := r.headline()
-	if headline == nil {
+	if headline == nil || r.options.v3 {
 		return nil
 	}
 	text.Reset()

@@ -18,21 +18,27 @@ const (
 	otherName = "other" // another witan
 )
 
+// etcd37 is where make puts the etcd that --v3 compares with.
+const etcd37 = "bin/etcd-3.7"
+
 // product is one of the servers under comparison.
 type product struct {
 	name   string
 	binary string
+	v3     bool // it is called by gRPC
 }
 
 // productsOf finds the binaries of --servers.
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name}
+		p := product{name: name, v3: o.v3}
 		var err error
 		switch name {
 		case etcdName:
-			p.binary, err = exec.LookPath(o.etcd)
+			if p.binary, err = exec.LookPath(o.etcd); err != nil && o.v3 {
+				err = fmt.Errorf("%w (make %s makes it; --etcd names another)", err, etcd37)
+			}
 		case witanName:
 			p.binary, err = exec.LookPath(o.witan)
 			if err != nil {
@@ -64,7 +70,13 @@ func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 		return nil, err
 	}
 	config := procs.Config{Kind: procs.Witan, Binary: p.binary, Members: members, Groups: groups, Dir: dir}
-	if p.name == etcdName {
+	switch {
+	case p.v3:
+		config.Extra = []string{"--quota-backend-bytes", "8000000000"}
+		if p.name == etcdName {
+			config.Kind = procs.Etcd37
+		}
+	case p.name == etcdName:
 		config.Kind, config.Extra = procs.Etcd, []string{"--logger", "capnslog"} // etcd's default
 	}
 	c, err := procs.New(config)

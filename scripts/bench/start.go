@@ -30,6 +30,9 @@ func (c *cluster) awaitRead(ctx context.Context, m *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	err := m.Await(ctx, retryPause, func(ctx context.Context) error {
+		if c.product.v3 {
+			return getOnce(ctx, procs.Address(m.Client))
+		}
 		status, err := sendOnce(ctx, procs.Address(m.Client), get(keyPath+"?quorum=true"))
 		if err != nil || status == 200 || status == 404 {
 			return err

@@ -79,9 +79,10 @@ func inBytes(n float64) string {
 	return whole(n/(1<<20)) + " MiB"
 }
 
-func inSeconds(v float64) string      { return decimals(2)(v) + " s" }
-func inMicroseconds(v float64) string { return whole(v) + " µs" }
-func inPercent(share float64) string  { return decimals(1)(100*share) + " %" }
+func inSeconds(v float64) string            { return decimals(2)(v) + " s" }
+func inMilliseconds(seconds float64) string { return whole(1000*seconds) + " ms" }
+func inMicroseconds(v float64) string       { return whole(v) + " µs" }
+func inPercent(share float64) string        { return decimals(1)(100*share) + " %" }
 
 // counted returns a number with a noun in the singular or plural.
 func counted(n int, noun string) string {

@@ -26,7 +26,8 @@ func measureFanOut(ctx context.Context, t *target, u turn) (sample, error) {
 type fanOut struct {
 	watchers []*watcher
 	writer   clients
-	arrived  []time.Time // when each watcher had its event; read when all are waiting
+	write    func() error // changes the key
+	arrived  []time.Time  // when each watcher had its event; read when all are waiting
 
 	pending atomic.Int64  // how many watchers are not waiting yet
 	all     chan struct{} // has one element when pending has become 0
@@ -40,6 +41,10 @@ func (f *fanOut) connect(ctx context.Context, t *target, u turn) (err error) {
 		return err
 	}
 	f.writer.prepare([]requestTemplate{put(keyPath)}, u.valueSize, func(int) picker { return nil })
+	f.write = func() error {
+		_, err := f.writer[0].call(f.writer[0].cycle[0])
+		return err
+	}
 	if f.watchers, err = dialWatchers(ctx, t.addrs(), u.watchers, 1); err != nil {
 		return err
 	}
@@ -61,9 +66,9 @@ func (f *fanOut) close() {
 func (f *fanOut) run(ctx context.Context, until time.Time) (*histogram, error) {
 	var latency histogram
 	for latency.total == 0 || time.Now().Before(until) {
-		f.pending.Store(int64(len(f.watchers)))
+		f.pending.Store(int64(len(f.arrived)))
 		sent := time.Now()
-		if _, err := f.writer[0].call(f.writer[0].cycle[0]); err != nil {
+		if err := f.write(); err != nil {
 			return nil, err
 		}
 		if err := f.wait(ctx); err != nil {
@@ -93,7 +98,7 @@ func (f *fanOut) wait(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-time.After(requestTimeout):
-		return fmt.Errorf("%d of %d watchers have not got their event", f.pending.Load(), len(f.watchers))
+		return fmt.Errorf("%d of %d watchers have not got their event", f.pending.Load(), len(f.arrived))
 	}
 }
 

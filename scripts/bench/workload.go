@@ -33,6 +33,7 @@ type (
 // parameters are the sizes of a workload. One that it does not use is 0.
 type parameters struct {
 	members, connections, watchers int
+	callers                        int           // of gRPC, who share the connections
 	keys, valueSize                int           // valueSize in bytes
 	jobs                           int           // that have gone through the queue
 	updates                        time.Duration // for which the keys have been overwritten
@@ -119,7 +120,7 @@ func workloads() []workload {
 func (p parameters) replacedBy(flags parameters) parameters {
 	return parameters{
 		members: replaced(p.members, flags.members), connections: replaced(p.connections, flags.connections),
-		watchers: replaced(p.watchers, flags.watchers), keys: replaced(p.keys, flags.keys),
+		callers: replaced(p.callers, flags.callers), watchers: replaced(p.watchers, flags.watchers), keys: replaced(p.keys, flags.keys),
 		valueSize: replaced(p.valueSize, flags.valueSize), jobs: replaced(p.jobs, flags.jobs),
 		updates: replaced(p.updates, flags.updates), volume: replaced(p.volume, flags.volume),
 	}
@@ -136,7 +137,7 @@ func replaced[T int | time.Duration](value, flag T) T {
 func (w workload) title() string {
 	title := strings.NewReplacer(
 		"{connections}", counted(w.connections, "connection"), "{watchers}", counted(w.watchers, "watcher"),
-		"{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
+		"{callers}", counted(w.callers, "caller"), "{keys}", counted(w.keys, "key"), "{jobs}", counted(w.jobs, "job"), "{size}", exactBytes(w.valueSize),
 		"{updates}", fmt.Sprint(w.updates.Seconds(), " s"), "{volume}", exactBytes(w.volume),
 	).Replace(w.label)
 	if w.members > 1 {
