@@ -87,6 +87,7 @@ func (t *Transport) admit(member uint64, c *Claim) error {
 
 // Recheck closes the connections of members that are no longer admitted.
 func (t *Transport) Recheck() {
+	t.rechecks.Add(1) // outbound connections check before their next message
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for in := range t.open {

@@ -104,6 +104,9 @@ type messageConn struct {
 	buf    []byte
 	acks   ackFilter
 	nextAt time.Time // earliest time of the next dial
+
+	claim   *Claim // of the member at the other end of link
+	checked uint64 // Transport.rechecks when it was last admitted
 }
 
 // Close implements raftio.IConnection.
@@ -144,7 +147,7 @@ func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 
 // send tries once to get a frame to the member.
 func (c *messageConn) send(frame []byte) bool {
-	if c.link != nil && !c.link.alive() {
+	if c.link != nil && (!c.link.alive() || !c.admitted()) {
 		c.drop()
 	}
 	if c.link == nil && !c.connect() {
@@ -157,6 +160,18 @@ func (c *messageConn) send(frame []byte) bool {
 		return false
 	}
 	return true
+}
+
+// admitted repeats the check of the handshake if Recheck was called since. A member that was removed
+// passes, because it may still wait for the entry that says so.
+func (c *messageConn) admitted() bool {
+	rechecks := c.t.rechecks.Load()
+	if rechecks == c.checked {
+		return true
+	}
+	c.checked = rechecks
+	err := c.t.admit(c.to, c.claim)
+	return err == nil || errors.Is(err, ErrExpelled)
 }
 
 func (c *messageConn) connect() bool {
@@ -172,7 +187,7 @@ func (c *messageConn) connect() bool {
 		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("cannot connect to peer")
 		return false
 	}
-	c.link = newLink(conn.Conn, conn.keepalives)
+	c.link, c.claim = newLink(conn.Conn, conn.keepalives), conn.claim
 	return true
 }
 

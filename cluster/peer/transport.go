@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lni/dragonboat/v4/config"
@@ -83,6 +84,8 @@ type Transport struct {
 	changes   configChanges
 	appends   appends
 	repeating sync.Map // shards for which repeatTimeoutNow is running
+
+	rechecks atomic.Uint64 // calls of Recheck
 }
 
 // contact is a period of uninterrupted raft traffic from one member.

@@ -15,6 +15,9 @@ const (
 	TreeKind Kind = "tree"
 )
 
+// FlatKind is the added group that holds the flat key space of etcd's v3 API.
+const FlatKind Kind = "flat"
+
 // MaxKeyGroups is the number of shard ids that are kept for the tree.
 const MaxKeyGroups = 64
 

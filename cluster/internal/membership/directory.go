@@ -29,6 +29,7 @@ type Directory struct {
 	life      *lifecycle.State
 	published atomic.Bool
 	founding  atomic.Uint64 // from the identity or another member; see Founding
+	promised  atomic.Int64  // the cluster version that the data directory requires
 
 	mu        sync.Mutex          // lock order: mu, then State.mu
 	announced map[uint64][]string // peer URLs by member
@@ -39,6 +40,7 @@ func NewDirectory(id *datadir.Identity, state *State, life *lifecycle.State) *Di
 	d := &Directory{id: id, state: state, life: life, announced: map[uint64][]string{}}
 	d.published.Store(id.Published)
 	d.founding.Store(id.Founding)
+	d.promised.Store(int64(id.Required()))
 	return d
 }
 
@@ -125,7 +127,10 @@ func (d *Directory) Admit(member uint64, c *peer.Claim) error {
 	case r.Instance != 0: // it has proved that it runs from a directory of this founding
 		d.LearnFounding(c.Founding)
 	}
-	return d.state.checkSupport(c.Release.Supported)
+	if err := d.state.checkSupport(c.Release.Supported); err != nil || !known {
+		return err
+	}
+	return d.checkPromise(&r, c.Release.Supported)
 }
 
 // Instance returns the instance number of a member's data directory, or 0 if it is unknown.

@@ -29,9 +29,29 @@ func (t *Table) metaFormat() int {
 	return formats.MetaVersioned
 }
 
-// MayHaveData reports whether a process may be reading the logs as this member. That is not so for an
-// added member until it has joined, and Join checks its version. A founder needs nobody's consent.
-func (r *Record) MayHaveData() bool { return r.AddNonce == 0 || r.Instance != 0 || r.Started() }
+// MayHaveData reports whether the cluster has accepted a process as this member, so that the version
+// must wait for it. Others are checked when they come: an added member by Join, and a founder by
+// Directory.Admit.
+func (r *Record) MayHaveData() bool { return r.Instance != 0 || r.Started() }
+
+// IsFounder reports whether the cluster began with this member. It can start without asking anybody.
+func (r *Record) IsFounder() bool { return r.AddNonce == 0 }
+
+// Promise makes Admit refuse a founder that has never started, unless its binary supports version. The
+// version does not wait for such a founder, so it must get no entry once this member has promised.
+func (m *Manager) Promise(version int) {
+	m.Directory.promised.Store(int64(version))
+	m.Transport.Recheck()
+}
+
+// checkPromise is the rule of Manager.Promise. Its error does not stop the other member, because the
+// table may be stale and the version may not rise after all.
+func (d *Directory) checkPromise(r *Record, supported int) error {
+	if version := int(d.promised.Load()); !r.MayHaveData() && max(supported, formats.ClusterInitial) < version {
+		return fmt.Errorf("cluster: the cluster is rising to version %d, which the binary of member %x does not support", version, r.ID)
+	}
+	return nil
+}
 
 // raise sets the cluster's version, if the command has the promise of every member that may have
 // data. A promise names a start of its member, and a later start voids it.

@@ -44,10 +44,19 @@ func TestRaiseNeedsEveryPromise(t *testing.T) {
 	}
 }
 
-func TestFounderThatNeverStartedHoldsTheVersion(t *testing.T) {
-	m := NewState(&datadir.Identity{Groups: 1, Members: []datadir.Member{{ID: 1}, {ID: 2}}})
+func TestFounderThatNeverStartedIsCheckedWhenItComes(t *testing.T) {
+	id := &datadir.Identity{MemberID: 1, Groups: 1, Members: []datadir.Member{{ID: 1}, {ID: 2}}}
+	id.Require(2)
+	m := NewState(id)
+	d := NewDirectory(id, m, lifecycle.New())
 	do(t, m, command{Op: opPublish, ID: 1, Name: "m1", Instance: 1, Boots: 1})
-	if res := do(t, m, raise(map[uint64]uint64{1: 1})); res.status != promiseMissing {
+	if err := d.Admit(2, new(peer.Claim)); err == nil || errors.Is(err, peer.ErrTooOld) {
+		t.Errorf("an old binary, between the promise and the rise: %v", err)
+	}
+	if err := d.Admit(2, &peer.Claim{Release: peer.Release{Supported: 2}}); err != nil {
+		t.Errorf("a new binary: %v", err)
+	}
+	if res := do(t, m, raise(map[uint64]uint64{1: 1})); res.status != done || m.ClusterVersion() != 2 {
 		t.Errorf("status %d, version %d", res.status, m.ClusterVersion())
 	}
 }

@@ -37,7 +37,8 @@ type answer struct {
 	published    bool // the table has the start of the process that answered
 }
 
-// answers has an answer for every member that may have data, by ascending id.
+// answers has an answer for every member that may have data, and for every founder that answers, by
+// ascending id.
 type answers []answer
 
 // ask asks all members at once. The transport limits the time.
@@ -45,7 +46,7 @@ func (u *Upgrader) ask(ctx context.Context, table *membership.Table) answers {
 	m := u.cfg.Members
 	var all answers
 	for _, id := range slices.Sorted(maps.Keys(table.Members)) {
-		if r := table.Members[id]; r.MayHaveData() {
+		if r := table.Members[id]; r.MayHaveData() || r.IsFounder() {
 			all = append(all, answer{id: id, name: m.Directory.NameOf(id)})
 		}
 	}
@@ -62,7 +63,10 @@ func (u *Upgrader) ask(ctx context.Context, table *membership.Table) answers {
 		})
 	}
 	wg.Wait()
-	return all
+	return slices.DeleteFunc(all, func(a answer) bool {
+		r := table.Members[a.id]
+		return a.Supported == 0 && !r.MayHaveData()
+	})
 }
 
 // offered returns the newest version that all members offer, or 0 if one is down or starting.

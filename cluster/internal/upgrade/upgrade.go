@@ -162,6 +162,7 @@ func (u *Upgrader) promise(version int) error {
 	if version < directory {
 		log.Info().Str("release", formats.OldestRelease(version)).Msg("the cluster's version did not rise; the earlier release accepts this data directory again")
 	}
+	u.cfg.Members.Promise(version)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.promised, u.directory = version, version
