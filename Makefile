@@ -114,6 +114,10 @@ generated: ## regenerate the Go client, docs/api.md, docs/cli.md and the table o
 	@before=$$(cksum $(GENERATED)); go generate ./...; \
 	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 
+.PHONY: protos
+protos: ## regenerate the Go code of the Lock and Election services from their .proto files
+	go -C scripts/protogen run . $(abspath $(wildcard httpapi/internal/v3api/*/*.proto))
+
 .PHONY: conformance
 conformance: build bin/conformance ## compare with etcd 3.4, scripted and random (SEEDS=2 REQUESTS=1500 KEYGROUPS="1 4")
 	for groups in $(KEYGROUPS); do \

@@ -31,7 +31,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
-	{"httpapi/internal/v3api", "budget flatapi", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3api", "budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
@@ -74,6 +74,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/auth", "store stored", "it is a deterministic table; of store it uses Key"},
 
 	{"watch", "watch/internal/hub store", "it needs only events, keys and the history"},
+	{"watch/flatwatch", "watch/internal/hub store/flat flatapi", "it needs only events and the history"},
 	{"watch/internal/hub", "", "it knows neither events nor keys"},
 
 	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
