@@ -41,7 +41,7 @@ func (n *Node) close() error {
 // handOver moves this member's leaderships to others, as far as they accept. It never fails.
 func (n *Node) handOver() error {
 	if n.life.Reached(lifecycle.Serving) {
-		leadership.HandOver(n.replicas(), n.peers.OtherIDs(), n.transport)
+		leadership.HandOver(n.replicas(), n.peers.OtherVoterIDs(), n.transport)
 	}
 	return nil
 }

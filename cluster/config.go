@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 // Limits of a Config.
@@ -52,6 +53,9 @@ type Config struct {
 	// StrictReconfig refuses membership changes after which the started
 	// members would not be a quorum.
 	StrictReconfig bool
+	// MaxLearners is the number of learners above which this member refuses to add one. nil means
+	// no limit.
+	MaxLearners *int
 
 	// ForceNewCluster makes this member the only one of its cluster, with the data it has. It is
 	// for when the others are permanently lost (docs/internals/v2-contract.md §5.7).
@@ -84,8 +88,10 @@ type Config struct {
 	// Now is the time source of the group clocks (docs/internals/design.md §5). nil means time.Now.
 	Now func() time.Time
 
-	Logger  zerolog.Logger
-	Version string // served on the peer port
+	Logger zerolog.Logger
+	// Version is the etcd version that the member claims. Empty means the cluster's: see
+	// Node.EtcdVersion.
+	Version string
 	// ProgramVersion names this build in backups. Without it they name Version.
 	ProgramVersion string
 }
@@ -104,7 +110,7 @@ func DefaultConfig() Config {
 		Join:            JoinNew,
 		StrictReconfig:  true,
 		Logger:          zerolog.Nop(),
-		Version:         "2.3.8",
+		Version:         etcdversion.V2,
 	}
 }
 
@@ -123,6 +129,7 @@ func (c *Config) validate() error {
 	fault(c.EventHistory < 1, "an event history of %d: must be at least 1", c.EventHistory)
 	fault(c.MemoryLimit < 0, "a memory limit of %d bytes: must be at least 0", c.MemoryLimit)
 	fault(c.MaxClusterVersion < 0, "a highest cluster version of %d: must be at least 0", c.MaxClusterVersion)
+	fault(c.MaxLearners != nil && *c.MaxLearners < 0, "a limit on learners below 0")
 	fault(c.SnapshotCount < 1, "a snapshot count of %d: must be at least 1", c.SnapshotCount)
 	fault(!slices.Contains([]JoinMode{"", JoinNew, JoinExisting, JoinAuto}, c.Join), "a join mode of %q: must be new, existing or auto", c.Join)
 	fault(c.Heartbeat <= 0, "a heartbeat interval of %v: must be positive", c.Heartbeat)

@@ -22,6 +22,14 @@ var (
 	ErrMemberRemoved = membership.ErrMemberRemoved
 	// ErrChangePending means that another membership change is still in progress.
 	ErrChangePending = membership.ErrChangePending
+	// ErrNotLearner means that the member to be promoted votes already.
+	ErrNotLearner = membership.ErrNotLearner
+	// ErrLearnerNotReady means that the learner has not started, cannot be reached, or is behind.
+	ErrLearnerNotReady = membership.ErrLearnerNotReady
+	// ErrTooManyLearners means that the cluster has Config.MaxLearners of them.
+	ErrTooManyLearners = membership.ErrTooManyLearners
+	// ErrLearnersUnsupported means that the cluster's version is too low for learners.
+	ErrLearnersUnsupported = membership.ErrLearnersUnsupported
 )
 
 // ErrExpelled is returned by Open for a member that was removed from its cluster.
@@ -43,6 +51,14 @@ func MemberID(peerURLs []string, token string) uint64 {
 // Members lists the members by ascending id, from the local table.
 func (n *Node) Members() []Member { return n.meta.Members() }
 
+// CurrentMembers is Members with every change that was committed before the call. It needs a quorum.
+func (n *Node) CurrentMembers(ctx context.Context) ([]Member, error) {
+	if err := n.metaGroup.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return n.meta.Members(), nil
+}
+
 // Leader returns the member that leads the first key group, which is the whole
 // key space unless there are several.
 func (n *Node) Leader() (Member, bool) {
@@ -56,6 +72,15 @@ func (n *Node) Leader() (Member, bool) {
 func (n *Node) AddMember(ctx context.Context, urls PeerURLs) (Member, error) {
 	return n.members.Add(ctx, urls)
 }
+
+// AddLearner is like AddMember, but the member neither votes nor leads until PromoteMember. It serves
+// clients like any other.
+func (n *Node) AddLearner(ctx context.Context, urls PeerURLs) (Member, error) {
+	return n.members.AddLearner(ctx, urls)
+}
+
+// PromoteMember makes a learner a voter, and returns when it votes in every group.
+func (n *Node) PromoteMember(ctx context.Context, id uint64) error { return n.members.Promote(ctx, id) }
 
 // RemoveMember removes a member permanently, and returns when no group has a replica on it. The
 // member then stops by itself.

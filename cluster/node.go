@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -44,6 +45,7 @@ type Node struct {
 	groups    *groupList // all others
 	keys      *keyspace.Keyspace
 	latency   metrics.Latencies
+	movedAway atomic.Pointer[time.Time] // when MoveLeader last began; nil if it has failed
 
 	// Members and users.
 	meta      *membership.State

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Open starts a member. With an empty data directory it founds or joins a cluster, as cfg.Join
@@ -126,6 +127,7 @@ func (n *Node) setUpMembership() {
 	n.members = &membership.Manager{
 		Identity: n.id, State: n.meta, Directory: n.peers, MetaGroup: n.metaGroup,
 		Transport: n.transport, Dialer: n.cfg.dialer(), Strict: n.cfg.StrictReconfig, Life: n.life, Log: n.log,
+		MaxLearners: n.cfg.MaxLearners, OffersV3: n.cfg.offeredVersion() >= formats.ClusterGroups,
 	}
 	n.authLease = authlease.New(n.members)
 	n.upgrader = n.newUpgrader()
@@ -155,7 +157,7 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { membership.LogChanges(ctx, n.meta, n.life, n.log) })
 	balancer := leadership.Balancer{
 		Groups: n.groups.replicas, Members: n.meta, Directory: n.peers,
-		Transport: n.transport, ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
+		Transport: n.transport, Dialer: n.cfg.dialer(), ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })
 	n.wg.Go(func() { n.authLease.Run(ctx, n.keys.EndDeniedWatches) })

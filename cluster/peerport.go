@@ -28,8 +28,10 @@ func (n *Node) openPeerPort() error {
 	n.server = peer.NewServer(n.transport, peer.Info{
 		Cluster: peer.Target(n.id.ClusterID),
 		Members: n.meta.PeerMembers,
-		Version: func() any { return VersionsOf(n.cfg.Version) },
+		Version: func() any { return n.peerVersions() },
 		Running: n.peers.Published,
+		InSync:  n.inSync,
+		Resting: n.resting,
 		Data:    n.describeData,
 		Join:    n.members.Join,
 		Store:   n.peerHandler.sendStore,

@@ -152,6 +152,7 @@ func (n *Node) runReplica(ctx context.Context, r *replica.Replica) {
 	reconciler := membership.Reconciler{Manager: n.members, Group: r, ElectionTimeout: n.cfg.ElectionTimeout}
 	n.wg.Go(func() { reconciler.Run(ctx) })
 	n.wg.Go(func() { leadership.CampaignIfAlone(ctx, r, n.transport) })
+	n.wg.Go(func() { leadership.Follow(ctx, r, n.meta) })
 }
 
 func (n *Node) storePeers() groupstore.Peers {

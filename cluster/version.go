@@ -1,18 +1,47 @@
 package cluster
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/witan-kv/witan/internal/etcdversion"
+)
 
 // Versions is the body of /version on the client port and on the peer port (docs/internals/v2-contract.md §4.4).
 type Versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
+	Storage string `json:"storage,omitempty"` // from etcd 3.6 on
 }
 
-// VersionsOf returns the Versions for a server version. The cluster version has patch level 0.
+// VersionsOf returns the Versions for a server version. The other two have patch level 0.
 func VersionsOf(server string) Versions {
 	v := Versions{Server: server, Cluster: server}
-	if parts := strings.SplitN(server, ".", 3); len(parts) == 3 {
-		v.Cluster = parts[0] + "." + parts[1] + ".0"
+	if strings.Count(server, ".") >= 2 {
+		v.Cluster = etcdversion.Series(server) + ".0"
+	}
+	if etcdversion.AtLeast(server, 3, 6) {
+		v.Storage = v.Cluster
 	}
 	return v
+}
+
+// EtcdVersion returns the version for /version: Config.Version, or else the cluster's. That is 3.7 for a
+// new cluster. It is 2.3.8 for one whose members or data began without the v3 API, because programs
+// that choose their API by the version have their keys in v2 there.
+func (n *Node) EtcdVersion() string {
+	switch {
+	case n.cfg.Version != "":
+		return n.cfg.Version
+	case n.meta.ClaimsV3():
+		return etcdversion.V3
+	}
+	return etcdversion.V2
+}
+
+// peerVersions returns the Versions for the peer port, which answers before the member has read its table.
+func (n *Node) peerVersions() Versions {
+	if n.cfg.Version == "" && !n.CaughtUp() {
+		return Versions{Server: etcdversion.V3, Cluster: "not_decided"} // as in etcd
+	}
+	return VersionsOf(n.EtcdVersion())
 }

@@ -121,10 +121,26 @@ func (c *Cluster) Restart(members ...int) {
 // returns its number when it has caught up.
 func (c *Cluster) Join(by int) int {
 	c.tb.Helper()
+	return c.join(c.Nodes[by].AddMember)
+}
+
+// JoinLearner is like Join, for a member that stays a learner. It first waits for the cluster version
+// that has learners.
+func (c *Cluster) JoinLearner(by int) int {
+	c.tb.Helper()
+	Eventually(c.tb, "the cluster's version has risen", func() bool {
+		s := c.Nodes[by].Status().Upgrade
+		return s.Cluster == s.Supported
+	})
+	return c.join(c.Nodes[by].AddLearner)
+}
+
+func (c *Cluster) join(add func(context.Context, cluster.PeerURLs) (cluster.Member, error)) int {
+	c.tb.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	cfg := c.next()
-	if _, err := c.Nodes[by].AddMember(ctx, cfg.AdvertisePeerURLs); err != nil {
+	if _, err := add(ctx, cfg.AdvertisePeerURLs); err != nil {
 		c.tb.Fatalf("add member %s: %v", cfg.Name, err)
 	}
 	return c.startJoining(ctx, cfg)

@@ -28,6 +28,8 @@ type Cluster struct {
 	FirstVersion int `json:"firstVersion,omitempty"`
 	// Inherited are the kinds of the added groups with which that log begins.
 	Inherited []string `json:"inherited,omitempty"`
+	// ClaimsV3 says that the cluster which the Seed came from named etcd 3 in /version.
+	ClaimsV3 bool `json:"claimsV3,omitempty"`
 }
 
 // Founder is one of the members a cluster began with.

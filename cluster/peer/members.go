@@ -18,6 +18,8 @@ const (
 	headerRunning   = "X-Witan-Running"
 	headerData      = "X-Witan-Data"
 	headerGroups    = "X-Witan-Groups"
+	headerInSync    = "X-Witan-In-Sync"
+	headerResting   = "X-Witan-Resting"
 )
 
 // Data says what the data directory of a process holds. It is empty if the process does not say.
@@ -37,6 +39,7 @@ type Member struct {
 	PeerURLs   []string `json:"peerURLs"`
 	Name       string   `json:"name,omitempty"`
 	ClientURLs []string `json:"clientURLs,omitempty"`
+	IsLearner  bool     `json:"isLearner,omitempty"`
 }
 
 // Description is a member's view of its cluster.
@@ -50,6 +53,8 @@ type Description struct {
 	Founding uint64
 	Groups   int
 	Data     Data
+	InSync   bool // see Info.InSync
+	Resting  bool // see Info.Resting
 }
 
 // Describe reads /members from the peer port at a URL.
@@ -64,6 +69,7 @@ func (d Dialer) Describe(ctx context.Context, peerURL string) (Description, erro
 	if desc.Data != "" {
 		desc.Member, _ = parseTarget(h.Get(headerMember))
 	}
+	desc.InSync, desc.Resting = h.Get(headerInSync) != "", h.Get(headerResting) != ""
 	desc.Founding, _ = parseTarget(h.Get(headerFounding))
 	desc.Groups, _ = strconv.Atoi(h.Get(headerGroups))
 	if resp.StatusCode == http.StatusServiceUnavailable && desc.Data == DataNone {

@@ -20,6 +20,10 @@ type Info struct {
 	// Running reports whether the member has ever caught up, which proves that its cluster has had
 	// a quorum. nil means false.
 	Running func() bool
+	// InSync reports whether the member keeps up with the leaders of all groups. nil means false.
+	InSync func() bool
+	// Resting reports whether the member wants to lead no group. nil means false.
+	Resting func() bool
 	// Data says what the member's directory holds. It may be nil.
 	Data func() Data
 	// Join accepts a process without data as a member.
@@ -42,8 +46,10 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(headerClusterID, info.Cluster)
 		w.Header().Set(headerMember, Target(t.cfg.Self))
-		if info.Running != nil && info.Running() {
-			w.Header().Set(headerRunning, "1")
+		for header, holds := range map[string]func() bool{headerRunning: info.Running, headerInSync: info.InSync, headerResting: info.Resting} {
+			if holds != nil && holds() {
+				w.Header().Set(header, "1")
+			}
 		}
 		if info.Data != nil {
 			w.Header().Set(headerData, string(info.Data()))

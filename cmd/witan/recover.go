@@ -94,6 +94,9 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 
 func describeSurvivor(w io.Writer, s *offline.Survivor) {
 	fmt.Fprintf(w, "%s: member %s (%x) of cluster %x; members: %d\n", s.Dir, s.Self.Name, s.Self.ID, s.ClusterID, len(s.Members))
+	if s.Self.IsLearner {
+		fmt.Fprintln(w, "  it is a learner; a recovery makes it a voter")
+	}
 	if s.Founding != 0 {
 		fmt.Fprintf(w, "  founding: %x\n", s.Founding)
 	}
@@ -124,6 +127,9 @@ func adviseRecovery(w io.Writer, best *offline.Survivor, all []offline.Survivor)
 	var absent []string
 	present := 0
 	for _, m := range best.Members {
+		if m.IsLearner { // it does not count for the quorum
+			continue
+		}
 		if slices.ContainsFunc(all, func(s offline.Survivor) bool { return s.Err == nil && s.Self.ID == m.ID }) {
 			present++
 		} else if m.Name != "" { // a member that has never started does not count for the quorum

@@ -31,7 +31,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
-	{"httpapi/internal/v3api", "budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3api", "cluster budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
@@ -94,6 +94,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/formats", "", "it is a list of numbers"},
+	{"internal/etcdversion", "", "it knows only version numbers"},
 	{"internal/stored", "", "it knows only JSON"},
 	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
@@ -119,7 +120,7 @@ var layers = []struct{ pkg, imports, reason string }{
 }
 
 // anyLayer has the packages that every layer may import.
-const anyLayer = "internal/formats"
+const anyLayer = "internal/formats internal/etcdversion"
 
 const (
 	badger     = "github.com/dgraph-io/badger/..."

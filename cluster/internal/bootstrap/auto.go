@@ -143,6 +143,7 @@ func whyNotEmpty(id *datadir.Identity, founder uint64, r *response) (why, help s
 // join makes one attempt to join the cluster that some of the responses describe.
 func (w *waiter) join(ctx context.Context, responses []response) (*datadir.Identity, error) {
 	members := responses[slices.IndexFunc(responses, response.established)].Members
+	members = slices.DeleteFunc(slices.Clone(members), func(m peer.Member) bool { return m.IsLearner })
 	quorum := len(members)/2 + 1
 	missing := w.absent(members, responses)
 	if len(members)-len(missing) < quorum { // the others may not be in --initial-cluster

@@ -79,7 +79,7 @@ func joinedIdentity(r *peer.JoinResponse, instance uint64) *datadir.Identity {
 	id := datadir.NewIdentity(instance)
 	id.ClusterID, id.MemberID, id.Joined = c.ID, r.Member, true
 	id.Groups, id.FirstIndex, id.Lineage, id.Removed = c.Groups, c.FirstIndex, c.Seed, c.Removed
-	id.Ancestors, id.FirstVersion = c.Ancestors, c.FirstVersion
+	id.Ancestors, id.FirstVersion, id.ClaimsV3 = c.Ancestors, c.FirstVersion, c.ClaimsV3
 	id.Require(r.Version)
 	for _, kind := range c.Inherited {
 		id.Inherited = append(id.Inherited, catalog.Kind(kind))

@@ -84,6 +84,9 @@ type Identity struct {
 	// FirstVersion is the cluster version with which the meta group's log begins. It is 0 unless the
 	// cluster was recovered after its version had risen.
 	FirstVersion int `json:"firstVersion,omitempty"`
+	// ClaimsV3 says that the cluster which the Lineage came from named etcd 3 in /version. An earlier
+	// release drops the field, and its start ends that claim in any case.
+	ClaimsV3 bool `json:"claimsV3,omitempty"`
 
 	// Added are the groups that the cluster has gained, in that order, as far as this member has got.
 	Added []AddedGroup `json:"added,omitempty"`

@@ -128,11 +128,12 @@ func failedWith(absences []absence, reason error) bool {
 }
 
 // otherVoters returns the other voters of the meta group, and the number of all its voters. Until
-// this member knows the voters, it assumes that all members vote.
+// this member knows the voters, it assumes that all members but the learners vote.
 func (m *Monitor) otherVoters() (others []peer.Member, all int) {
 	others = m.Directory.Others()
 	voters := m.Meta.Voters()
 	if len(voters) == 0 {
+		others = slices.DeleteFunc(others, func(other peer.Member) bool { return other.IsLearner })
 		return others, len(others) + 1
 	}
 	return slices.DeleteFunc(others, func(other peer.Member) bool { return !slices.Contains(voters, other.ID) }), len(voters)

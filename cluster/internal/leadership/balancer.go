@@ -2,6 +2,7 @@ package leadership
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -26,6 +27,7 @@ type Balancer struct {
 	Members         *membership.State
 	Directory       *membership.Directory
 	Transport       *peer.Transport
+	Dialer          peer.Dialer
 	ElectionTimeout time.Duration
 	Log             zerolog.Logger
 }
@@ -58,7 +60,7 @@ func (b *Balancer) balance(ctx context.Context) {
 	if r == nil {
 		return
 	}
-	for _, target := range b.Members.Replicas(r.Entry) {
+	for _, target := range r.Voters() {
 		if led[r.Self] >= led[target]+2 && b.canLead(ctx, target) {
 			moved := r.TransferLeader(target, b.ElectionTimeout)
 			b.Log.Info().Any("group", r.Label()).Str("to", b.Directory.NameOf(target)).Bool("moved", moved).
@@ -68,7 +70,8 @@ func (b *Balancer) balance(ctx context.Context) {
 	}
 }
 
-// canLead reports whether a member has been alive for minUptime and accepts a connection now.
+// canLead reports whether a member has been alive for minUptime, accepts a connection now, and has not
+// given its groups away on request.
 // The probe is needed because a stopped member counts as alive for five more seconds, and a leader
 // drops proposals while it tries to transfer.
 func (b *Balancer) canLead(ctx context.Context, member uint64) bool {
@@ -78,5 +81,9 @@ func (b *Balancer) canLead(ctx context.Context, member uint64) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, balanceEvery*b.ElectionTimeout)
 	defer cancel()
-	return b.Transport.Probe(ctx, member) == nil
+	record, _ := b.Members.Record(member)
+	return !record.Leaving && b.Transport.Probe(ctx, member) == nil && !slices.ContainsFunc(b.Directory.Addresses(member), func(u string) bool {
+		d, err := b.Dialer.Describe(ctx, u)
+		return err == nil && d.Resting
+	})
 }

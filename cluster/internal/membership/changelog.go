@@ -42,15 +42,19 @@ func logDifferences(log zerolog.Logger, before, after *Table) {
 		old, existed := before.Members[id]
 		r := all[id]
 		log := log.With().Str("member", peer.Target(id)).Str("name", r.Name).Strs("peers", r.PeerURLs).Logger()
-		switch {
+		switch added := !existed || before.adding(id) && !after.adding(id); {
 		case !has(after.Members, id):
 			log.Info().Msg("a member was removed")
 		case r.Leaving && !old.Leaving:
 			log.Info().Msg("a member is being removed")
 		case !existed && after.adding(id):
 			log.Info().Msg("a member is being added")
-		case !existed, before.adding(id) && !after.adding(id):
+		case added && r.IsLearner:
+			log.Info().Msg("a learner was added; it does not vote until it is promoted")
+		case added:
 			log.Info().Msg("a member was added; it takes part once it has started and caught up")
+		case old.IsLearner && !r.IsLearner:
+			log.Info().Msg("a learner was promoted")
 		case !slices.Equal(old.PeerURLs, r.PeerURLs):
 			log.Info().Msg("a member has other peer URLs now")
 		}

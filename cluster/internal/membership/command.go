@@ -42,6 +42,9 @@ type command struct {
 	Version  int               `json:"version,omitempty"`  // of the cluster
 	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
 	Kind     catalog.Kind      `json:"kind,omitempty"`
+
+	MaxLearners *int `json:"maxLearners,omitempty"` // nil means no limit
+	OffersV3    bool `json:"offersV3,omitempty"`    // see Table.noteStart
 }
 
 type op string
@@ -60,11 +63,14 @@ const (
 
 	opRaise    op = "raise"    // set the cluster's Version, which all members have promised
 	opAddGroup op = "addGroup" // add the group of Kind, if the cluster has Version
+
+	opAddLearner op = "addLearner"     // like opAdd, for a member that stays a learner
+	opPromote    op = "promoteLearner" // let a learner become a voter
 )
 
 // format returns the format of an entry with this operation.
 func (o op) format() int {
-	if o == opRaise || o == opAddGroup {
+	if o == opRaise || o == opAddGroup || o == opAddLearner || o == opPromote {
 		return formats.MetaVersioned
 	}
 	return formats.MetaPlain
@@ -84,7 +90,7 @@ func decodeCommand(data []byte) (*command, error) {
 
 func (c *command) checkOp() error {
 	switch c.Op {
-	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed:
+	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote:
 		return nil
 	case opRaise, opAddGroup:
 		return formats.CheckCluster(c.Version)
@@ -107,7 +113,7 @@ func (c *command) checkOp() error {
 // not of one of the given kinds.
 func CheckCommand(data []byte, kinds ...catalog.Kind) error {
 	cmd, err := decodeCommand(data)
-	if err == nil && (cmd.Op == opAdd || cmd.Op == opUpdate) {
+	if err == nil && (cmd.Op == opAdd || cmd.Op == opAddLearner || cmd.Op == opUpdate) {
 		_, err = ParsePeerURLs(cmd.PeerURLs)
 	}
 	if err == nil && cmd.Op == opAddGroup && !slices.Contains(kinds, cmd.Kind) {
@@ -132,6 +138,10 @@ const (
 	authOutdated
 	promiseMissing
 	versionTooLow
+	learnersUnsupported
+	tooManyLearners
+	notLearner
+	learnerNotReady
 )
 
 // result is the state machine's answer to a command.
@@ -180,8 +190,16 @@ func (r result) err() error {
 		return fmt.Errorf("cluster: member %s has not promised the version since its last start", r.reason)
 	case versionTooLow:
 		return errors.New("cluster: " + r.reason)
+	case learnersUnsupported:
+		return ErrLearnersUnsupported
+	case tooManyLearners:
+		return ErrTooManyLearners
+	case notLearner:
+		return ErrNotLearner
+	case learnerNotReady:
+		return ErrLearnerNotReady
 	case unsafeChange:
-		return &UnsafeChangeError{r.reason}
+		return &UnsafeChangeError{Reason: r.reason}
 	case changePending:
 		return fmt.Errorf("%w: %s; try again when it is done", ErrChangePending, r.reason)
 	}

@@ -171,6 +171,11 @@ func (d *Directory) OtherIDs() []uint64 {
 	return ids
 }
 
+// OtherVoterIDs is OtherIDs without the learners.
+func (d *Directory) OtherVoterIDs() []uint64 {
+	return slices.DeleteFunc(d.OtherIDs(), d.state.IsLearner)
+}
+
 // NameOf returns a name for a member in the log: the name that it has published, or else the one in
 // this member's identity, or else its id.
 func (d *Directory) NameOf(member uint64) string {

@@ -29,7 +29,10 @@ var (
 var ErrAuthOutdated = errors.New("cluster: users and roles were changed meanwhile")
 
 // UnsafeChangeError refuses a membership change that would cost the cluster its quorum.
-type UnsafeChangeError struct{ Reason string }
+type UnsafeChangeError struct {
+	Reason      string
+	Unreachable bool // too few members answer; otherwise too few have started
+}
 
 func (e *UnsafeChangeError) Error() string {
 	return "etcdserver: re-configuration failed: " + e.Reason

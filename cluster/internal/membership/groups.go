@@ -60,7 +60,7 @@ func (t *Table) editReplicas(edit func(ids []uint64) []uint64) {
 	}
 }
 
-// addGroup adds the group of a kind, unless the cluster has it. The members that have started are its
+// addGroup adds the group of a kind, unless the cluster has it. The voters that have started are its
 // founders, so it has a quorum whenever the other groups have one.
 func (t *Table) addGroup(cmd *command) result {
 	switch needed := max(cmd.Version, formats.ClusterGroups); {
@@ -73,7 +73,7 @@ func (t *Table) addGroup(cmd *command) result {
 	}
 	g := AddedGroup{Entry: catalog.Added(cmd.Kind, len(t.Added)), Replicas: slices.Sorted(maps.Keys(t.Members))}
 	for _, id := range g.Replicas {
-		if r := t.Members[id]; r.Started() {
+		if r := t.Members[id]; r.Started() && !r.IsLearner {
 			g.Founders = append(g.Founders, id)
 		}
 	}

@@ -57,6 +57,10 @@ func (m *Manager) Join(ctx context.Context, req peer.JoinRequest) (peer.JoinResp
 // memberFor finds, adds or replaces the member that the joining process will be.
 func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record, error) {
 	r, found := m.findByURLs(req.PeerURLs)
+	add := m.Add
+	if r.IsLearner { // its replacement is one too
+		add = m.AddLearner
+	}
 	if found && req.Replace && r.Instance != req.Instance && (r.Started() || r.Instance != 0) {
 		if err := m.removeLost(ctx, &r); err != nil {
 			return Record{}, err
@@ -71,7 +75,7 @@ func (m *Manager) memberFor(ctx context.Context, req *peer.JoinRequest) (Record,
 			"no member has the peer URLs %s; add it first (etcdctl member add NAME %s)",
 			strings.Join(req.PeerURLs, ","), strings.Join(req.PeerURLs, ","))}
 	}
-	member, err := m.Add(ctx, req.PeerURLs)
+	member, err := add(ctx, req.PeerURLs)
 	return Record{Member: member}, err
 }
 
@@ -105,7 +109,7 @@ func (m *Manager) removeLost(ctx context.Context, r *Record) error {
 func (m *Manager) clusterInfo() peer.Cluster {
 	c := peer.Cluster{
 		ID: m.Identity.ClusterID, Groups: m.Identity.Groups, FirstIndex: m.Identity.FirstIndex, Seed: m.Identity.Lineage, Removed: m.Identity.Removed,
-		Ancestors: m.Identity.Ancestors, FirstVersion: m.Identity.FirstVersion,
+		Ancestors: m.Identity.Ancestors, FirstVersion: m.Identity.FirstVersion, ClaimsV3: m.Identity.ClaimsV3,
 	}
 	for _, kind := range m.Identity.Inherited {
 		c.Inherited = append(c.Inherited, string(kind))

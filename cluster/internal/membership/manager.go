@@ -36,6 +36,9 @@ type Manager struct {
 	Strict    bool // refuse changes that put the quorum at risk
 	Life      *lifecycle.State
 	Log       zerolog.Logger
+
+	MaxLearners *int // nil means no limit
+	OffersV3    bool // this member lets the cluster rise to the version that has the v3 API
 }
 
 // Add adds a member, and waits until every group has it as a learner.
@@ -86,6 +89,8 @@ func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
 		switch {
 		case err == nil && cmd.Op == opRemove && res.status == memberRemoved && tries > 1:
 			return result{status: done}, nil // an earlier attempt has removed it
+		case err == nil && cmd.Op == opPromote && res.status == notLearner && tries > 1:
+			return result{status: done}, nil // or promoted it
 		case err == nil:
 			return res, res.err()
 		case !errors.Is(err, replica.ErrRetry):
@@ -132,21 +137,21 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 	}
 }
 
-// checkReachable refuses a removal unless a quorum of the remaining members is reachable. The table
+// checkReachable refuses a removal unless a quorum of the remaining voters is reachable. The table
 // alone would allow removing the second of three members while the third is down.
 func (m *Manager) checkReachable(ctx context.Context, leaving uint64) error {
-	if _, ok := m.State.Record(leaving); !ok {
-		return nil // the state machine refuses it with the exact reason
+	if r, ok := m.State.Record(leaving); !ok || r.IsLearner {
+		return nil // the state machine refuses an unknown member with the exact reason
 	}
 	var rest []Member
 	for _, member := range m.State.Members() {
-		if member.ID != leaving {
+		if member.ID != leaving && !member.IsLearner {
 			rest = append(rest, member)
 		}
 	}
 	reachable := m.countReachable(ctx, rest)
 	if quorum := len(rest)/2 + 1; reachable < quorum && len(rest) > 0 {
-		return &UnsafeChangeError{fmt.Sprintf(
+		return &UnsafeChangeError{Unreachable: true, Reason: fmt.Sprintf(
 			"%d members would be left of which %d can be reached, fewer than the quorum of %d; start the others first, or remove those that are down",
 			len(rest), reachable, quorum)}
 	}

@@ -15,6 +15,8 @@ type Member struct {
 	Name       string   `json:"name,omitempty"`       // empty until the member has started
 	PeerURLs   []string `json:"peerURLs"`             // sorted
 	ClientURLs []string `json:"clientURLs,omitempty"` // sorted; empty until the member has started
+	// IsLearner says that the member has all data but does not vote, until it is promoted.
+	IsLearner bool `json:"isLearner,omitempty"`
 }
 
 // Record is a Member with the fields that only the cluster itself needs.

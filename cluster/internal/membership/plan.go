@@ -39,7 +39,7 @@ func (t *Table) plan(group catalog.Entry) plan {
 	p := plan{shard: group.Shard, replicas: slices.Sorted(slices.Values(t.replicasOf(group))), ready: make(map[uint64]bool), change: t.Change}
 	for _, id := range p.replicas {
 		r := t.Members[id]
-		p.ready[id] = r.Started()
+		p.ready[id] = r.Started() && !r.IsLearner
 	}
 	return p
 }

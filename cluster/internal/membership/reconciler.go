@@ -26,7 +26,8 @@ const (
 
 // Reconciler makes the raft membership of one group match the table, while this member leads that
 // group. It makes one configuration change at a time. A new member begins as a learner, and becomes a
-// voter when it has started and caught up. A leader that has to leave hands over first.
+// voter when it has started and caught up, unless the table says that it stays a learner. A leader that
+// has to leave hands over first.
 //
 // It keeps no state. Each step follows from the table and the group's current membership, so a new
 // leader continues wherever the old one was interrupted.

@@ -21,7 +21,7 @@ const removalPoll = 200 * time.Millisecond
 func (m *Manager) Publish(ctx context.Context, name string, clientURLs []string, processNonce uint64) error {
 	_, err := m.propose(ctx, &command{
 		Op: opPublish, ID: m.Identity.MemberID, Name: name, ClientURLs: slices.Sorted(slices.Values(clientURLs)),
-		Instance: m.Identity.Instance, Boots: m.Identity.Boots, Nonce: processNonce,
+		Instance: m.Identity.Instance, Boots: m.Identity.Boots, Nonce: processNonce, OffersV3: m.OffersV3,
 	})
 	switch {
 	case errors.Is(err, ErrMemberRemoved), errors.Is(err, ErrNoMember):

@@ -39,6 +39,7 @@ var _ sm.IStateMachine = (*State)(nil)
 // identity that are equal on all members.
 func NewState(id *datadir.Identity) *State {
 	t := Table{Members: make(map[uint64]Record), Removed: slices.Clone(id.Removed), Version: id.FirstVersion}
+	t.ClaimsV3 = id.Lineage == "" || id.ClaimsV3
 	for _, im := range id.Members {
 		t.Members[im.ID] = Record{Member: Member{ID: im.ID, PeerURLs: im.PeerURLs}}
 	}
@@ -64,7 +65,7 @@ func (s *State) Members() []Member {
 func (s *State) PeerMembers() []peer.Member {
 	var out []peer.Member
 	for _, m := range s.Members() {
-		out = append(out, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
+		out = append(out, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, IsLearner: m.IsLearner})
 	}
 	return out
 }

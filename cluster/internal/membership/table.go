@@ -31,6 +31,8 @@ type Table struct {
 	Version int `json:"version,omitempty"`
 	// Added lists the groups that the cluster has gained, in that order.
 	Added []AddedGroup `json:"added,omitempty"`
+	// ClaimsV3 says that /version names etcd 3. See noteStart.
+	ClaimsV3 bool `json:"claimsV3,omitempty"`
 }
 
 // change is the addition or removal of a member, until all groups have applied it.
@@ -46,8 +48,10 @@ func (t *Table) apply(cmd *command, index uint64) result {
 	switch cmd.Op {
 	case opPublish:
 		return t.publish(cmd)
-	case opAdd:
+	case opAdd, opAddLearner:
 		return t.add(cmd, index)
+	case opPromote:
+		return t.promote(cmd)
 	case opRemove:
 		return t.remove(cmd, index)
 	case opUpdate:
@@ -98,6 +102,7 @@ func (t *Table) publish(cmd *command) result {
 	r.Name, r.ClientURLs = cmd.Name, cmd.ClientURLs
 	r.Instance, r.Boots, r.ProcessNonce = cmd.Instance, cmd.Boots, cmd.Nonce
 	t.Members[cmd.ID] = r
+	t.noteStart(cmd)
 	return result{status: done}
 }
 
@@ -115,7 +120,7 @@ func (t *Table) claim(cmd *command) result {
 	return result{status: done}
 }
 
-// add begins the addition of a member. With cmd.Strict the started members must remain a quorum,
+// add begins the addition of a member. With cmd.Strict the started voters must remain a quorum,
 // except that a single member may always add a second one.
 func (t *Table) add(cmd *command, index uint64) result {
 	if r, ok := t.Members[cmd.ID]; ok && r.AddNonce == cmd.Nonce {
@@ -130,13 +135,17 @@ func (t *Table) add(cmd *command, index uint64) result {
 	if t.Change != nil {
 		return result{status: changePending, reason: t.describeChange()}
 	}
+	learner := cmd.Op == opAddLearner
+	if st := t.checkLearnerAdd(cmd); learner && st != done {
+		return result{status: st}
+	}
 	started, all := t.count(0)
-	if quorum := (all+1)/2 + 1; cmd.Strict && started < quorum && (started != 1 || all != 1) {
+	if quorum := (all+1)/2 + 1; cmd.Strict && !learner && started < quorum && (started != 1 || all != 1) {
 		return result{status: unsafeChange, reason: fmt.Sprintf(
 			"adding a member would make %d of which %d have started, fewer than the quorum of %d; start the added members first or remove them",
 			all+1, started, quorum)}
 	}
-	t.Members[cmd.ID] = Record{Member: Member{ID: cmd.ID, PeerURLs: cmd.PeerURLs}, AddNonce: cmd.Nonce}
+	t.Members[cmd.ID] = Record{Member: Member{ID: cmd.ID, PeerURLs: cmd.PeerURLs, IsLearner: learner}, AddNonce: cmd.Nonce}
 	t.editReplicas(func(ids []uint64) []uint64 { return append(ids, cmd.ID) })
 	t.begin(cmd.ID, index, false)
 	return result{status: done, change: index}
@@ -167,10 +176,13 @@ func (t *Table) remove(cmd *command, index uint64) result {
 }
 
 // unsafeToRemove returns the reason why a member must not be removed, or "". Even without strict,
-// one started member must remain to carry out the removal.
+// one started voter must remain to carry out the removal.
 func (t *Table) unsafeToRemove(r *Record, strict bool) string {
 	started, all := t.count(r.ID)
 	switch quorum := all/2 + 1; {
+	case r.IsLearner:
+	case all == 0 && len(t.Members) > 1:
+		return "this is the last member that votes; promote a learner first"
 	case all == 0:
 		return "this is the last member; to end the cluster stop it and remove its data directory"
 	case started == 0:
@@ -242,11 +254,11 @@ func (t *Table) members() []Member {
 	return out
 }
 
-// count returns how many members have started, and how many there are. It ignores the given member
-// and any member that is being removed.
+// count returns how many members have started, and how many there are. It ignores the given member,
+// learners, and any member that is being removed.
 func (t *Table) count(except uint64) (started, all int) {
 	for id, r := range t.Members {
-		if r.Leaving || id == except {
+		if r.Leaving || r.IsLearner || id == except {
 			continue
 		}
 		all++

@@ -93,6 +93,7 @@ func (m *Source) collectMembers(s samples) {
 		flag("witan_member_info", "Always 1 once the member has started. The labels name it.", true)
 	members := m.Members.Members()
 	s.gauge("witan_members", "Members of the cluster.", float64(len(members)))
+	s.flag("witan_is_learner", "Whether this member is a learner, which does not vote.", m.Members.IsLearner(m.Meta.Self))
 	for _, other := range members {
 		if other.ID == m.Meta.Self {
 			continue

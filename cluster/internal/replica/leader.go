@@ -38,6 +38,22 @@ func (r *Replica) IsLeader() bool { return r.LeaderInfo().ID == r.Self }
 func (r *Replica) setLeader(id, term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.named = id
+	r.showLeaderLocked(id, term)
+}
+
+// DoubtLeader hides the leader that raft names, or shows it again. A new one is always shown.
+func (r *Replica) DoubtLeader(doubt bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if doubt {
+		r.showLeaderLocked(0, r.leader.Term)
+	} else {
+		r.showLeaderLocked(r.named, r.leader.Term)
+	}
+}
+
+func (r *Replica) showLeaderLocked(id, term uint64) {
 	if r.leader.ID == id && r.leader.Term == term {
 		return
 	}

@@ -49,6 +49,7 @@ type Replica struct {
 
 	mu      sync.Mutex // no other lock is taken under it
 	leader  LeaderInfo
+	named   uint64        // the leader that raft names; leader.ID is 0 while it is doubted
 	changed chan struct{} // closed and replaced when the leader or the term changes
 }
 
