@@ -46,6 +46,5 @@ func (s *Services) Register(r grpc.ServiceRegistrar) {
 
 	pb.RegisterWatchServer(r, pb.UnimplementedWatchServer{})
 
-	pb.RegisterClusterServer(r, pb.UnimplementedClusterServer{})
-	pb.RegisterMaintenanceServer(r, pb.UnimplementedMaintenanceServer{})
+	s.registerCluster(r)
 }

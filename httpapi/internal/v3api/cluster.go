@@ -1,0 +1,184 @@
+package v3api
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cluster"
+)
+
+// node is what the services Cluster and Maintenance need beside Member. *cluster.Node implements it.
+type node interface {
+	Status() cluster.Status
+	EtcdVersion() string
+	MoveLeader(ctx context.Context, target uint64) error
+
+	Members() []cluster.Member
+	CurrentMembers(context.Context) ([]cluster.Member, error)
+	AddMember(context.Context, cluster.PeerURLs) (cluster.Member, error)
+	AddLearner(context.Context, cluster.PeerURLs) (cluster.Member, error)
+	PromoteMember(ctx context.Context, id uint64) error
+	RemoveMember(ctx context.Context, id uint64) error
+	UpdateMember(ctx context.Context, id uint64, urls cluster.PeerURLs) error
+}
+
+var _ node = (*cluster.Node)(nil)
+
+// registerCluster registers the services Cluster and Maintenance.
+func (s *Services) registerCluster(r grpc.ServiceRegistrar) {
+	n, ok := s.member.(node)
+	if !ok {
+		pb.RegisterClusterServer(r, pb.UnimplementedClusterServer{})
+		pb.RegisterMaintenanceServer(r, pb.UnimplementedMaintenanceServer{})
+		return
+	}
+	pb.RegisterClusterServer(r, clusterService{Services: s, node: n})
+	pb.RegisterMaintenanceServer(r, maintenanceService{Services: s, node: n})
+}
+
+// clusterService is etcd's service Cluster. It has the members of /v2/members, and needs no flat space.
+type clusterService struct {
+	pb.UnsafeClusterServer
+	*Services
+	node node
+}
+
+func (s clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest) (_ *pb.MemberListResponse, err error) {
+	members := s.node.Members()
+	if r.Linearizable {
+		if members, err = s.node.CurrentMembers(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return &pb.MemberListResponse{Header: s.header(), Members: memberMessages(members...)}, nil
+}
+
+func (s clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
+	urls, err := s.peerURLs(r.PeerURLs)
+	if err != nil {
+		return nil, err
+	}
+	add := s.node.AddMember
+	if r.IsLearner {
+		add = s.node.AddLearner
+	}
+	m, err := add(ctx, urls)
+	if err != nil {
+		return nil, s.changeFailed("MemberAdd", err)
+	}
+	return &pb.MemberAddResponse{Header: s.header(), Member: memberMessages(m)[0], Members: s.members()}, nil
+}
+
+func (s clusterService) MemberRemove(ctx context.Context, r *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
+	if err := s.node.RemoveMember(ctx, r.ID); err != nil {
+		return nil, s.changeFailed("MemberRemove", err)
+	}
+	return &pb.MemberRemoveResponse{Header: s.header(), Members: s.members()}, nil
+}
+
+func (s clusterService) MemberUpdate(ctx context.Context, r *pb.MemberUpdateRequest) (*pb.MemberUpdateResponse, error) {
+	urls, err := s.peerURLs(r.PeerURLs)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.node.UpdateMember(ctx, r.ID, urls); err != nil {
+		return nil, s.changeFailed("MemberUpdate", err)
+	}
+	return &pb.MemberUpdateResponse{Header: s.header(), Members: s.members()}, nil
+}
+
+func (s clusterService) MemberPromote(ctx context.Context, r *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
+	if err := s.node.PromoteMember(ctx, r.ID); err != nil {
+		return nil, s.changeFailed("MemberPromote", err)
+	}
+	return &pb.MemberPromoteResponse{Header: s.header(), Members: s.members()}, nil
+}
+
+// header returns the header of a response, which has no revision.
+func (s clusterService) header() *pb.ResponseHeader {
+	var h *pb.ResponseHeader
+	if space, err := s.member.Flat(); err == nil {
+		h = space.Header()
+	} else {
+		h = treeStatus(s.node.Status()).Header
+	}
+	h.Revision = 0
+	return h
+}
+
+func (s clusterService) members() []*pb.Member { return memberMessages(s.node.Members()...) }
+
+func memberMessages(members ...cluster.Member) []*pb.Member {
+	out := make([]*pb.Member, len(members))
+	for i, m := range members {
+		out[i] = &pb.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, IsLearner: m.IsLearner}
+	}
+	return out
+}
+
+// peerURLs parses the URLs of a request. Clients know the error by its text, so the cause is only logged.
+func (s clusterService) peerURLs(raw []string) (cluster.PeerURLs, error) {
+	for i, u := range raw {
+		raw[i] = strings.TrimSpace(u)
+	}
+	urls, err := cluster.ParsePeerURLs(raw)
+	if err != nil {
+		s.config.Logger.Warn().Str("error", clip(err.Error())).Msg("a membership change was refused")
+		return nil, rpctypes.ErrGRPCMemberBadURLs
+	}
+	return urls, nil
+}
+
+// clip shortens a text that quotes a request, for the log.
+func clip(text string) string { return text[:min(len(text), 512)] }
+
+// changeFailed logs a change that did not complete, with its exact cause, and returns etcd's error.
+func (s clusterService) changeFailed(method string, err error) error {
+	log := s.config.Logger.With().Err(err).Str("method", method).Logger()
+	if _, ok := errors.AsType[*cluster.UnfinishedError](err); ok {
+		log.Warn().Msg("a membership change takes long; it continues in the background")
+		return rpctypes.ErrGRPCTimeout
+	}
+	if refusal := changeRefusal(err); refusal != nil {
+		log.Warn().Msg("a membership change was refused")
+		return refusal
+	}
+	if !errors.Is(err, context.Canceled) { // or the client is gone
+		log.Warn().Msg("a membership change failed")
+	}
+	return err
+}
+
+// changeRefusal returns the status for a refused change, and nil for any other error.
+func changeRefusal(err error) error {
+	switch unsafe, isUnsafe := errors.AsType[*cluster.UnsafeChangeError](err); {
+	case isUnsafe && unsafe.Unreachable:
+		return rpctypes.ErrGRPCUnhealthy
+	case isUnsafe:
+		return rpctypes.ErrGRPCMemberNotEnoughStarted
+	case errors.Is(err, cluster.ErrPeerURLExists):
+		return rpctypes.ErrGRPCPeerURLExist
+	case errors.Is(err, cluster.ErrIDExists):
+		return rpctypes.ErrGRPCMemberExist
+	case errors.Is(err, cluster.ErrNoMember), errors.Is(err, cluster.ErrMemberRemoved):
+		return rpctypes.ErrGRPCMemberNotFound
+	case errors.Is(err, cluster.ErrNotLearner):
+		return rpctypes.ErrGRPCMemberNotLearner
+	case errors.Is(err, cluster.ErrLearnerNotReady):
+		return rpctypes.ErrGRPCLearnerNotReady
+	case errors.Is(err, cluster.ErrTooManyLearners):
+		return rpctypes.ErrGRPCTooManyLearners
+	case errors.Is(err, cluster.ErrLearnersUnsupported):
+		return status.Error(codes.FailedPrecondition, err.Error())
+	case errors.Is(err, cluster.ErrChangePending):
+		return status.Error(codes.Unavailable, err.Error())
+	}
+	return nil
+}
