@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
@@ -56,9 +57,6 @@ func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 		"/livez":            httpserver.Live,
 		"/metrics":          s.config.Observer.ServeMetrics,
 		"/config/local/log": s.config.Observer.ServeLogLevel,
-		"/v3/*":             v3compat.ServeJSONHint,
-		"/v3beta/*":         v3compat.ServeJSONHint,
-		"/v3alpha/*":        v3compat.ServeJSONHint,
 	}
 	for _, rt := range route.Table {
 		if rt.Protocol != route.HTTP1 {
@@ -110,7 +108,9 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
 		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	}
-	if !rt.Streams {
+	if rt.Streams {
+		h = clientconn.FullDuplex(h, s.bodies.Receive(h))
+	} else {
 		h = s.bodies.Receive(h)
 	}
 	return httpserver.Hosts(s.config.Hosts).Allow(s.allowOrigins(h))

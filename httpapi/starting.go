@@ -38,9 +38,11 @@ func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
 		reply.Refuse(w, r, e)
 	case rt.Starting == route.NotReady:
 		httpserver.WriteProbe(w, r, httpserver.Check{Name: "started", Failure: e.Cause})
-	case rt.Waits == route.Parked && httpserver.AcceptsEventStream(r):
+	case (rt.Waits == route.Parked || rt.Pattern == route.V3Keys) && httpserver.AcceptsEventStream(r):
 		httpserver.CORS(s.config.CORS).Allow(w.Header(), r)
 		httpserver.RetryEventStream(w, e.Cause)
+	case rt.V3:
+		reply.Refuse(w, r, e)
 	default: // without X-Etcd-Index: the member has none yet
 		shown := reply.V2(e)
 		body := shown.Append(nil)

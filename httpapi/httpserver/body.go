@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -162,6 +163,8 @@ func (b *body) readSome(from io.Reader) (int, error) {
 func explainBody(r *http.Request, received int, err error) *refusal.Error {
 	const undone = "; nothing was done, send the request again"
 	switch {
+	case errors.Is(err, errTooLarge) && route.Of(r).V3:
+		return refusal.New(refusal.TooLarge, "the body of the request is longer than --max-body-bytes")
 	case errors.Is(err, errTooLarge):
 		return refusal.New(refusal.Malformed, err.Error())
 	case errors.Is(err, budget.ErrExhausted):

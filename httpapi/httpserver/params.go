@@ -78,11 +78,16 @@ func Parameter(text, name string) (value string, given bool) {
 // IsWatch reports whether a request waits for events, without limit. It must agree
 // with the handlers: limits count by it, and a gateway ends only watches when their client leaves.
 func IsWatch(r *http.Request) bool {
-	if r.Method != http.MethodGet || r.URL.RawQuery == "" || !BoolParameter(r, "wait") {
+	switch waits := route.Of(r).Waits; {
+	case waits == route.Never || waits == route.Always:
+		return waits == route.Always
+	case waits == route.WhileSending:
+		return r.ContentLength < 0 || r.Method == http.MethodGet
+	case r.Method != http.MethodGet || r.URL.RawQuery == "" || !BoolParameter(r, "wait"):
 		return false
+	default:
+		return waits == route.InHandler || !BoolParameter(r, "quorum")
 	}
-	waits := route.Of(r).Waits
-	return waits == route.InHandler || waits == route.Parked && !BoolParameter(r, "quorum")
 }
 
 // BoolParameter reports whether a query parameter is true. An invalid value counts as false; the

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -31,8 +32,11 @@ func RefuseUnsupported(next http.Handler) http.Handler {
 func unsupported(r *http.Request) *refusal.Error {
 	h, size := r.Header, len(ReceivedBody(r))
 	if coding := contentCoding(h); coding != "" && size > 0 {
-		return refusal.Newf(refusal.UnknownEncoding, "a body with Content-Encoding %.40q cannot be read: send it uncompressed, "+
-			"or without that header to store its bytes with raw=true", coding)
+		advice := "or without that header to store its bytes"
+		if !route.Of(r).V3 {
+			advice += " with raw=true"
+		}
+		return refusal.Newf(refusal.UnknownEncoding, "a body with Content-Encoding %.40q cannot be read: send it uncompressed, %s", coding, advice)
 	}
 	for _, part := range h["Content-Range"] { // RFC 9110 §14.5
 		if part != fmt.Sprintf("bytes 0-%d/%d", size-1, size) {
@@ -66,7 +70,9 @@ func contentCoding(h http.Header) string {
 // "". Only keys have entity tags, and nothing has a modification date.
 func ignoredCondition(r *http.Request) string {
 	hasMatch := r.Header["If-Match"] != nil
-	switch _, isKey := KeyPath(r.URL.Path); {
+	_, isV2Key := route.KeyPath(r.URL.Path)
+	_, isV3Key := route.V3Key(r.URL.Path)
+	switch isKey := isV2Key || isV3Key; {
 	case hasMatch && !isKey:
 		return "If-Match"
 	case !isKey && r.Header["If-None-Match"] != nil:

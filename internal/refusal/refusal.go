@@ -17,6 +17,7 @@ const (
 	Internal        Kind = iota // the server has failed, or does not know the outcome
 	Invalid                     // the request is understood, and wrong
 	Malformed                   // the request cannot be read
+	TooLarge                    // the request is beyond a limit of size
 	TooSlow                     // the request did not arrive in time
 	UnknownEncoding             // the body is in an encoding that the server does not read
 	WrongHost                   // the request names a host that is not served

@@ -32,6 +32,9 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
 	{"httpapi/internal/v3api", "cluster budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe", "it only encodes the calls of the services"},
+	{"httpapi/internal/v3rest", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
+	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},

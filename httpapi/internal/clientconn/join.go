@@ -41,19 +41,30 @@ func (c *bufferedConn) Write(p []byte) (int, error) {
 			return len(p), nil
 		}
 	}
-	c.limitWrite()
 	if c.held == nil {
-		return c.direct.write(c.Conn, p)
+		return c.writeLimited(p)
 	}
 	joined, before := c.held, len(*c.held)
 	c.held = nil
 	defer joinBuffers.Put(joined)
 	part := min(len(p), maxJoined-before)
 	*joined = append(*joined, p[:part]...)
-	n, err := c.direct.write(c.Conn, *joined)
+	n, err := c.writeLimited(*joined)
 	if err != nil || part == len(p) {
 		return max(n-before, 0), err
 	}
-	n, err = c.direct.write(c.Conn, p[part:])
+	n, err = c.writeLimited(p[part:])
 	return part + n, err
+}
+
+// writeLimited sends p, and gives each part of it the write timeout. So a handler may write a long
+// message at once, as one chunk of HTTP, to a client that is slow but reads.
+func (c *bufferedConn) writeLimited(p []byte) (sent int, err error) {
+	for sent < len(p) && err == nil {
+		var n int
+		c.limitWrite()
+		n, err = c.direct.write(c.Conn, p[sent:min(len(p), sent+maxJoined)])
+		sent += n
+	}
+	return sent, err
 }

@@ -17,12 +17,13 @@ const MemoryRetry = 5 * time.Second
 
 // Status codes of gRPC.
 const (
-	grpcInvalidArgument  = 3
-	grpcDeadlineExceeded = 4
-	grpcPermissionDenied = 7
-	grpcUnimplemented    = 12
-	grpcInternal         = 13
-	grpcUnavailable      = 14
+	grpcInvalidArgument   = 3
+	grpcDeadlineExceeded  = 4
+	grpcPermissionDenied  = 7
+	grpcResourceExhausted = 8
+	grpcUnimplemented     = 12
+	grpcInternal          = 13
+	grpcUnavailable       = 14
 )
 
 // shapes has each kind of refusal as each API shows it. What the client did not cause has code 300
@@ -35,6 +36,7 @@ var shapes = [refusal.Kinds]struct {
 	refusal.Internal:        {http.StatusInternalServerError, v2code.RaftInternal, grpcInternal},
 	refusal.Invalid:         {http.StatusBadRequest, v2code.InvalidField, grpcInvalidArgument},
 	refusal.Malformed:       {http.StatusBadRequest, v2code.InvalidForm, grpcInvalidArgument},
+	refusal.TooLarge:        {http.StatusRequestEntityTooLarge, v2code.InvalidForm, grpcResourceExhausted},
 	refusal.TooSlow:         {http.StatusRequestTimeout, v2code.InvalidField, grpcDeadlineExceeded},
 	refusal.UnknownEncoding: {http.StatusUnsupportedMediaType, v2code.InvalidField, grpcUnimplemented},
 	refusal.WrongHost:       {http.StatusMisdirectedRequest, v2code.InvalidField, grpcUnavailable},
@@ -49,10 +51,14 @@ var shapes = [refusal.Kinds]struct {
 	refusal.Loop:            {http.StatusLoopDetected, v2code.RaftInternal, grpcUnavailable},
 }
 
-// Refuse responds with e: to a gRPC call with a status, and otherwise in the error format of
-// /v2/keys.
+// Refuse responds with e: to a gRPC call with a status, below /v3 in the error format of that API,
+// and otherwise in that of /v2/keys.
 func Refuse(w http.ResponseWriter, r *http.Request, e *refusal.Error) {
-	if route.Of(r).Protocol != route.GRPC {
+	switch rt := route.Of(r); {
+	case rt.V3:
+		V3(e).Write(w)
+		return
+	case rt.Protocol != route.GRPC:
 		V2(e).Write(w)
 		return
 	}
@@ -65,7 +71,7 @@ func Refuse(w http.ResponseWriter, r *http.Request, e *refusal.Error) {
 
 // RefuseWithMessage is Refuse with the error format of Message.
 func RefuseWithMessage(w http.ResponseWriter, r *http.Request, e *refusal.Error) {
-	if route.Of(r).Protocol == route.GRPC {
+	if rt := route.Of(r); rt.V3 || rt.Protocol == route.GRPC {
 		Refuse(w, r, e)
 		return
 	}

@@ -5,17 +5,20 @@ import (
 	"strings"
 )
 
-// Path returns the path by which a request is routed: /v2/keys for every key, and otherwise
-// the cleaned path with its trailing slash, if any.
+// Path returns the path by which a request is routed: /v2/keys or /v3/keys for every key, and
+// otherwise the cleaned path with its trailing slash, if any. /v3beta and /v3alpha become /v3.
 func Path(decoded string) string {
 	if _, ok := KeyPath(decoded); ok {
 		return Keys
+	}
+	if _, ok := V3Key(decoded); ok {
+		return V3Keys
 	}
 	clean := path.Clean("/" + decoded)
 	if clean != "/" && strings.HasSuffix(decoded, "/") {
 		clean += "/"
 	}
-	return clean
+	return currentV3(clean)
 }
 
 // KeyPath returns the part after /v2/keys of a percent-decoded request path, and whether the path
@@ -27,6 +30,9 @@ func Path(decoded string) string {
 func KeyPath(decoded string) (rest string, ok bool) {
 	if rest, ok = strings.CutPrefix(decoded, "/v2/keys"); ok && (rest == "" || rest[0] == '/') {
 		return rest, true
+	}
+	if _, ok := V3Key(decoded); ok {
+		return "", false
 	}
 	var seen []string
 	for more := true; more; {

@@ -19,6 +19,12 @@ type Route struct {
 	// empty in the route of all other requests of a protocol.
 	Pattern string
 
+	// V3 marks a route of the v3 API over HTTP/1. It decides the shape of a refusal.
+	V3 bool
+
+	// Call is the gRPC method that a JSON path stands for, such as "/etcdserverpb.KV/Range".
+	Call string
+
 	// Methods is the Allow header of a 405, in etcd's order (docs/internals/v2-contract.md §1.1).
 	// GET implies HEAD. If it is empty, the handler checks the method.
 	Methods string
@@ -33,8 +39,8 @@ type Route struct {
 	Waits    Waits
 	Starting Starting
 
-	// Streams leaves the request's body to the handler. Otherwise it is in memory before the
-	// handler runs.
+	// Streams leaves a body of unknown length to the handler. Otherwise the body is in memory before
+	// the handler runs.
 	Streams bool
 
 	// Exempt requests are not refused for load or during a shutdown, and are not traced.
@@ -71,15 +77,17 @@ const (
 	Public                  // everybody; credentials are not checked
 )
 
-// Waits says whether a GET with wait=true is a watch: a request without a time limit, which counts
-// against the limit of watches instead of that of requests in flight.
+// Waits says which requests are watches: requests without a time limit, which count against the
+// limit of watches instead of that of requests in flight.
 type Waits uint8
 
 // The ways to wait.
 const (
-	Never     Waits = iota
-	InHandler       // it waits in its handler
-	Parked          // unless it has quorum=true; a plain one waits in package longpoll
+	Never        Waits = iota
+	InHandler          // a GET with wait=true; it waits in its handler
+	Parked             // the same, unless it has quorum=true; a plain one waits in package longpoll
+	Always             // every request
+	WhileSending       // a request that may go on sending: its body has no length, or it is a WebSocket
 )
 
 // Starting is the answer of a member that has not started yet.

@@ -12,7 +12,7 @@ const Other = "other"
 
 // Table lists the routes. It must not be modified. A server answers 404 for a route to which it
 // binds no handler, and a gateway forwards it.
-var Table = numbered([]*Route{
+var Table = numbered(append([]*Route{
 	// etcd's v2 API.
 	{Pattern: Keys, Methods: "HEAD,GET,PUT,POST,DELETE", Read: ByKey, Write: ByKey, Label: "/v2/keys", Waits: Parked},
 	{Pattern: Members, Methods: "GET,POST,DELETE,PUT", Read: Public, Write: Root, Label: "/v2/members"},
@@ -55,16 +55,13 @@ var Table = numbered([]*Route{
 	{Pattern: "/debug/pprof/*", Methods: "GET", Read: Root, Write: Root, Label: "/debug"},
 
 	// etcd's v3 API; see package v3compat. Any other call gets a hint, or is a health check.
-	{Pattern: "/v3/*", Methods: "GET,POST", Read: Public, Write: Public},
-	{Pattern: "/v3beta/*", Methods: "GET,POST", Read: Public, Write: Public},
-	{Pattern: "/v3alpha/*", Methods: "GET,POST", Read: Public, Write: Public},
 	{Protocol: GRPC, Pattern: "/etcdserverpb.Cluster/MemberList", Read: Public, Write: Public, Label: "grpc", Streams: true},
 	{Protocol: GRPC, Pattern: "/etcdserverpb.Maintenance/Status", Read: Public, Write: Public, Label: "grpc", Streams: true},
 	otherCall,
 
 	otherHTTP2,
 	NotFound,
-})
+}, v3Routes()...))
 
 // The routes of requests that match no other.
 var (

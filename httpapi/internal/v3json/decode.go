@@ -1,0 +1,103 @@
+package v3json
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/v3http"
+)
+
+// objectBytes is about the memory that a decoded message takes without its keys and values.
+const objectBytes = 128
+
+// maxText is the longest JSON of a request. Base64 takes a third more than the bytes, and the rest
+// is for names, spaces and escapes.
+func (s *Server) maxText() int { return 2 * s.config.MaxMessageBytes }
+
+func tooLarge(size, limit int) error {
+	return status.Errorf(codes.ResourceExhausted, "grpc: received message larger than max (%d vs. %d)", size, limit)
+}
+
+// decode reads a request from text, and keeps no reference to text. share gets the memory of a large one.
+func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error {
+	if len(text) > s.maxText() {
+		return tooLarge(len(text), s.maxText())
+	}
+	if len(text) > reply.Chunk && !share.Take(len(text)+objectBytes*bytes.Count(text, []byte("{"))) {
+		return budget.ErrExhausted
+	}
+	if err := unmarshal(text, m); err != nil {
+		return err
+	}
+	if len(text) > s.config.MaxMessageBytes { // a shorter text cannot be too large
+		if size := proto.Size(m); size > s.config.MaxMessageBytes {
+			return tooLarge(size, s.config.MaxMessageBytes)
+		}
+	}
+	return nil
+}
+
+// unmarshal ignores unknown fields, but refuses an unknown name of an enum's value: a misspelled
+// comparison must not become another one. protojson ignores either both or neither.
+func unmarshal(text []byte, m proto.Message) error {
+	if trimmed := bytes.TrimSpace(text); len(trimmed) == 0 || string(trimmed) == "null" || protojson.Unmarshal(text, m) == nil {
+		return nil
+	}
+	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(text, m); err != nil {
+		// protojson uses either kind of space at random, and quotes a bad value whole.
+		return v3http.Invalid("%.300s", strings.ReplaceAll(err.Error(), "\u00a0", " "))
+	}
+	var tree any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&tree); err != nil {
+		return v3http.Invalid("%.300s", err)
+	}
+	return checkMessage(tree, m.ProtoReflect().Descriptor())
+}
+
+// checkMessage looks for unknown names of enum values in decoded JSON.
+func checkMessage(tree any, message protoreflect.MessageDescriptor) error {
+	values, _ := tree.(map[string]any)
+	fields := message.Fields()
+	for i := range fields.Len() {
+		field := fields.Get(i)
+		value := values[string(field.Name())]
+		if value == nil {
+			value = values[field.JSONName()]
+		}
+		if err := checkValue(value, field); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkValue(value any, field protoreflect.FieldDescriptor) error {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			if err := checkValue(item, field); err != nil {
+				return err
+			}
+		}
+	case map[string]any:
+		if field.Message() != nil {
+			return checkMessage(value, field.Message())
+		}
+	case string:
+		if field.Enum() != nil && field.Enum().Values().ByName(protoreflect.Name(value)) == nil {
+			return v3http.Invalid("unknown value %.40q for enum %s", value, field.Enum().FullName())
+		}
+	}
+	return nil
+}
