@@ -21,6 +21,7 @@ import (
 // Limits of a Config.
 const (
 	MaxGroups          = keyspace.MaxGroups
+	MaxRequestBytes    = 32 << 20 // a frame between members holds 64 MiB of entries, and one more
 	maxElectionTimeout = 50 * time.Second
 )
 
@@ -36,6 +37,14 @@ const (
 	JoinExisting JoinMode = "existing" // join InitialCluster's running members, which must know this one (docs/internals/v2-contract.md §5.3)
 	JoinAuto     JoinMode = "auto"     // join if the others know a cluster, or found one when all of them are empty
 )
+
+// Retention says how much history the flat key space keeps. A revision is compacted when it is older
+// than Age and also followed by more than Revisions others. The zero value means an hour and 100,000.
+type Retention struct {
+	Age       time.Duration
+	Revisions int64
+	All       bool // only clients compact
+}
 
 // Config is everything a Node needs to know to start. Open copies it.
 type Config struct {
@@ -72,6 +81,12 @@ type Config struct {
 
 	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
+
+	// The flat key space. Each zero value selects the default.
+	Retention       Retention
+	QuotaBytes      int64 // size above which writes that add to it are refused; by default only the disk limits it
+	MaxTxnOps       int   // operations in each list of a transaction
+	MaxRequestBytes int   // the longest request that the caller will pass; 10 MiB always fit
 
 	// MemoryLimit is the memory in bytes that the whole process may use, including the API. 0 means
 	// no limit.
@@ -128,6 +143,10 @@ func (c *Config) validate() error {
 	fault(c.Groups < 1 || c.Groups > MaxGroups, "%d groups: must be 1 to %d", c.Groups, MaxGroups)
 	fault(c.EventHistory < 1, "an event history of %d: must be at least 1", c.EventHistory)
 	fault(c.MemoryLimit < 0, "a memory limit of %d bytes: must be at least 0", c.MemoryLimit)
+	fault(c.Retention.Age < 0 || c.Retention.Revisions < 0, "a retention of %v and %d revisions: must be at least 0", c.Retention.Age, c.Retention.Revisions)
+	fault(c.QuotaBytes < 0, "a quota of %d bytes: must be at least 0", c.QuotaBytes)
+	fault(c.MaxTxnOps < 0, "%d operations in a transaction: must be at least 0", c.MaxTxnOps)
+	fault(c.MaxRequestBytes < 0 || c.MaxRequestBytes > MaxRequestBytes, "requests of %d bytes: must be 0 to %d", c.MaxRequestBytes, MaxRequestBytes)
 	fault(c.MaxClusterVersion < 0, "a highest cluster version of %d: must be at least 0", c.MaxClusterVersion)
 	fault(c.MaxLearners != nil && *c.MaxLearners < 0, "a limit on learners below 0")
 	fault(c.SnapshotCount < 1, "a snapshot count of %d: must be at least 1", c.SnapshotCount)

@@ -19,7 +19,9 @@ func (c *Config) tailBytes(groups int) int { return int(c.scaledBytes(8<<20, 1<<
 
 // raftQueueBytes limits raft's message queues and its log in memory. Dragonboat refuses an entry or
 // a message above this limit, so the minimum is larger than the longest value.
-func (c *Config) raftQueueBytes() uint64 { return uint64(c.scaledBytes(64<<20, 16<<20, 1)) }
+func (c *Config) raftQueueBytes() uint64 {
+	return uint64(max(c.scaledBytes(64<<20, 16<<20, 1), int64(c.MaxRequestBytes)*3/2))
+}
 
 // logMemtableBytes is the size of a memtable of the raft log.
 func (c *Config) logMemtableBytes() uint64 {

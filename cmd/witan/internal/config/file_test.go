@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -246,6 +247,7 @@ func TestFileOfEtcd(t *testing.T) {
 	want, _ := parse(t, []string{"--strict-reconfig-check=false"}, nil)
 	c.Peers = nil // set by Validate
 	want.EnablePprof = true
+	want.Flat.CompactionRetention, want.Flat.Retention.Age = "1", time.Hour
 	if diff := sameSettings(want, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

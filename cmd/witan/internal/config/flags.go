@@ -55,6 +55,8 @@ type Config struct {
 	ForceNewCluster   bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
 	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
 
+	Flat Flat
+
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
 	Discovery         string `flag:"discovery" path:"true" help:"URL where the first members find each other"`
@@ -246,7 +248,6 @@ func ignoredFlags() []ignoredGroup {
 		{"wal-dir", "the log is kept inside --data-dir"},
 		{"max-snapshots max-wals snapshot-catchup-", noDisk},
 		{"max-request-bytes", "--max-value-bytes limits values, and --max-body-bytes bodies"},
-		{"auto-compaction-", "--event-history limits the history"},
 		{"pre-vote", "it is always on"},
 		{"v2-", "the v2 API is always on"},
 		{"log-package-levels", "--log-level sets the level of all parts"},
@@ -254,7 +255,7 @@ func ignoredFlags() []ignoredGroup {
 		{"log-output log-rotation- enable-log-rotation disable-log-sampling", oneLog},
 		{"distributed-tracing- enable-distributed-tracing", "--trace-endpoint sends traces, by OTLP over HTTP"},
 		{"unsafe-no-fsync", "every write is synced"},
-		{"gRPC- grpc- enable-grpc- max-txn-ops max-concurrent-streams auth-token auth-token- lease- enable-lease- enable-v2v3 watch- txn- " +
+		{"gRPC- grpc- enable-grpc- max-concurrent-streams auth-token auth-token- lease- enable-lease- enable-v2v3 watch- txn- " +
 			"backend-bbolt- compact- compaction- v3demo bootstrap-defrag- stop-grpc- warning-unary- discovery-", noV3},
 		{"cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts " +
 			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv", obsolete},

@@ -68,7 +68,6 @@ func etcdDefaults() map[string]string {
 	return map[string]string{
 		"auth-token":                        "simple",
 		"auth-token-ttl":                    "300",
-		"auto-compaction-mode":              "periodic",
 		"backend-bbolt-freelist-type":       "array map",
 		"compact-hash-check-time":           "1m0s 1m",
 		"compaction-batch-limit":            "1000",
@@ -96,7 +95,6 @@ func etcdDefaults() map[string]string {
 		"max-learners":                      "1",
 		"max-request-bytes":                 "1572864",
 		"max-snapshots":                     "5",
-		"max-txn-ops":                       "128",
 		"max-wals":                          "5",
 		"metrics":                           "basic",
 		"pre-vote":                          "true",

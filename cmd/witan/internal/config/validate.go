@@ -16,7 +16,7 @@ import (
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets
-// Peers, BackupS3 and MemoryBytes.
+// Peers, BackupS3, MemoryBytes and Flat.Retention.
 func (c *Config) Validate() error {
 	errs := c.invalidFields()
 	if c.Heartbeat*5 > c.Election {
@@ -28,6 +28,9 @@ func (c *Config) Validate() error {
 	}
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
+	}
+	if err := c.Flat.parseRetention(); err != nil {
+		errs = append(errs, err)
 	}
 	var err error
 	if c.MemoryBytes, err = parseSize(c.MemoryLimit); c.MemoryLimit != "" && err != nil {
