@@ -15,16 +15,10 @@ import (
 func TestDataDirectoryLost(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(dir string) error{
-		"removed":   os.RemoveAll,
-		"made anew": func(dir string) error { return errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)) },
+		"removed":   removeLive,
+		"made anew": func(dir string) error { return errors.Join(removeLive(dir), os.Mkdir(dir, 0o700)) },
 		"moved":     func(dir string) error { return errors.Join(os.Rename(dir, dir+".moved"), os.Mkdir(dir, 0o700)) },
-		"emptied": func(dir string) error {
-			files, err := filepath.Glob(filepath.Join(dir, "*"))
-			for _, path := range files {
-				err = errors.Join(err, os.RemoveAll(path))
-			}
-			return err
-		},
+		"emptied":   emptyLive,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -62,7 +56,7 @@ func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	if code, body := put(t, p.url, "/k", "v"); code/100 != 2 {
 		t.Fatalf("PUT: %d %s", code, body)
 	}
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+	if err := errors.Join(removeLive(dir), os.Mkdir(dir, 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended by itself
@@ -76,5 +70,27 @@ func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	}
 	if files, _ := os.ReadDir(dir); len(files) > 0 {
 		t.Errorf("%v is in the new directory", files)
+	}
+}
+
+// removeLive removes the directory of a running member, which may add a file before it notices.
+func removeLive(dir string) error {
+	for {
+		if err := os.RemoveAll(dir); !errors.Is(err, syscall.ENOTEMPTY) {
+			return err
+		}
+	}
+}
+
+// emptyLive is like removeLive, and leaves dir itself.
+func emptyLive(dir string) error {
+	for {
+		files, err := filepath.Glob(filepath.Join(dir, "*"))
+		for _, path := range files {
+			err = errors.Join(err, removeLive(path))
+		}
+		if err != nil || len(files) == 0 {
+			return err
+		}
 	}
 }
