@@ -3,7 +3,9 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,6 +75,9 @@ var v3Commands = map[string]string{
 	"put": "set", "del": "rm", "txn": "batch", "lease": "set --ttl", "snapshot": "backup", "make-mirror": "mirror", "endpoint status": "status",
 }
 
+// onlyV3Commands are commands of etcdctl v3 that the members serve, and that have nothing near them here.
+var onlyV3Commands = []string{"member promote", "move-leader", "alarm", "compaction", "defrag", "endpoint hashkv"}
+
 // rejectUnknownCommands makes a mistyped subcommand an error at every level.
 // By default cobra prints the help of the parent and reports success.
 func rejectUnknownCommands(cmd *cobra.Command) {
@@ -87,8 +92,16 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		if len(args) == 0 {
 			return cmd.Help()
 		}
-		if ours, known := v3Commands[strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "witanctl ")]; known {
-			return Failf(ExitUnknownCommand, "%q is a command of etcdctl v3; try 'witanctl %s'", args[0], ours)
+		typed := strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "witanctl ")
+		if ours, known := v3Commands[typed]; known {
+			hint := fmt.Sprintf("%q is a command of etcdctl v3; try 'witanctl %s'", args[0], ours)
+			if ours != "backup" && ours != "status" {
+				hint += " for the keys of v2, or etcdctl for those of v3, which are separate"
+			}
+			return Failf(ExitUnknownCommand, "%s", hint)
+		}
+		if slices.Contains(onlyV3Commands, typed) {
+			return Failf(ExitUnknownCommand, "%q is a command of etcdctl v3; try 'ETCDCTL_API=3 etcdctl %s'", args[0], typed)
 		}
 		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
 	}

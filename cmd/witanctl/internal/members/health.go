@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,7 +15,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-var errUnhealthy = errors.New("the member does not reach a quorum")
+var errUnhealthy = errors.New("the member is not healthy")
 
 // checkHealth returns nil, errUnhealthy, or why the endpoint gave no answer.
 func checkHealth(ctx context.Context, c *cli.Cluster, endpoint string) error {
@@ -22,11 +23,11 @@ func checkHealth(ctx context.Context, c *cli.Cluster, endpoint string) error {
 	if err != nil {
 		return err
 	}
-	var result struct{ Health string }
-	if json.Unmarshal(answer.Body, &result) != nil || result.Health != "true" {
-		return errUnhealthy
+	var result struct{ Health, Reason string }
+	if json.Unmarshal(answer.Body, &result) == nil && result.Health == "true" {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%w: %s", errUnhealthy, cli.Printable(cmp.Or(result.Reason, "it does not reach a quorum")))
 }
 
 func clusterHealthCommand(app *cli.App) *cobra.Command {

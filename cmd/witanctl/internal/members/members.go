@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,20 +53,28 @@ func printMembers(app *cli.App, members []client.Member, leader string) error {
 	if app.JSON() {
 		return app.PrintJSON(map[string]any{"members": members, "leader": leader})
 	}
-	table := app.Table("ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEADER")
+	columns := []string{"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEADER"}
+	if slices.ContainsFunc(members, func(m client.Member) bool { return m.IsLearner }) {
+		columns = append(columns, "IS LEARNER")
+	}
+	table := app.Table(columns...)
 	for _, m := range members {
 		peers, clients, status := strings.Join(m.PeerURLs, ","), strings.Join(m.ClientURLs, ","), "started"
 		if m.Name == "" {
 			status = "unstarted"
 		}
+		learner := ""
+		if m.IsLearner {
+			learner = " isLearner=true"
+		}
 		switch {
 		case app.Output == cli.FormatTable:
-			table.Row(m.ID, status, cli.Printable(m.Name), peers, clients, m.ID == leader)
+			table.Row([]any{m.ID, status, cli.Printable(m.Name), peers, clients, m.ID == leader, m.IsLearner}[:len(columns)]...)
 		case m.Name == "":
-			fmt.Fprintf(app.Stdout, "%s[unstarted]: peerURLs=%s\n", app.Name(m.ID), app.Name(peers))
+			fmt.Fprintf(app.Stdout, "%s[unstarted]: peerURLs=%s%s\n", app.Name(m.ID), app.Name(peers), learner)
 		default:
-			fmt.Fprintf(app.Stdout, "%s: name=%s peerURLs=%s clientURLs=%s isLeader=%t\n",
-				app.Name(m.ID), app.Name(m.Name), app.Name(peers), app.Name(clients), m.ID == leader)
+			fmt.Fprintf(app.Stdout, "%s: name=%s peerURLs=%s clientURLs=%s isLeader=%t%s\n",
+				app.Name(m.ID), app.Name(m.Name), app.Name(peers), app.Name(clients), m.ID == leader, learner)
 		}
 	}
 	return table.Flush()

@@ -57,6 +57,7 @@ func diagnose(members []*member, guest *client.Identity, gateways map[string]str
 	}
 	f.checkSetup(members)
 	f.checkUpgrade(members)
+	f.checkEtcdVersion(members)
 	f.checkAccess(members, guest)
 	order := []severity{problem, warning, note}
 	slices.SortStableFunc(f, func(a, b finding) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })
@@ -64,6 +65,10 @@ func diagnose(members []*member, guest *client.Identity, gateways map[string]str
 }
 
 func (f *findings) checkQuorum(members []*member) {
+	noun := "member"
+	if isLearner := func(m *member) bool { return m.IsLearner }; slices.ContainsFunc(members, isLearner) {
+		members, noun = slices.DeleteFunc(slices.Clone(members), isLearner), "voting member"
+	}
 	count := map[string]int{}
 	for _, m := range members {
 		count[m.State]++
@@ -71,12 +76,12 @@ func (f *findings) checkQuorum(members []*member) {
 	leaderless := slices.ContainsFunc(members, func(m *member) bool { return m.leaderless })
 	switch started := len(members) - count[stateUnstarted]; {
 	case count[stateReady] == 0 && leaderless && count[stateUnready] <= started/2:
-		f.add(problem, fmt.Sprintf("there is no quorum: %d of %d members can be reached", count[stateUnready], started),
+		f.add(problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[stateUnready], started, noun),
 			"Start the others. If they are lost for good, see docs/backup.md.")
 	case started == 1:
-		f.add(note, "the cluster has only one member", "Three members survive the loss of one: witanctl member add.")
+		f.add(note, "the cluster has only one "+noun, "Three members survive the loss of one: witanctl member add.")
 	case started%2 == 0:
-		f.add(warning, fmt.Sprintf("%d members survive no more failures than %d", started, started-1), "Add or remove one member.")
+		f.add(warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
 	}
 }
 

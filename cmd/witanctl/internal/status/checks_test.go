@@ -22,12 +22,14 @@ func TestDiagnose(t *testing.T) {
 		"90 of 100 file":             func(m *member) { m.readMetrics("process_open_fds 90\nprocess_max_fds 100") },
 		"no recent backup":           func(m *member) { m.readMetrics("witan_backup_interval_seconds 60\nwitan_backup_age_seconds +Inf") },
 		"changed TLS file for peers": func(m *member) { m.readMetrics(`witan_tls_reload_failed{side="peer"} 1`) },
+		"2 voting members":           func(m *member) { m.IsLearner = true },
+		"differ in /version":         func(m *member) { m.EtcdVersion = "2.3.8" },
 		"by 1m0s":                    func(m *member) { m.skew = time.Minute },
 		"without TLS":                func(m *member) { m.PeerURLs = []string{"http://10.0.0.1:2380"} },
 	} {
 		members := make([]*member, 3)
 		for i := range members {
-			members[i] = &member{State: stateReady, Version: "1", Groups: []replica{{RaftIndex: 9000}}, Added: []replica{{Kind: "flat", RaftIndex: 9000}}}
+			members[i] = &member{State: stateReady, Version: "1", EtcdVersion: "3.7.4", Groups: []replica{{RaftIndex: 9000}}, Added: []replica{{Kind: "flat", RaftIndex: 9000}}}
 			members[i].readMetrics("witan_backup_interval_seconds 60")
 		}
 		if found := diagnose(members, nil, nil); len(found) > 0 {
@@ -108,6 +110,20 @@ func TestCheckGuest(t *testing.T) {
 		var f findings
 		if f.checkGuest(strings.Fields(tt.read), strings.Fields(tt.write)); !strings.Contains(fmt.Sprint(f), tt.want) {
 			t.Errorf("%+v: %v", tt, f)
+		}
+	}
+}
+
+func TestCheckEtcdVersion(t *testing.T) {
+	for _, tt := range []struct {
+		cluster int
+		claimed string
+		told    bool
+	}{{1, "2.3.8", false}, {2, "2.3.8", true}, {2, "3.7.4", false}, {2, "", false}} {
+		var f findings
+		f.checkEtcdVersion([]*member{{EtcdVersion: tt.claimed, Upgrade: &upgrade{Cluster: tt.cluster}}})
+		if told := len(f) == 1 && strings.Contains(f[0].Advice, "--etcd-version=3.7"); told != tt.told {
+			t.Errorf("%+v: found %v", tt, f)
 		}
 	}
 }

@@ -31,8 +31,9 @@ func statusCommand(app *cli.App) *cobra.Command {
 		Short: "Show members, leaders, lag, size and memory",
 		Long: `Show one line per member: name, id, endpoint, state, version, the groups that it
 leads, its index, how many log entries it lags behind, its size on disk and its
-memory. A terminal also shows the newest cluster version that each supports. A
-last line has the cluster's version, and the members for which the next one waits.
+memory. A learner has "(learner)" in place of its groups. A terminal also shows
+the newest cluster version that each supports. A last line has the cluster's
+version, and the members for which the next one waits.
 The exit code is 5 unless all members are ready.`,
 		Example: "  witanctl status\n  witanctl status --watch\n  witanctl status -o json    # also term, index and voters of each group",
 		Args:    cobra.NoArgs,
@@ -105,6 +106,9 @@ func printStatus(app *cli.App, members []*member) error {
 		}
 		if m.metrics != nil {
 			figures = []any{cmp.Or(m.Version, "-"), m.ledGroups(), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
+		}
+		if m.IsLearner { // it leads nothing
+			figures[1] = "(learner)"
 		}
 		if app.Pretty() {
 			figures = append(figures, m.supports())

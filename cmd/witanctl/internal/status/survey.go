@@ -35,6 +35,7 @@ type member struct {
 	Reason      string    `json:"reason,omitempty"` // why it is not ready
 	Endpoint    string    `json:"endpoint,omitempty"`
 	Version     string    `json:"version,omitempty"`
+	EtcdVersion string    `json:"etcdVersion,omitempty"` // that /version claims
 	Index       uint64    `json:"index"`
 	Lag         uint64    `json:"lag"` // log entries behind the most advanced replicas
 	SizeBytes   uint64    `json:"sizeBytes"`
@@ -188,6 +189,12 @@ func (m *member) read(ctx context.Context, c *cli.Cluster) error {
 		return err
 	}
 	m.readMetrics(string(answer.Body))
+	if answer, err = c.Probe(ctx, m.Endpoint, "/version"); err != nil {
+		return err
+	}
+	var claimed struct{ Etcdserver string }
+	_ = json.Unmarshal(answer.Body, &claimed) // without it nothing is said of the version
+	m.EtcdVersion = claimed.Etcdserver
 	ready, err := m.readiness(ctx, c)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/formats"
 )
 
@@ -88,5 +89,25 @@ func (f *findings) checkUpgrade(members []*member) {
 			f.add(note, fmt.Sprintf("%s has prepared for version %d, and the earlier release refuses its data", m.label(), m.Upgrade.Directory),
 				"To go back, first restart it once with its present binary.")
 		}
+	}
+}
+
+// checkEtcdVersion reports members that claim different versions of etcd, and a cluster that has the v3
+// API but does not claim it. Some programs choose their API, and so their key space, by that version.
+func (f *findings) checkEtcdVersion(members []*member) {
+	var claimed, claims []string
+	for _, m := range members {
+		if version := cli.Printable(m.EtcdVersion); version != "" {
+			claimed, claims = append(claimed, version), append(claims, m.label()+" says "+version)
+		}
+	}
+	switch u := bestView(members); {
+	case len(claimed) == 0:
+	case len(slices.Compact(claimed)) > 1:
+		f.add(warning, "the members differ in /version, by which some programs choose their key space: "+strings.Join(claims, ", "),
+			"Give all members the same --etcd-version, or none.")
+	case u != nil && u.Cluster >= formats.ClusterGroups && !etcdversion.AtLeast(claimed[0], 3, 0):
+		f.add(note, "the cluster serves the v3 API too, but /version says "+claimed[0]+", as it does after an upgrade from an earlier release",
+			"Programs that choose their API by it stay with their keys in v2. To move them to v3, restart all members with --etcd-version="+etcdversion.V3+".")
 	}
 }
