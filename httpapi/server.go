@@ -27,6 +27,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -36,7 +37,6 @@ const (
 
 	defaultMaxValueBytes = 1 << 20
 	defaultMaxBatchBytes = 1 << 20
-	defaultVersion       = "2.3.8" // docs/internals/v2-contract.md §4.4
 )
 
 // Config configures a Server. The zero Config is valid.
@@ -60,6 +60,9 @@ type Config struct {
 	// Version is the etcd version that /version claims, "major.minor.patch".
 	// Empty means 2.3.8.
 	Version string
+	// BackendVersion replaces Version by that of a Backend which has the method EtcdVersion, as
+	// *cluster.Node does.
+	BackendVersion bool
 
 	// CORS lists the origins whose browsers may read responses; "*" means all. Empty, the
 	// default, means none, as in etcd 2.3 (etcd 3.x allows all).
@@ -139,7 +142,7 @@ func NewServer(b Backend, c Config) *Server {
 func newServer(c Config) *Server {
 	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
-	c.Version = cmp.Or(c.Version, defaultVersion)
+	c.Version = cmp.Or(c.Version, etcdversion.V2)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -194,10 +197,18 @@ func (s *Server) Start(b Backend) {
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Passwords: passwords, Version: c.Version, AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
+		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers()))
+}
+
+// versionOf returns the source of the version in /version.
+func (c *Config) versionOf(b Backend) func() string {
+	if member, ok := b.(interface{ EtcdVersion() string }); ok && c.BackendVersion {
+		return member.EtcdVersion
+	}
+	return func() string { return c.Version }
 }
 
 // serveHTTP passes a request to the chain of its route, unless the drainer refuses it.

@@ -1156,9 +1156,10 @@ paths:
       tags: [health]
       operationId: getVersion
       summary: The version of etcd whose API is served
+      description: A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
       x-curl: |
         $ curl http://127.0.0.1:2379/version
-        {"etcdserver":"2.3.8","etcdcluster":"2.3.0"}
+        {"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}
       responses:
         '200':
           description: The versions that clients and tools check.
@@ -1170,7 +1171,8 @@ paths:
                 properties:
                   etcdserver: { type: string }
                   etcdcluster: { type: string }
-              example: { etcdserver: 2.3.8, etcdcluster: 2.3.0 }
+                  storage: { type: string }
+              example: { etcdserver: 3.7.4, etcdcluster: 3.7.0, storage: 3.7.0 }
     head:
       tags: [health]
       operationId: headVersion
@@ -1181,12 +1183,13 @@ paths:
       tags: [health]
       operationId: getHealth
       summary: Whether a quorum responds
+      description: As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
       x-curl: |
         $ curl http://127.0.0.1:2379/health
         {"health":"true"}
       responses:
         '200': &health
-          description: '`{"health":"true"}`, or `"false"` with status 503: without a quorum or, with a `reason`, when the disk is nearly full.'
+          description: '`{"health":"true"}`, or `"false"` with status 503: without a quorum or, with a `reason`, when the disk is nearly full or an alarm is raised.'
           content:
             text/plain:
               schema: { type: string }
@@ -1866,6 +1869,7 @@ components:
         name: { type: string }
         peerURLs: { type: array, items: { type: string } }
         clientURLs: { type: array, items: { type: string } }
+        isLearner: { type: boolean, description: 'True for a learner, which serves clients but does not vote. Absent for other members.' }
     Permissions:
       type: object
       description: Key patterns. One that ends with `*` matches every key that begins with the rest of it; any other matches one key.

@@ -1,26 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"runtime"
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 const usageLine = `usage: witan [--name=value …]; witan --help lists the settings`
 
-// The version of etcd whose v2 API witan implements. Clients and test harnesses choose features by
-// it (docs/internals/v2-contract.md §4.4).
-const (
-	etcdVersion    = "2.3.8"
-	clusterVersion = "2.3"
-)
-
 // writeVersion prints the same lines as etcd, because harnesses parse the first one, and then
-// witan's own version.
-func writeVersion(w io.Writer) {
-	fmt.Fprintf(w, "etcd Version: %s\n", etcdVersion)
+// witan's own version. claimed is --etcd-version; without it the line has that of a new cluster.
+func writeVersion(w io.Writer, claimed string) {
+	fmt.Fprintf(w, "etcd Version: %s\n", cmp.Or(claimed, etcdversion.V3))
 	fmt.Fprintf(w, "Git SHA: %s\n", commit)
 	fmt.Fprintf(w, "Go Version: %s\n", runtime.Version())
 	fmt.Fprintf(w, "Go OS/Arch: %s/%s\n", runtime.GOOS, runtime.GOARCH)
@@ -29,7 +24,7 @@ func writeVersion(w io.Writer) {
 
 // writeHelp prints --help.
 func writeHelp(w io.Writer) {
-	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 API.
+	fmt.Fprint(w, `witan, a replicated key-value store that speaks etcd's v2 and v3 APIs.
 
 usage: witan [--name=value …]
        witan health [--endpoints URL,URL]            ask whether members are ready

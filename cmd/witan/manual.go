@@ -36,7 +36,7 @@ const manualHead = `.TH WITAN 1 "" "witan %s" "Witan Manual"
 .nh
 .ad l
 .SH NAME
-witan \- replicated key-value store that serves etcd's v2 API
+witan \- replicated key-value store that serves etcd's v2 and v3 APIs
 .SH SYNOPSIS
 .B witan
 [\fB\-\-\fIname\fR=\fIvalue\fR ...]

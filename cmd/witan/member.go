@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/memlimit"
 	"github.com/witan-kv/witan/cmd/witan/internal/systemd"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/writable"
 )
 
@@ -196,8 +197,13 @@ func (m *member) close() error {
 func (m *member) announce() {
 	m.log.Info().Msgf("etcdserver: published {Name:%s ClientURLs:%v} to cluster %x",
 		m.cfg.Name, []string(m.cfg.AdvertiseClient), m.node.ClusterID())
-	m.log.Info().Msgf("etcdserver: set the initial cluster version to %s", clusterVersion)
-	m.log.Info().Msgf("etcdserver: enabled capabilities for version %s", clusterVersion)
+	claimed := m.node.EtcdVersion()
+	m.log.Info().Msgf("etcdserver: set the initial cluster version to %s", etcdversion.Series(claimed))
+	m.log.Info().Msgf("etcdserver: enabled capabilities for version %s", etcdversion.Series(claimed))
+	if m.cfg.EtcdVersion == "" && claimed == etcdversion.V2 {
+		m.log.Info().Str("help", "to move them to the separate key space of v3, restart all members with --etcd-version="+etcdversion.V3).
+			Msg("/version says 2.3.8, because this cluster began without the v3 API; programs that choose their API by it stay with their keys in v2")
+	}
 	for _, l := range m.clients {
 		l.announce(m.log)
 	}
@@ -214,13 +220,14 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		MaxValueBytes: s.cfg.MaxValueBytes,
 		MaxBatchBytes: s.cfg.MaxBatchBytes,
 		MemoryLimit:   memory.Bytes,
-		Version:       etcdVersion,
 		CORS:          s.cfg.CORS,
 		Hosts:         s.cfg.HostWhitelist,
 		AuthGuest:     s.cfg.AuthGuest,
 		BcryptCost:    s.cfg.BcryptCost,
 		CertUsers:     s.cfg.TLS.Client.CertAuth,
 		Pprof:         s.cfg.EnablePprof,
+
+		BackendVersion: true,
 
 		Limits: serverLimits(&s.cfg.Limits), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
@@ -229,6 +236,10 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 
 // nodeConfig returns the settings of the node.
 func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) cluster.Config {
+	var maxLearners *int
+	if c.MaxLearners >= 0 {
+		maxLearners = &c.MaxLearners
+	}
 	return cluster.Config{
 		Name:                c.Name,
 		DataDir:             c.DataDir,
@@ -249,10 +260,11 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		Join:                cluster.JoinMode(c.ClusterState),
 		ReplaceLostSelf:     c.ReplaceLostSelf,
 		StrictReconfig:      c.StrictReconfig,
+		MaxLearners:         maxLearners,
 		ForceNewCluster:     c.ForceNewCluster,
 		MaxClusterVersion:   c.MaxClusterVersion,
 		Logger:              log,
-		Version:             etcdVersion,
+		Version:             c.EtcdVersion,
 		ProgramVersion:      version,
 	}
 }

@@ -112,8 +112,8 @@ func TestReadyLines(t *testing.T) {
 	p := startProcess(t, t.TempDir(), "--name", "infra1")
 	for _, line := range []string{
 		"etcdserver: published {Name:infra1 ClientURLs:[http://127.0.0.1:2379]} to cluster ",
-		"etcdserver: set the initial cluster version to 2.3",
-		"enabled capabilities for version 2.3",
+		"etcdserver: set the initial cluster version to 3.7",
+		"enabled capabilities for version 3.7",
 		"ready to serve client requests",
 	} {
 		if !strings.Contains(p.logged(), line) {

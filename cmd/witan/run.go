@@ -46,7 +46,7 @@ func run(ctx context.Context, args, env []string, stdout, stderr io.Writer) int 
 		writeHelp(stdout)
 		return exitOK
 	case c.Version:
-		writeVersion(stdout)
+		writeVersion(stdout, c.EtcdVersion)
 		return exitOK
 	case c.PrintConfig:
 		return printConfig(&c, warnings, stdout, stderr)

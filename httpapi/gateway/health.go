@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -113,7 +114,8 @@ func (g *Gateway) probeAll(ctx context.Context, members []url.URL) map[url.URL]h
 	return all
 }
 
-// probe returns nil if a member answers /health with 200.
+// probe returns nil if a member answers /health with 200, or has only the alarm NOSPACE. All members
+// share that alarm, and serve everything but the puts of v3.
 func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(g.config.healthTimeout, defaultHealthTimeout))
 	defer cancel()
@@ -130,10 +132,11 @@ func (g *Gateway) probe(ctx context.Context, member url.URL) error {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if _, err := io.Copy(io.Discard, http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)); err != nil {
+	body, err := io.ReadAll(http.MaxBytesReader(nil, resp.Body, maxAnswerBytes))
+	if err != nil {
 		return err
 	}
-	if resp.StatusCode != http.StatusOK {
+	if resp.StatusCode != http.StatusOK && !bytes.Contains(body, []byte(`"ALARM NOSPACE"`)) {
 		return fmt.Errorf("%w: %s", errUnhealthy, resp.Status)
 	}
 	return nil

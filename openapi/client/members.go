@@ -18,6 +18,7 @@ type Member struct {
 	Name       string   `json:"name"`
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"`
+	IsLearner  bool     `json:"isLearner,omitempty"` // it serves clients, but does not vote
 }
 
 // Members lists the members.

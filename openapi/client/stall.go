@@ -22,8 +22,8 @@ const (
 
 	// pingPath costs a member nothing and is exempt from its limits. etcd has it too.
 	pingPath = "/version"
-	// healthPath also needs a quorum.
-	healthPath = "/health"
+	// healthPath also needs a quorum. A member that lacks space still serves reads and watches.
+	healthPath = "/health?exclude=NOSPACE"
 )
 
 // ProbeUserAgent is the User-Agent of the requests by which a client checks on a member.

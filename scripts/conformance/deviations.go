@@ -303,10 +303,10 @@ func answerDeviations() []deviation {
 		},
 	}, {
 		name: "version", where: "docs/internals/v2-contract.md §4.4",
-		why: "/version claims 2.3.8",
+		why: "/version claims 3.7.4",
 		explains: func(x *exchange, d difference) bool {
-			return x.reqs[left].path() == "/version" && (d.class == "body:etcdserver" || d.class == "body:etcdcluster") &&
-				strings.HasPrefix(string(x.answers[right].body), `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"`)
+			return x.reqs[left].path() == "/version" && strings.HasPrefix(d.class, "body:") &&
+				strings.HasPrefix(string(x.answers[right].body), `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"`)
 		},
 	}, {
 		name: "metrics-format", where: "docs/monitoring.md",

@@ -162,9 +162,9 @@ func TestExplains(t *testing.T) {
 		{"other cors", cors, fakeExchange("GET", "/v2/keys/a", all, one), "header:Access-Control-Allow-Origin", false},
 		{"cors the other way", cors, fakeExchange("GET", "/v2/keys/a", reply(200, "5", node5), all), "header:Access-Control-Allow-Origin", false},
 		{"not cors", cors, fakeExchange("GET", "/v2/keys/a", all, reply(200, "5", node5)), "header:Allow", false},
-		{"version", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}`)), "body:etcdserver", true},
+		{"version", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "body:etcdserver", true},
 		{"another version", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"9.9.9","etcdcluster":"2.3.0"}`)), "body:etcdserver", false},
-		{"version's type", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}`)), "header:Content-Type", false},
+		{"version's type", version, fakeExchange("GET", "/version", answer{}, reply(200, "", `{"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"}`)), "header:Content-Type", false},
 	} {
 		if got := tc.d.explains(tc.x, difference{class: tc.class}); got != tc.want {
 			t.Errorf("%s: %t", tc.name, got)

@@ -35,7 +35,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
-	{"httpapi/internal/admin", "access failure reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},

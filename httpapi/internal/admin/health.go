@@ -2,15 +2,18 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // healthTimeout is how long a quorum may take to answer (docs/internals/v2-contract.md §4.5).
@@ -24,19 +27,46 @@ func (s *Server) healthy(ctx context.Context) error {
 	return s.backend.Healthy(ctx)
 }
 
-// handleHealth serves /health in the format of etcd 3.4. A member is healthy if it reaches a quorum
-// and accepts writes.
+// handleHealth serves /health in the format of etcd 3.4. A member is healthy if it accepts writes, reaches
+// a quorum and has no alarm. As in etcd, ?serializable=true asks for no quorum, and ?exclude=NOSPACE
+// overlooks a lack of space.
 func (s *Server) handleHealth(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(reply.HeaderContentType, "text/plain; charset=utf-8")
-	if s.backend.ReadOnly() {
+	query := r.URL.Query()
+	excluded := query["exclude"]
+	if s.backend.ReadOnly() && !slices.Contains(excluded, pb.AlarmType_NOSPACE.String()) {
 		http.Error(w, `{"health":"false","reason":"`+lowDisk+`"}`, http.StatusServiceUnavailable)
 		return
 	}
-	if s.healthy(r.Context()) != nil {
+	if query.Get("serializable") != "true" && s.healthy(r.Context()) != nil {
 		http.Error(w, `{"health":"false"}`, http.StatusServiceUnavailable)
 		return
 	}
+	// This comes last, so the reason tells a gateway that the member is otherwise well.
+	if alarm := s.alarm(excluded); alarm != "" {
+		http.Error(w, `{"health":"false","reason":"ALARM `+alarm+`"}`, http.StatusServiceUnavailable)
+		return
+	}
 	_, _ = io.WriteString(w, `{"health":"true"}`)
+}
+
+// alarm returns the name of an alarm of the flat key space that is not excluded, or "". It needs no quorum.
+func (s *Server) alarm(excluded []string) string {
+	member, ok := s.backend.(interface{ Flat() (flatapi.Space, error) })
+	if !ok {
+		return ""
+	}
+	space, err := member.Flat()
+	if err != nil {
+		return ""
+	}
+	faults := strings.Join(space.Status().Errors, " ")
+	for _, alarm := range []pb.AlarmType{pb.AlarmType_CORRUPT, pb.AlarmType_NOSPACE} {
+		if name := alarm.String(); strings.Contains(faults, name) && !slices.Contains(excluded, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // handleReady serves /readyz: whether clients should be sent to this member, and if not, why.
@@ -55,17 +85,7 @@ func (s *Server) handleReady(w http.ResponseWriter, r *http.Request) {
 	)
 }
 
-// encodeVersions returns the response to /version.
-func encodeVersions(server string) []byte {
-	b, err := json.Marshal(cluster.VersionsOf(server))
-	if err != nil {
-		panic(err)
-	}
-	return b
-}
-
-// handleVersion serves /version: the etcd version whose API is implemented (docs/internals/v2-contract.md §4.4).
+// handleVersion serves /version: the version of etcd that the member claims (docs/internals/v2-contract.md §4.4).
 func (s *Server) handleVersion(w http.ResponseWriter, _ *http.Request) {
-	w.Header()[reply.HeaderContentType] = reply.JSONType
-	_, _ = w.Write(s.versions)
+	reply.JSON(w, http.StatusOK, cluster.VersionsOf(s.config.Version()), "")
 }

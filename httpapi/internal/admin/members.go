@@ -12,12 +12,13 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
-// member is the JSON form of a member. No field is ever omitted (docs/internals/v2-contract.md §4.1).
+// member is the JSON form of a member. None of etcd's fields is ever omitted (docs/internals/v2-contract.md §4.1).
 type member struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"`
+	IsLearner  bool     `json:"isLearner,omitempty"`
 }
 
 func newMember(m cluster.Member) member {
@@ -26,6 +27,7 @@ func newMember(m cluster.Member) member {
 		Name:       m.Name,
 		PeerURLs:   append([]string{}, m.PeerURLs...),
 		ClientURLs: append([]string{}, m.ClientURLs...),
+		IsLearner:  m.IsLearner,
 	}
 }
 

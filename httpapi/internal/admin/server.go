@@ -45,10 +45,12 @@ type Config struct {
 	ClusterID []string // the value of X-Etcd-Cluster-Id, shared by all responses
 
 	// These are the fields of httpapi.Config.
-	Version, AuthGuest string
-	Pprof              bool
-	Now                func() time.Time
+	AuthGuest string
+	Pprof     bool
+	Now       func() time.Time
 
+	// Version returns the version of etcd for /version.
+	Version func() string
 	// ShuttingDown reports whether clients should move to other members.
 	ShuttingDown func() bool
 }
@@ -57,7 +59,6 @@ type Config struct {
 type Server struct {
 	backend   Backend
 	config    Config
-	versions  []byte              // the response body of /version
 	validator *validator.Validate // validates JSON bodies
 	backups   chan struct{}       // semaphore: backups that are being served
 }

@@ -817,8 +817,11 @@ type LeaderStats struct {
 type Member struct {
 	ClientURLs []string `json:"clientURLs"`
 	ID         string   `json:"id"`
-	Name       string   `json:"name"`
-	PeerURLs   []string `json:"peerURLs"`
+
+	// IsLearner True for a learner, which serves clients but does not vote. Absent for other members.
+	IsLearner *bool    `json:"isLearner,omitempty"`
+	Name      string   `json:"name"`
+	PeerURLs  []string `json:"peerURLs"`
 }
 
 // Node A key with a value, or a directory.
@@ -2017,6 +2020,8 @@ type ClientInterface interface {
 
 	// GetHealth Whether a quorum responds
 	//
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
 	GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
@@ -2481,6 +2486,8 @@ type ClientInterface interface {
 
 	// GetVersion The version of etcd whose API is served
 	//
+	// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
+	//
 	// Corresponds with GET /version (the `GetVersion` operationId).
 	GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
@@ -2562,6 +2569,8 @@ func (c *Client) HeadProfile(ctx context.Context, profile string, reqEditors ...
 }
 
 // GetHealth Whether a quorum responds
+//
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
 func (c *Client) GetHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3736,6 +3745,8 @@ func (c *Client) HeadStoreStats(ctx context.Context, reqEditors ...RequestEditor
 }
 
 // GetVersion The version of etcd whose API is served
+//
+// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 //
 // Corresponds with GET /version (the `GetVersion` operationId).
 func (c *Client) GetVersion(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8394,6 +8405,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetHealthWithResponse Whether a quorum responds
 	//
+	// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /health (the `GetHealth` operationId).
@@ -8963,6 +8976,8 @@ type ClientWithResponsesInterface interface {
 	HeadStoreStatsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadStoreStatsResponse, error)
 
 	// GetVersionWithResponse The version of etcd whose API is served
+	//
+	// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14481,6 +14496,8 @@ func (c *ClientWithResponses) HeadProfileWithResponse(ctx context.Context, profi
 
 // GetHealthWithResponse Whether a quorum responds
 //
+// As in etcd, `?serializable=true` asks for no quorum, and `?exclude=NOSPACE` overlooks that alarm and a full disk.
+//
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /health (the `GetHealth` operationId).
@@ -15476,6 +15493,8 @@ func (c *ClientWithResponses) HeadStoreStatsWithResponse(ctx context.Context, re
 }
 
 // GetVersionWithResponse The version of etcd whose API is served
+//
+// A cluster that an earlier release has founded says 2.3.8, without `storage`, until `--etcd-version` says otherwise.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -11,3 +11,5 @@ output-options:
   exclude-tags: [documentation, v3]
   # Its answer would make every user of the client import a YAML parser.
   exclude-operation-ids: [getDocument]
+  overlay:
+    path: overlay.yaml

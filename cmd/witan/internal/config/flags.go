@@ -53,6 +53,7 @@ type Config struct {
 
 	StrictReconfig    bool `flag:"strict-reconfig-check" default:"true" help:"refuse changes that would cost the cluster its quorum"`
 	ForceNewCluster   bool `flag:"force-new-cluster" help:"make a cluster of one from this member's data, after the others are lost"`
+	MaxLearners       int  `flag:"max-learners" alias:"experimental-max-learners" default:"-1" validate:"min=-1" help:"refuse to add a learner when there are so many, -1 for no limit"`
 	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
 
 	Flat Flat
@@ -89,6 +90,7 @@ type Config struct {
 
 	_ section `title:"Beyond etcd" env:"WITAN"`
 
+	EtcdVersion     string        `flag:"etcd-version" help:"the version of etcd that /version claims (default 3.7.4, or 2.3.8 in a cluster that an earlier release has founded)"`
 	BackupDir       string        `flag:"backup-dir" help:"where to put scheduled backups (default none are made)"`
 	BackupTo        string        `flag:"backup-to" path:"true" help:"put them in S3 instead: s3://BUCKET/PREFIX[?endpoint=URL]"`
 	BackupInterval  time.Duration `flag:"backup-interval" default:"24h" help:"time between two backups, such as 6h30m, 0 for none"`
@@ -224,7 +226,7 @@ type legacyFlags struct {
 	PeerAddr     string `flag:"peer-addr"`
 	PeerBindAddr string `flag:"peer-bind-addr"`
 
-	// Since etcd 3.5: URLs for clients that use HTTP and not gRPC. Here all clients do.
+	// Since etcd 3.5: URLs for clients that use HTTP and not gRPC. Here every client URL serves both.
 	ListenClientHTTP List `flag:"listen-client-http-urls"`
 
 	Peers              string `flag:"peers" refuse:"is no longer supported; use --initial-cluster"`
@@ -238,7 +240,6 @@ type legacyFlags struct {
 // prefix "experimental-".
 func ignoredFlags() []ignoredGroup {
 	const (
-		noV3     = "it belongs to etcd's v3 API"
 		noDisk   = "files are kept and removed as snapshots need them"
 		oneLog   = "the log goes to standard error"
 		obsolete = "etcd 2.3 ignores it too"
@@ -255,11 +256,25 @@ func ignoredFlags() []ignoredGroup {
 		{"log-output log-rotation- enable-log-rotation disable-log-sampling", oneLog},
 		{"distributed-tracing- enable-distributed-tracing", "--trace-endpoint sends traces, by OTLP over HTTP"},
 		{"unsafe-no-fsync", "every write is synced"},
-		{"gRPC- grpc- enable-grpc- max-concurrent-streams auth-token auth-token- lease- enable-lease- enable-v2v3 watch- txn- " +
-			"backend-bbolt- compact- compaction- v3demo bootstrap-defrag- stop-grpc- warning-unary- discovery-", noV3},
+		{"gRPC- grpc- v3demo", "gRPC is served on --listen-client-urls"},
+		{"auth-token auth-token-", "the v3 API has no users, and v2 has no tokens"},
+		{"lease- enable-lease-", "leases always keep their remaining time"},
+		{"enable-v2v3", "the keys of v2 and of v3 are always separate"},
+		{"backend- txn- memory-mlock", "it tunes etcd's storage engine; --memory-limit sizes witan's"},
+		{"compaction- bootstrap-defrag- stop-grpc-", "space comes back in the background, while requests go on"},
+		{"initial-corrupt- corrupt- compact-hash-", "stored data has checksums, and witanctl doctor compares the members' hashes"},
+		{"warning-apply-", "the metric witan_apply_duration_seconds has the times"},
+		{"metrics", "all metrics are always served"},
+		{"discovery-", "it is for the discovery service of etcd 3, which witan cannot use"},
+		{"downgrade-", "--max-cluster-version keeps the way back to an earlier release open"},
+		{"feature-gates", "witan has no feature gates"},
+		{"socket-reuse-address", "it is always on"},
+		{"socket-", "a port belongs to one process"},
+		{"raft-", "members detect a dead connection by keepalives"},
+		{"initial-election-", "a single member campaigns at once, and others wait for --election-timeout"},
+		{"wait-cluster-", "clients are told at once what a starting member waits for"},
 		{"cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer max-retry-attempts " +
 			"peer-heartbeat-interval peer-election-timeout retry-interval snapshot v vv", obsolete},
-		{"backend- quota- socket- raft- initial-election- initial-corrupt- corrupt- warning- memory- max- downgrade- distributed- enable- " +
-			"feature-gates metrics wait-cluster- experimental-", ""},
+		{"quota- watch- warning- memory- max- compact- distributed- enable- experimental-", ""},
 	}
 }

@@ -92,7 +92,6 @@ func etcdDefaults() map[string]string {
 		"log-rotation-config-json":          `{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}`,
 		"logger":                            "zap capnslog",
 		"max-concurrent-streams":            "4294967295",
-		"max-learners":                      "1",
 		"max-request-bytes":                 "1572864",
 		"max-snapshots":                     "5",
 		"max-wals":                          "5",

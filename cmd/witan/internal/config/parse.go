@@ -33,8 +33,11 @@ func Parse(args, env []string) (c Config, warnings []string, err error) {
 		return c, warnings, err
 	case len(rest) > 0:
 		return c, warnings, fmt.Errorf("%q is not a flag; settings are written --name=value or --name value (--help lists them)", rest[0])
-	case c.Help || c.Version:
+	case c.Help:
 		return c, nil, nil
+	case c.Version:
+		_, _ = p.applyEnvironment(env) // only for --etcd-version; a mistake must not hide the version
+		return c, nil, c.parseEtcdVersion()
 	}
 	more, err := p.applyEnvironment(env)
 	warnings = append(warnings, more...)

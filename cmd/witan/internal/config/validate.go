@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/s3"
+	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 // Validate checks the settings without reading any file, and returns all errors, joined. It sets
@@ -23,9 +25,7 @@ func (c *Config) Validate() error {
 		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
 			c.Election, c.Heartbeat))
 	}
-	if err := c.parseBackupTo(); err != nil {
-		errs = append(errs, err)
-	}
+	errs = append(errs, c.parseBackupTo(), c.parseEtcdVersion())
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
@@ -124,6 +124,20 @@ func (c *Config) parseBackupTo() (err error) {
 	}
 	if c.BackupS3, err = s3.Parse(c.BackupTo); err != nil {
 		return fmt.Errorf("--backup-to: %w", err)
+	}
+	return nil
+}
+
+// etcdVersionForm is what clients can parse: numbers without a prefix, a suffix or leading zeros.
+var etcdVersionForm = regexp.MustCompile(`^[23]\.(0|[1-9]\d{0,3})(\.(0|[1-9]\d{0,3}))?$`)
+
+// parseEtcdVersion checks --etcd-version, and gives it a third number if it has two.
+func (c *Config) parseEtcdVersion() error {
+	if c.EtcdVersion != "" && !etcdVersionForm.MatchString(c.EtcdVersion) {
+		return fmt.Errorf("--etcd-version: %q is not a version of etcd 2 or 3; write one such as %s or %s", c.EtcdVersion, etcdversion.V3, etcdversion.V2)
+	}
+	if strings.Count(c.EtcdVersion, ".") == 1 {
+		c.EtcdVersion += ".0"
 	}
 	return nil
 }
