@@ -92,13 +92,16 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodGet || method == http.MethodHead {
 		need = rt.Read
 	}
+	if rt.Protocol != route.HTTP1 { // for package v3compat, which shows only what is public
+		need = route.Public
+	}
 	if !rt.Allows(method) {
 		h = httpserver.Allow(strings.Split(rt.Methods, ",")...)(h)
 	}
-	if !rt.Streams && (method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete) {
+	if !rt.Streams && rt.Protocol == route.HTTP1 && (method == http.MethodPut || method == http.MethodPost || method == http.MethodDelete) {
 		h = httpserver.RefuseUnsupported(h)
 	}
-	h = guard.Audit(need, guard.Authorize(need, s.limitRate(h)))
+	h = guard.Audit(auditClass(rt, need), guard.Authorize(need, s.limitRate(h)))
 	if !rt.Exempt {
 		h = s.limiter.Concurrency(h)
 	}

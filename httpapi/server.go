@@ -22,6 +22,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/admin"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
@@ -99,6 +100,13 @@ type Config struct {
 	// httpserver.Receiver.
 	BodyGrace time.Duration
 
+	// NoJSONAPI turns off the JSON encoding of the v3 API. gRPC and /v3/keys stay.
+	NoJSONAPI bool
+
+	// ElectionTimeout is the cluster's. A stream that asks for a leader ends after three without one.
+	// 0 means 1 s.
+	ElectionTimeout time.Duration
+
 	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
 	// does not decide when a key expires (docs/internals/design.md §5).
 	Now func() time.Time
@@ -115,6 +123,10 @@ type Server struct {
 
 	router  atomic.Pointer[router] // replaced by Start
 	waiting atomic.Pointer[string] // why the member has not started yet
+
+	grpc      *grpcserver.Server
+	calls     atomic.Pointer[grpcserver.Handler] // set by Start
+	withoutV3 atomic.Bool                        // the Backend has no flat key space
 
 	drainer httpserver.Drainer
 
@@ -143,6 +155,7 @@ func newServer(c Config) *Server {
 	c.MaxValueBytes = cmp.Or(c.MaxValueBytes, defaultMaxValueBytes)
 	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, defaultMaxBatchBytes)
 	c.Version = cmp.Or(c.Version, etcdversion.V2)
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -164,6 +177,7 @@ func newServer(c Config) *Server {
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	s.longPolls = longpoll.New(longpoll.Config{
 		Takes:         v2api.IsPlainWatch,
+		Divert:        s.divertGRPC,
 		Handler:       handler,
 		Context:       base,
 		Encode:        v2api.EncodeEvent,
@@ -174,6 +188,9 @@ func newServer(c Config) *Server {
 		Logger:        s.log,
 	})
 	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
+	s.grpc = grpcserver.New(grpcserver.Config{
+		Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+	})
 	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
 	return s
@@ -200,7 +217,7 @@ func (s *Server) Start(b Backend) {
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers()))
+	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers(), s.startV3(b, guard, failures)))
 }
 
 // versionOf returns the source of the version in /version.
@@ -257,13 +274,17 @@ func (s *Server) Serve(l net.Listener) error {
 }
 
 // Drain moves clients to other members before Close. See httpserver.Drainer.
-func (s *Server) Drain(delay time.Duration) { s.drainer.Drain(delay) }
+func (s *Server) Drain(delay time.Duration) {
+	s.grpc.Drain(delay)
+	s.drainer.Drain(delay)
+}
 
 // Close stops accepting connections, ends all watches and waits for the other requests. If ctx ends
 // first, it aborts them and returns ctx's error.
 func (s *Server) Close(ctx context.Context) error {
 	s.beginClose()
-	watches := make(chan error, 1)
+	watches, calls := make(chan error, 1), make(chan error, 1)
+	go func() { calls <- s.grpc.Close(ctx) }()
 	go func() { watches <- s.longPolls.Close(ctx) }()
 	err := s.http.Shutdown(ctx)
 	s.cancelRequests()
@@ -271,5 +292,5 @@ func (s *Server) Close(ctx context.Context) error {
 		err = errors.Join(err, s.http.Close())
 	}
 	s.serving.Wait()
-	return errors.Join(err, <-watches)
+	return errors.Join(err, <-watches, <-calls)
 }

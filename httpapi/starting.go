@@ -7,7 +7,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
@@ -31,7 +30,7 @@ func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
 // refuseStarting tells a client why the member has not started, in the form that its route asks for.
 func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
-	e := refusal.New(refusal.Unavailable, "the member has not started yet: "+*s.waiting.Load())
+	e := s.notStarted()
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {
 	case rt.Protocol == route.GRPC:

@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"sync"
@@ -30,6 +29,7 @@ type Limiter struct {
 	rate    *httprate.RateLimiter
 	parked  func() int
 	watches atomic.Int64 // watches whose handlers are running
+	streams atomic.Int64 // gRPC streams with many requests
 
 	mu        sync.Mutex
 	inFlight  int
@@ -54,7 +54,7 @@ func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 		case httpserver.IsWatch(r):
 			defer l.watches.Add(-1)
 			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
-				refuse(w, r, refusal.Unavailable, "too many watches are open: --max-watches", l.limits.Watches)
+				refuse(w, r, refusal.Unavailable, tooManyWatches, l.limits.Watches)
 				return
 			}
 		default:
@@ -108,9 +108,14 @@ func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string)
 	if !l.rate.OnLimit(w, r, who) {
 		return true
 	}
-	refuse(w, r, refusal.TooManyRequests, who+" sends too many requests per second: --max-request-rate", l.limits.Rate)
+	refuse(w, r, refusal.TooManyRequests, who+tooFast, l.limits.Rate)
 	return false
 }
+
+const (
+	tooFast        = " sends too many requests per second: --max-request-rate"
+	tooManyWatches = "too many watches are open: --max-watches"
+)
 
 func exceeds(n, limit int) bool { return limit > 0 && n > limit }
 
@@ -120,10 +125,14 @@ func addressOf(r *http.Request) string {
 }
 
 func refuse(w http.ResponseWriter, r *http.Request, kind refusal.Kind, reason string, limit int) {
-	cause := fmt.Sprintf("%s is %d; nothing was done, send the request again later", reason, limit)
+	e := exceeded(kind, reason, limit)
 	if httpserver.IsWatch(r) && httpserver.AcceptsEventStream(r) {
-		httpserver.RetryEventStream(w, cause)
+		httpserver.RetryEventStream(w, e.Cause)
 		return
 	}
-	reply.Refuse(w, r, refusal.New(kind, cause).Retry(time.Second))
+	reply.Refuse(w, r, e)
+}
+
+func exceeded(kind refusal.Kind, reason string, limit int) *refusal.Error {
+	return refusal.Newf(kind, "%s is %d; nothing was done, send the request again later", reason, limit).Retry(time.Second)
 }

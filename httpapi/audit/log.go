@@ -29,11 +29,17 @@ type Entry struct {
 	Method       string    `json:"method"`
 	Path         string    `json:"path"`
 	Key          string    `json:"key,omitempty"`
-	Keys         []string  `json:"keys,omitempty"` // of a batch
+	Keys         []string  `json:"keys,omitempty"` // of a batch or a transaction
 	Change       *Change   `json:"change,omitempty"`
 	Outcome      string    `json:"outcome"`
 	Status       int       `json:"status"`
 	Index        uint64    `json:"index,omitempty"`
+
+	// Of the v3 API.
+	Call     string `json:"call,omitempty"` // the gRPC method, whatever the encoding
+	RangeEnd string `json:"rangeEnd,omitempty"`
+	Code     string `json:"code,omitempty"` // of gRPC, by name
+	Revision int64  `json:"revision,omitempty"`
 }
 
 // Change is what a request asks of users, roles or members. Entry.Outcome says whether it was done.

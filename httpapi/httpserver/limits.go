@@ -27,6 +27,14 @@ const (
 	MaxHeaderBytes = 1 << 20
 )
 
+// The defaults of Limits for the v3 API, which are etcd's.
+const (
+	maxRequestBytes = 1536 << 10
+	pingMinTime     = 5 * time.Second
+	pingInterval    = 2 * time.Hour
+	pingTimeout     = 20 * time.Second
+)
+
 // Limits bound the time and the memory that clients may take. A field that is 0
 // has its default: the constant of the same name.
 type Limits struct {
@@ -36,6 +44,16 @@ type Limits struct {
 	// MaxBufferBytes is the memory for large bodies and responses together. Its
 	// default is that of budget.ForProcess.
 	MaxBufferBytes int64
+
+	// MaxRequestBytes is the longest request of the v3 API, as a protocol buffer. Its default is 1.5 MiB.
+	MaxRequestBytes int
+
+	// MaxConcurrentStreams is how many calls a gRPC connection may have open. By default there is no limit.
+	MaxConcurrentStreams uint32
+
+	// PingMinTime is how often a gRPC client may ping (5 s). The server pings a connection that has been
+	// silent for PingInterval (2 h), and closes it unless it answers in PingTimeout (20 s).
+	PingMinTime, PingInterval, PingTimeout time.Duration
 }
 
 // WithDefaults returns l with the constant defaults filled in.
@@ -45,6 +63,10 @@ func (l Limits) WithDefaults() Limits {
 	l.WriteTimeout = cmp.Or(l.WriteTimeout, WriteTimeout)
 	l.MaxHeaderBytes = cmp.Or(l.MaxHeaderBytes, MaxHeaderBytes)
 	l.MaxBodyBytes = cmp.Or(l.MaxBodyBytes, MaxBodyBytes)
+	l.MaxRequestBytes = cmp.Or(l.MaxRequestBytes, maxRequestBytes)
+	l.PingMinTime = cmp.Or(l.PingMinTime, pingMinTime)
+	l.PingInterval = cmp.Or(l.PingInterval, pingInterval)
+	l.PingTimeout = cmp.Or(l.PingTimeout, pingTimeout)
 	return l
 }
 

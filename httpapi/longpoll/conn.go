@@ -24,6 +24,7 @@ type conn struct {
 	remote    string          // the client's address; set at the first request
 	chunked   bool            // HTTP/1.1; otherwise the end of the connection ends the body
 	keepAlive bool            // another request may follow
+	fresh     bool            // Config.Divert has yet to see the connection
 
 	// Owned by readLoop: the results of readNow.
 	in       *buffer

@@ -19,11 +19,15 @@ import (
 	"github.com/witan-kv/witan/watch"
 )
 
-// Config configures a Pool. All fields but Takes are required.
+// Config configures a Pool. All fields but Takes and Divert are required.
 type Config struct {
 	// Takes reports whether Handler will either park a GET with wait=true or refuse it. The pool
 	// serves those requests itself, and leaves all others to net/http. Nil means none.
 	Takes func(*http.Request) bool
+
+	// Divert is offered each connection of Intercept after its first read, and may read on. Unless it takes
+	// the connection, it returns all that has been read.
+	Divert func(nc net.Conn, read []byte) (all []byte, taken bool)
 
 	// Handler serves the requests that the pool takes. Its ResponseWriter cannot flush.
 	Handler http.Handler
@@ -112,6 +116,7 @@ func (l *interceptListener) Accept() (net.Conn, error) {
 		_ = nc.SetReadDeadline(time.Now().Add(l.pool.config.HeaderTimeout)) // before newConn: Close may shorten it
 		c := l.pool.newConn(nc)
 		c.chunked, c.keepAlive = true, true // true of every plain watch
+		c.fresh = l.pool.config.Divert != nil
 		l.pool.running.Add(1)
 		go c.readLoop()
 	}

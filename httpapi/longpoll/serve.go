@@ -12,10 +12,19 @@ import (
 // connection off to net/http, with the bytes already read.
 func (c *conn) serve(b *buffer) {
 	defer b.release()
-	r := c.pool.parseWatch(b.b)
+	text := b.b
+	if c.fresh {
+		c.fresh = false
+		var taken bool
+		if text, taken = c.pool.config.Divert(c.net, text); taken {
+			c.pool.remove(c)
+			return
+		}
+	}
+	r := c.pool.parseWatch(text)
 	if r == nil || c.pool.config.Takes == nil || !c.pool.config.Takes(r) {
 		c.pool.remove(c)
-		c.pool.handoff.HandOff(c.net, c.raw, b.b, c.pool.config.WriteTimeout)
+		c.pool.handoff.HandOff(c.net, c.raw, text, c.pool.config.WriteTimeout)
 		return
 	}
 	if c.remote == "" {

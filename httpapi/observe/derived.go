@@ -28,6 +28,7 @@ func (o *Observer) gather() ([]*dto.MetricFamily, error) {
 		all = etcdProxyMetrics()
 	}
 	all = append(all, derived{name: "witan_http_requests_total", from: requestDurations, by: []string{"route", "method", "code"}, count: true})
+	all = append(all, etcdCallMetrics()...)
 	for _, d := range all {
 		if f := d.compute(byName[d.from]); len(f.Metric) > 0 {
 			families = append(families, f)

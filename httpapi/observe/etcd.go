@@ -50,6 +50,15 @@ func etcdMemberMetrics() []derived {
 	return all
 }
 
+// etcdCallMetrics are the names under which etcd and its gRPC proxy count calls.
+func etcdCallMetrics() []derived {
+	method := []string{"grpc_type", "grpc_service", "grpc_method"}
+	return []derived{
+		{name: "grpc_server_handled_total", from: callDurations, by: []string{"grpc_type", "grpc_service", "grpc_method", "grpc_code"}, count: true},
+		{name: "grpc_server_handling_seconds", from: callDurations, by: method},
+	}
+}
+
 // etcdProxyMetrics are the names that dashboards for etcd's proxy look for.
 func etcdProxyMetrics() []derived {
 	method := []string{"method"}

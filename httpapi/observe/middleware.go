@@ -26,12 +26,12 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := recorders.Get().(*recorder)
 		rec.ResponseWriter, rec.route, rec.method = w, route.LabelOf(r), methodOf(r.Method)
-		rec.logged = o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // nothing is logged here
+		rec.logged = o.logsRequests()
 		if rec.logged || r.Header[httpserver.HeaderRequestID] != nil {
 			rec.id = httpserver.RequestID(w, r)
 		}
-		if o.config.Tracer != nil {
-			r = o.startSpan(rec, r)
+		if o.config.Tracer != nil && !route.Of(r).Exempt { // probes and scrapes are not traced
+			r = o.startSpan(rec, r, w, rec.method.String()+" "+rec.route)
 		}
 		start := time.Since(o.epoch)
 		defer o.finish(rec, r, start) // also if next aborts with a panic
@@ -40,6 +40,10 @@ func (o *Observer) Wrap(next http.Handler) http.Handler {
 			rec.status = http.StatusOK
 		}
 	})
+}
+
+func (o *Observer) logsRequests() bool {
+	return o.config.AccessLog || o.level.Sample(zerolog.DebugLevel) && o.log.Debug().Enabled() //nolint:zerologlint // nothing is logged here
 }
 
 // finish records a request and releases rec.
@@ -52,6 +56,11 @@ func (o *Observer) finish(rec *recorder, r *http.Request, start time.Duration) {
 	if rec.status >= http.StatusInternalServerError && r.Context().Err() != nil {
 		rec.status = statusClientGone
 	}
+	o.record(rec, r, took)
+}
+
+// record counts a request that has ended, logs it, and ends its span. r is needed only for the log.
+func (o *Observer) record(rec *recorder, r *http.Request, took time.Duration) {
 	o.requests.observe(rec.route, rec.method, rec.status, took)
 	if rec.logged {
 		o.logRequest(rec, r, took)
@@ -86,6 +95,7 @@ type recorder struct {
 	status int // 0 until the response begins
 	bytes  int
 	id     string
+	code   string // of a gRPC call
 	logged bool
 	span   trace.Span // nil if the request is not traced
 }
@@ -119,6 +129,9 @@ func (o *Observer) logRequest(rec *recorder, r *http.Request, took time.Duration
 		line.Str("component", "access").Str("requestId", rec.id).
 			Str("method", truncate(r.Method)).Str("path", truncate(r.URL.Path)).Str("client", r.RemoteAddr).
 			Int("status", rec.status).Int("bytes", rec.bytes).Dur("took", took)
+		if rec.code != "" {
+			line.Str("code", rec.code)
+		}
 		if rec.method == Watch {
 			line.Bool("watch", true)
 		}

@@ -42,6 +42,7 @@ type Observer struct {
 	registry *prometheus.Registry
 	metrics  http.Handler
 	requests *requestMetrics
+	calls    *callMetrics
 
 	// epoch is what durations are measured from: time.Since reads one clock,
 	// and time.Now two.
@@ -55,6 +56,7 @@ func New(c Config) *Observer {
 		always:   c.Logger.Level(zerolog.InfoLevel),
 		registry: prometheus.NewRegistry(),
 		requests: newRequestMetrics(),
+		calls:    newCallMetrics(),
 		epoch:    time.Now(),
 	}
 	o.log = o.level.control(c.Logger)
@@ -64,7 +66,7 @@ func New(c Config) *Observer {
 		ConstLabels: prometheus.Labels{"version": c.Version, "commit": c.Commit},
 	})
 	build.Set(1)
-	o.Register(build, o.requests.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	o.Register(build, o.requests.durations, o.calls.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return o
 }
 

@@ -48,6 +48,8 @@ func methodOf(name string) Method {
 
 const requestDurations = "witan_http_request_duration_seconds"
 
+var durationBuckets = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10}
+
 // requestMetrics is the histogram of requests, with a cache that finds a series
 // without a lock.
 type requestMetrics struct {
@@ -67,7 +69,7 @@ func newRequestMetrics() *requestMetrics {
 	m := &requestMetrics{durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    requestDurations,
 		Help:    "Time from a request's head to its answer. For a plain watch on a member, until it begins to wait.",
-		Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+		Buckets: durationBuckets,
 	}, []string{"route", "method", "code"})}
 	m.series.Store(&map[seriesKey]prometheus.Observer{})
 	return m

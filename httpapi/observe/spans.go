@@ -10,19 +10,15 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
-	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // startSpan begins the server span of a request, below the client's span if it
 // names one. It returns the request with the span in its context and in its
-// traceparent header, which a gateway passes on. Probes and scrapes are not traced.
-func (o *Observer) startSpan(rec *recorder, r *http.Request) *http.Request {
-	if route.Of(r).Exempt {
-		return r
-	}
+// traceparent header, which a gateway passes on.
+func (o *Observer) startSpan(rec *recorder, r *http.Request, w http.ResponseWriter, name string) *http.Request {
 	var w3c propagation.TraceContext
 	headers := propagation.HeaderCarrier(r.Header)
-	ctx, span := o.config.Tracer.Start(w3c.Extract(r.Context(), headers), rec.method.String()+" "+rec.route, trace.WithSpanKind(trace.SpanKindServer))
+	ctx, span := o.config.Tracer.Start(w3c.Extract(r.Context(), headers), name, trace.WithSpanKind(trace.SpanKindServer))
 	w3c.Inject(ctx, headers)
 	if span.IsRecording() {
 		rec.span = span
@@ -32,7 +28,7 @@ func (o *Observer) startSpan(rec *recorder, r *http.Request) *http.Request {
 			attribute.String("http.route", rec.route),
 			attribute.String("url.path", truncate(r.URL.Path)),
 			attribute.String("client.address", client),
-			attribute.String("witan.request_id", httpserver.RequestID(rec, r)),
+			attribute.String("witan.request_id", httpserver.RequestID(w, r)),
 		)
 	}
 	return r.WithContext(ctx)

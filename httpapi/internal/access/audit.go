@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/grpc/codes"
+
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -20,7 +22,9 @@ const maxAuditText = 512
 // It is nil for a request that is not audited; the methods that set fields then do nothing.
 type Record struct {
 	http.ResponseWriter
+	log   *audit.Log
 	entry audit.Entry
+	code  codes.Code // of a call of the v3 API
 }
 
 type auditKey struct{}
@@ -38,20 +42,41 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		a := &Record{ResponseWriter: w, entry: audit.Entry{
-			Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
-			Certificate: certificateName(r), Address: r.RemoteAddr, ForwardedFor: Clip(forwardedFor(r)),
-			Method: Clip(r.Method), Path: Clip(route.Path(r.URL.Path)),
-			Status: http.StatusOK, Outcome: "aborted", // if the handler panics
-		}}
+		a := g.newRecord(w, r)
 		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
 			a.SetKey(store.ParseKey(key))
+		} else if key, ok := route.V3Key(r.URL.Path); ok {
+			a.SetRange([]byte(key), nil)
 		}
 		defer g.config.Audit.Record(&a.entry)
 		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))
-		a.entry.Outcome = outcomeOf(a.entry.Status)
+		a.setOutcome()
 		a.entry.Index, _ = strconv.ParseUint(w.Header().Get(reply.HeaderIndex), 10, 64) // 0 if there is none
 	})
+}
+
+func (g *Guard) newRecord(w http.ResponseWriter, r *http.Request) *Record {
+	return &Record{ResponseWriter: w, log: g.config.Audit, entry: audit.Entry{
+		Time: time.Now().UTC(), RequestID: httpserver.RequestID(w, r),
+		Certificate: certificateName(r), Address: r.RemoteAddr, ForwardedFor: Clip(forwardedFor(r)),
+		Method: Clip(r.Method), Path: Clip(route.Path(r.URL.Path)),
+		Status: http.StatusOK, Outcome: "aborted", // if the handler panics
+	}}
+}
+
+// setOutcome sums up the response. A gRPC code goes first: a stream over HTTP/1 has sent its status long
+// before it ends.
+func (a *Record) setOutcome() {
+	switch a.code {
+	case codes.OK:
+		a.entry.Outcome = outcomeOf(a.entry.Status)
+	case codes.Canceled:
+		a.entry.Outcome = "aborted"
+	case codes.PermissionDenied, codes.Unauthenticated:
+		a.entry.Outcome = "denied"
+	default:
+		a.entry.Outcome = outcomeOf(reply.HTTPStatusOf(a.code))
+	}
 }
 
 func outcomeOf(status int) string {

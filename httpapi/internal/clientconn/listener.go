@@ -10,14 +10,14 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 )
 
-// Listener is the net.Listener through which connections pass to net/http.
+// Listener is the net.Listener through which connections pass to net/http, or to grpc-go.
 type Listener struct {
 	conns  chan net.Conn
 	done   chan struct{} // closed by Close
 	closed sync.Once
 }
 
-// NewListener returns a Listener, which an http.Server must serve.
+// NewListener returns a Listener, which a server must serve.
 func NewListener() *Listener {
 	return &Listener{conns: make(chan net.Conn), done: make(chan struct{})}
 }
@@ -48,8 +48,13 @@ func (h *Listener) HandOff(nc net.Conn, raw syscall.RawConn, read []byte, writeT
 	_ = nc.SetReadDeadline(time.Time{}) // a new bufferedConn assumes no deadline
 	bc := &bufferedConn{Conn: nc, buffered: bytes.Clone(read), writeTimeout: writeTimeout}
 	bc.direct.use(raw)
+	h.Pass(httpserver.WithTLSState(bc, nc))
+}
+
+// Pass makes Accept return nc as it is. After Close, it closes nc.
+func (h *Listener) Pass(nc net.Conn) {
 	select {
-	case h.conns <- httpserver.WithTLSState(bc, nc):
+	case h.conns <- nc:
 	case <-h.done:
 		_ = nc.Close()
 	}

@@ -47,9 +47,14 @@ func (f *Reporter) Refusal(r *http.Request, err error) *refusal.Error {
 		return refusal.New(refusal.Unavailable, cluster.ErrReadOnly.Error()).Retry(reply.MemoryRetry)
 	case errors.Is(err, context.Canceled): // the client is gone
 	default:
-		f.log.Warn().Err(err).Str("method", r.Method).Str("path", r.URL.Path).Str("client", r.RemoteAddr).Msg("a request failed")
+		f.Log(r.Method, r.URL.Path, r.RemoteAddr, err)
 	}
 	return refusal.New(refusal.Internal, Cause(err))
+}
+
+// Log logs a failure that the client did not cause.
+func (f *Reporter) Log(method, path, client string, err error) {
+	f.log.Warn().Err(err).Str("method", method).Str("path", path).Str("client", client).Msg("a request failed")
 }
 
 // V2 returns any error as one of the v2 API.

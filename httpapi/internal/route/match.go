@@ -16,21 +16,28 @@ type router struct {
 }
 
 func newRouter(p Protocol) router {
-	r := router{chi.NewRouter(), map[string]*Route{}}
-	for _, rt := range Table {
-		if rt.Protocol != p {
-			continue
-		}
-		if r.byPattern[rt.Pattern] = rt; rt.Pattern != "" {
-			r.tree.Get(rt.Pattern, http.NotFound) // only the pattern is used
+	r := router{chi.NewRouter(), byPattern(p)}
+	for pattern := range r.byPattern {
+		if pattern != "" {
+			r.tree.Get(pattern, http.NotFound) // only the pattern is used
 		}
 	}
 	return r
 }
 
+func byPattern(p Protocol) map[string]*Route {
+	routes := map[string]*Route{}
+	for _, rt := range Table {
+		if rt.Protocol == p {
+			routes[rt.Pattern] = rt
+		}
+	}
+	return routes
+}
+
 var (
 	http1 = newRouter(HTTP1)
-	grpc  = newRouter(GRPC)
+	calls = byPattern(GRPC)
 	keys  = http1.byPattern[Keys]
 
 	searches = sync.Pool{New: func() any { return chi.NewRouteContext() }}
@@ -53,9 +60,17 @@ func Of(r *http.Request) *Route {
 		}
 		return keys
 	case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
-		return grpc.find(r.URL.Path)
+		return OfCall(r.URL.Path)
 	}
 	return otherHTTP2
+}
+
+// OfCall returns the route of a gRPC method, such as "/etcdserverpb.KV/Range". It is never nil.
+func OfCall(method string) *Route {
+	if rt := calls[method]; rt != nil {
+		return rt
+	}
+	return otherCall
 }
 
 // Named returns the route of HTTP/1 that has exactly this pattern, or NotFound.

@@ -43,6 +43,13 @@ type Route struct {
 	// the handler runs.
 	Streams bool
 
+	// StreamsResponses marks a gRPC method that answers one request with many responses. One that also
+	// takes many requests has Streams.
+	StreamsResponses bool
+
+	// Effect is what a gRPC method may do to the cluster.
+	Effect Effect
+
 	// Exempt requests are not refused for load or during a shutdown, and are not traced.
 	Exempt bool
 
@@ -88,6 +95,16 @@ const (
 	Parked             // the same, unless it has quorum=true; a plain one waits in package longpoll
 	Always             // every request
 	WhileSending       // a request that may go on sending: its body has no length, or it is a WebSocket
+)
+
+// Effect says whether a gRPC method changes anything, which a gateway must know.
+type Effect uint8
+
+// The effects. The zero value is the strictest.
+const (
+	Writes    Effect = iota
+	ByRequest        // some requests write
+	Reads
 )
 
 // Starting is the answer of a member that has not started yet.

@@ -54,9 +54,59 @@ var Table = numbered(append([]*Route{
 	{Pattern: "/config/local/log", Methods: "PUT", Read: Root, Write: Root, Label: "/config"},
 	{Pattern: "/debug/pprof/*", Methods: "GET", Read: Root, Write: Root, Label: "/debug"},
 
-	// etcd's v3 API; see package v3compat. Any other call gets a hint, or is a health check.
-	{Protocol: GRPC, Pattern: "/etcdserverpb.Cluster/MemberList", Read: Public, Write: Public, Label: "grpc", Streams: true},
-	{Protocol: GRPC, Pattern: "/etcdserverpb.Maintenance/Status", Read: Public, Write: Public, Label: "grpc", Streams: true},
+	// etcd's v3 API over gRPC. Until it has users, the class of a method only decides whether it is audited.
+	method("/etcdserverpb.KV/Range", ByKey, Reads),
+	method("/etcdserverpb.KV/RangeStream", ByKey, Reads).streamingResponses(),
+	method("/etcdserverpb.KV/Put", ByKey, Writes),
+	method("/etcdserverpb.KV/DeleteRange", ByKey, Writes),
+	method("/etcdserverpb.KV/Txn", ByKey, ByRequest),
+	method("/etcdserverpb.KV/Compact", Root, Writes),
+	method("/etcdserverpb.Watch/Watch", ByKey, Reads).waiting(Always).streaming(),
+	method("/etcdserverpb.Lease/LeaseGrant", AnyCaller, Writes),
+	method("/etcdserverpb.Lease/LeaseRevoke", ByKey, Writes),
+	method("/etcdserverpb.Lease/LeaseKeepAlive", ByKey, Writes).waiting(Always).streaming(),
+	method("/etcdserverpb.Lease/LeaseTimeToLive", ByKey, Reads),
+	method("/etcdserverpb.Lease/LeaseLeases", ByKey, Reads),
+	method("/etcdserverpb.Cluster/MemberList", Public, Reads),
+	method("/etcdserverpb.Cluster/MemberAdd", Root, Writes),
+	method("/etcdserverpb.Cluster/MemberRemove", Root, Writes),
+	method("/etcdserverpb.Cluster/MemberUpdate", Root, Writes),
+	method("/etcdserverpb.Cluster/MemberPromote", Root, Writes),
+	method("/etcdserverpb.Maintenance/Status", Public, Reads),
+	method("/etcdserverpb.Maintenance/Alarm", Root, ByRequest),
+	method("/etcdserverpb.Maintenance/Defragment", Root, Writes),
+	method("/etcdserverpb.Maintenance/Hash", Root, Reads),
+	method("/etcdserverpb.Maintenance/HashKV", Root, Reads),
+	method("/etcdserverpb.Maintenance/Snapshot", Root, Reads).streamingResponses(),
+	method("/etcdserverpb.Maintenance/MoveLeader", Root, Writes),
+	method("/etcdserverpb.Maintenance/Downgrade", Root, Writes),
+	method("/v3lockpb.Lock/Lock", ByKey, Writes).waiting(Always),
+	method("/v3lockpb.Lock/Unlock", ByKey, Writes),
+	method("/v3electionpb.Election/Campaign", ByKey, Writes).waiting(Always),
+	method("/v3electionpb.Election/Proclaim", ByKey, Writes),
+	method("/v3electionpb.Election/Leader", ByKey, Reads),
+	method("/v3electionpb.Election/Observe", ByKey, Reads).waiting(Always).streamingResponses(),
+	method("/v3electionpb.Election/Resign", ByKey, Writes),
+	method("/etcdserverpb.Auth/AuthStatus", Public, Reads),
+	method("/etcdserverpb.Auth/Authenticate", AnyCaller, Reads),
+	method("/etcdserverpb.Auth/AuthEnable", Root, Writes),
+	method("/etcdserverpb.Auth/AuthDisable", Root, Writes),
+	method("/etcdserverpb.Auth/UserAdd", Root, Writes),
+	method("/etcdserverpb.Auth/UserGet", Root, Reads),
+	method("/etcdserverpb.Auth/UserList", Root, Reads),
+	method("/etcdserverpb.Auth/UserDelete", Root, Writes),
+	method("/etcdserverpb.Auth/UserChangePassword", Root, Writes),
+	method("/etcdserverpb.Auth/UserGrantRole", Root, Writes),
+	method("/etcdserverpb.Auth/UserRevokeRole", Root, Writes),
+	method("/etcdserverpb.Auth/RoleAdd", Root, Writes),
+	method("/etcdserverpb.Auth/RoleGet", Root, Reads),
+	method("/etcdserverpb.Auth/RoleList", Root, Reads),
+	method("/etcdserverpb.Auth/RoleDelete", Root, Writes),
+	method("/etcdserverpb.Auth/RoleGrantPermission", Root, Writes),
+	method("/etcdserverpb.Auth/RoleRevokePermission", Root, Writes),
+	{Protocol: GRPC, Pattern: "/grpc.health.v1.Health/Check", Read: Public, Write: Public, Label: "grpc", Exempt: true, Starting: Served},
+	{Protocol: GRPC, Pattern: "/grpc.health.v1.Health/List", Read: Public, Write: Public, Label: "grpc", Exempt: true, Starting: Served},
+	{Protocol: GRPC, Pattern: "/grpc.health.v1.Health/Watch", Read: Public, Write: Public, Label: "grpc", Starting: Served, Waits: Always, StreamsResponses: true},
 	otherCall,
 
 	otherHTTP2,
@@ -69,6 +119,16 @@ var (
 	otherCall  = &Route{Protocol: GRPC, Read: Public, Write: Public, Label: "grpc", Streams: true, Exempt: true, Starting: Served}
 	otherHTTP2 = &Route{Protocol: HTTP2, Read: Public, Write: Public, Streams: true, Exempt: true, Starting: Served}
 )
+
+// method returns the row of a gRPC method.
+func method(name string, who Access, effect Effect) *Route {
+	return &Route{Protocol: GRPC, Pattern: name, Read: who, Write: who, Label: "grpc", Effect: effect}
+}
+
+func (rt *Route) streamingResponses() *Route {
+	rt.StreamsResponses = true
+	return rt
+}
 
 func numbered(table []*Route) []*Route {
 	for i, rt := range table {

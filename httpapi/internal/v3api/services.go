@@ -6,12 +6,15 @@ package v3api
 
 import (
 	"context"
+	"time"
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/internal/flatapi"
 )
 
@@ -28,16 +31,29 @@ type Config struct {
 
 	// Closing is canceled when the server begins to close. It ends streams and waits.
 	Closing context.Context
+
+	Failures *failure.Reporter
+	Users    access.Users                // of the v2 API; nil means none
+	Healthy  func(context.Context) error // returns nil if the member reaches a quorum
+	Audited  bool                        // a call's context may have an access.Record
+
+	MaxRequestBytes int // 0 means no limit
+	ElectionTimeout time.Duration
 }
 
 // Services are the v3 services of one member. They are safe for concurrent use.
 type Services struct {
 	member Member
 	config Config
+	open   openCalls
 }
 
 // New returns the services of m.
-func New(m Member, c Config) *Services { return &Services{member: m, config: c} }
+func New(m Member, c Config) *Services {
+	s := &Services{member: m, config: c}
+	s.open.services = s
+	return s
+}
 
 // Register gives all services to an encoding.
 func (s *Services) Register(r grpc.ServiceRegistrar) {
@@ -47,4 +63,5 @@ func (s *Services) Register(r grpc.ServiceRegistrar) {
 	pb.RegisterWatchServer(r, pb.UnimplementedWatchServer{})
 
 	s.registerCluster(r)
+	pb.RegisterAuthServer(r, authService{Services: s})
 }

@@ -1,0 +1,48 @@
+package admission
+
+import (
+	"net/http"
+
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/refusal"
+)
+
+// EnterCall is Concurrency and AllowRate for a gRPC call from an IP address. Unless it refuses the call,
+// LeaveCall must follow.
+//
+// A stream with many requests is not a watch itself: each watch in it counts. But there may be no more such
+// streams than watches.
+func (l *Limiter) EnterCall(rt *route.Route, address string) *refusal.Error {
+	if l.limits.Rate > 0 && l.rate.OnLimit(reply.Discard{}, new(http.Request), "address "+address) {
+		return exceeded(refusal.TooManyRequests, "address "+address+tooFast, l.limits.Rate)
+	}
+	var open int
+	switch {
+	case rt.Streams:
+		open = int(l.streams.Add(1))
+	case rt.Waits != route.Never:
+		open = int(l.watches.Add(1)) + l.parked()
+	default:
+		if reason, limit := l.enter(address); reason != "" {
+			return exceeded(refusal.Unavailable, reason, limit)
+		}
+	}
+	if exceeds(open, l.limits.Watches) {
+		l.LeaveCall(rt, address)
+		return exceeded(refusal.Unavailable, tooManyWatches, l.limits.Watches)
+	}
+	return nil
+}
+
+// LeaveCall ends what EnterCall has begun.
+func (l *Limiter) LeaveCall(rt *route.Route, address string) {
+	switch {
+	case rt.Streams:
+		l.streams.Add(-1)
+	case rt.Waits != route.Never:
+		l.watches.Add(-1)
+	default:
+		l.leave(address)
+	}
+}

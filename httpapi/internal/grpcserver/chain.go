@@ -1,0 +1,99 @@
+package grpcserver
+
+import (
+	"context"
+	"errors"
+	"runtime/debug"
+	"strconv"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/refusal"
+)
+
+// RetryAfter is a trailer of a call that was refused before anything was done. Its value is in seconds.
+// A gateway then asks another member.
+const RetryAfter = "retry-after"
+
+// serve is grpc-go's handler of all methods. A call passes these steps:
+//
+//	metrics, log and span → panics → requests in flight → rate → memory → handler
+func (s *Server) serve(_ any, stream grpc.ServerStream) error {
+	ctx := stream.Context()
+	w, ok := grpc.ServerTransportStreamFromContext(ctx).(wire)
+	if !ok {
+		return status.Error(codes.Internal, "this program was built with a version of grpc-go that it cannot use")
+	}
+	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.config.Memory.Share()}
+	c.Route = route.OfCall(c.Method)
+	s.calls.Add(1)
+	c.conn.calls.Add(1)
+	defer s.calls.Add(-1)
+	defer c.conn.calls.Add(-1)
+	if w.RecvCompress() != "" {
+		// A compressed copy of a response would not count as unsent. Every client reads a plain one.
+		_ = grpc.SetSendCompressor(ctx, encoding.Identity)
+	}
+
+	var err error
+	s.config.Observer.ObserveCall(c.Route, c, func() (codes.Code, int) {
+		err = c.Outcome(s.admit(c))
+		return status.Code(err), int(c.sent.Load())
+	})
+	return err
+}
+
+// admit passes a call to its handler, unless a limit refuses it.
+func (s *Server) admit(c *Call) (err error) {
+	defer s.recoverPanic(c, &err)
+	defer c.share.Close()
+	if c.Route.Waits != route.Never {
+		defer context.AfterFunc(s.closing, func() { c.Abort(rpctypes.ErrGRPCStopped) })()
+	}
+	if !c.Route.Exempt {
+		if e := s.config.Limiter.EnterCall(c.Route, c.conn.host); e != nil {
+			return e
+		}
+		defer s.config.Limiter.LeaveCall(c.Route, c.conn.host)
+	}
+	if c.conn.unsent.overdrawn() {
+		return errNoMemory
+	}
+	if c.Route.Starting == route.Served {
+		return s.checks.Serve(c)
+	}
+	return s.config.Handler(c)
+}
+
+// Outcome returns the status with which the call ends if its handler returns err. It may be applied to its
+// own result.
+func (c *Call) Outcome(err error) error {
+	if aborted := c.aborted.Load(); aborted != nil {
+		return *aborted
+	}
+	e, refused := errors.AsType[*refusal.Error](err)
+	if !refused {
+		return err
+	}
+	if e.Kind == refusal.Unavailable || e.Kind == refusal.TooManyRequests {
+		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1)))))
+	}
+	return reply.Status(e)
+}
+
+// recoverPanic turns a handler's panic into an error. It must be deferred.
+func (s *Server) recoverPanic(c *Call, err *error) {
+	if cause := recover(); cause != nil {
+		s.config.Logger.Error().Interface("panic", cause).Str("path", c.Route.Pattern).
+			Bytes("stack", debug.Stack()).Msg("a request's handler panicked")
+		*err = refusal.New(refusal.Internal, "an error of the server; its log says more")
+	}
+}

@@ -1,0 +1,141 @@
+package grpcserver
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/net/http2"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/peer"
+)
+
+// conn is a connection as grpc-go sees it. It adds the time limits of the client port.
+type conn struct {
+	net.Conn
+	server *Server
+	remote string // the client's address
+	host   string // the same without the port
+
+	opening *opening // nil once the first request has been read; owned by the reader
+	unsent  unsent
+
+	calls  atomic.Int64 // that are being served
+	active atomic.Bool  // bytes have moved since checkIdle last ran
+
+	writeMu    sync.Mutex
+	writeTimer time.Time // the socket's deadline
+
+	mu        sync.Mutex // taken before writeMu
+	idleTimer *time.Timer
+	toldToGo  bool // checkIdle has sent GOAWAY
+	closed    bool
+}
+
+func newConn(s *Server, nc net.Conn, read []byte) *conn {
+	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
+	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
+	c.opening = newOpening(c, bytes.Clone(read))
+	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.idleTimer = time.AfterFunc(s.config.Limits.IdleTimeout, c.checkIdle)
+	return c
+}
+
+func (c *conn) Read(p []byte) (n int, err error) {
+	if c.opening != nil {
+		n, err = c.opening.read(p)
+	} else {
+		n, err = c.Conn.Read(p)
+	}
+	c.active.Store(true)
+	return n, err
+}
+
+// Write gives the client the write timeout to take p. The deadline is set an eighth later than needed,
+// so it rarely has to move.
+func (c *conn) Write(p []byte) (int, error) {
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	if timeout := c.server.config.Limits.WriteTimeout; time.Until(c.writeTimer) < timeout {
+		c.writeTimer = time.Now().Add(timeout + timeout/8)
+		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
+	}
+	n, err := c.Conn.Write(p)
+	if err != nil {
+		_ = c.Conn.Close() // grpc-go waits for its reader to fail
+	}
+	c.active.Store(true)
+	c.unsent.written.Add(int64(n))
+	return n, err
+}
+
+// SetDeadline limits only reads, since Write limits itself.
+func (c *conn) SetDeadline(t time.Time) error { return c.Conn.SetReadDeadline(t) }
+
+// checkIdle ends a connection without calls that has been silent for the idle timeout. (grpc-go's own
+// limit would also end one that pings.) GOAWAY comes first, so that a call that is on its way is not lost.
+func (c *conn) checkIdle() {
+	idle := !c.active.Swap(false) && c.calls.Load() == 0
+	c.mu.Lock()
+	told := c.toldToGo
+	c.toldToGo = told || idle
+	if !c.closed {
+		c.idleTimer.Reset(c.server.config.Limits.IdleTimeout)
+	}
+	c.mu.Unlock()
+	switch {
+	case idle && told:
+		_ = c.Close()
+	case idle:
+		_ = http2.NewFramer(c, nil).WriteGoAway(maxStreamID, http2.ErrCodeNo, []byte("idle")) // Write closes a broken connection
+		c.active.Store(false)
+	}
+}
+
+const maxStreamID = 1<<31 - 1
+
+func (c *conn) Close() error {
+	c.mu.Lock()
+	c.closed = true
+	c.idleTimer.Stop()
+	c.mu.Unlock()
+	c.unsent.close()
+	c.server.forget(c)
+	return c.Conn.Close()
+}
+
+// tlsState returns the state of an encrypted connection, or nil.
+func (c *conn) tlsState() *tls.ConnectionState {
+	if secure, ok := c.Conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
+		return new(secure.ConnectionState())
+	}
+	return nil
+}
+
+// AuthType implements credentials.AuthInfo, which is how a call finds its connection.
+func (*conn) AuthType() string { return "witan" }
+
+// connOf returns the connection of a call's context.
+func connOf(ctx context.Context) *conn {
+	p, _ := peer.FromContext(ctx)
+	return p.AuthInfo.(*conn)
+}
+
+// handshake does nothing on the wire: TLS, if any, was established before the connection came here.
+type handshake struct {
+	credentials.TransportCredentials
+}
+
+func newHandshake() handshake { return handshake{insecure.NewCredentials()} }
+
+func (handshake) ServerHandshake(nc net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return nc, nc.(*conn), nil
+}

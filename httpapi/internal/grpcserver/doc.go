@@ -1,0 +1,14 @@
+// Package grpcserver serves gRPC on the client port of a member or a gateway, with grpc-go's own
+// server. It knows no service but gRPC's health checks.
+//
+// A connection that begins with the preface of HTTP/2 comes here (split.go), after the limit of
+// connections and TLS. Each [Call] passes the steps of chain.go, as its row in route.Table asks, and
+// reaches the [Handler].
+//
+// # Memory
+//
+// grpc-go reads a whole request before it tells its size, and queues responses without a bound. So
+// every method is served as a stream. A call reads the length of a request, reserves that much, and
+// only then reads the rest (receive.go). A response counts for its connection until it is written
+// (unsent.go).
+package grpcserver

@@ -1,0 +1,53 @@
+package grpcserver
+
+import (
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// Methods is a grpc.ServiceRegistrar that serves calls with the registered services. Registering must be
+// over before the first call.
+type Methods struct {
+	unary    grpc.UnaryServerInterceptor
+	stream   grpc.StreamServerInterceptor
+	handlers map[string]Handler
+}
+
+// NewMethods returns Methods that call each method through an interceptor. Either may be nil.
+func NewMethods(unary grpc.UnaryServerInterceptor, stream grpc.StreamServerInterceptor) *Methods {
+	return &Methods{unary: unary, stream: stream, handlers: map[string]Handler{}}
+}
+
+// RegisterService implements grpc.ServiceRegistrar.
+func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
+	prefix := "/" + desc.ServiceName + "/"
+	for _, method := range desc.Methods {
+		m.handlers[prefix+method.MethodName] = func(c *Call) error {
+			response, err := method.Handler(service, c.ctx, c.RecvMsg, m.unary)
+			if err != nil {
+				return err
+			}
+			return c.SendMsg(response)
+		}
+	}
+	for _, method := range desc.Streams {
+		info := &grpc.StreamServerInfo{FullMethod: prefix + method.StreamName, IsClientStream: method.ClientStreams, IsServerStream: method.ServerStreams}
+		m.handlers[info.FullMethod] = func(c *Call) error {
+			if m.stream == nil {
+				return method.Handler(service, c)
+			}
+			return m.stream(service, c, info, method.Handler)
+		}
+	}
+}
+
+// Serve is the Handler of the registered methods.
+func (m *Methods) Serve(c *Call) error {
+	if h := m.handlers[c.Method]; h != nil {
+		return h(c)
+	}
+	return status.Errorf(codes.Unimplemented, "unknown method %.200q", strings.TrimPrefix(c.Method, "/"))
+}

@@ -1,0 +1,165 @@
+package grpcserver
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/encoding"
+	_ "google.golang.org/grpc/encoding/gzip" // etcd accepts it
+	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/refusal"
+)
+
+const (
+	// A request has defaultGrace to arrive, and one more second for every minRate bytes, as a body has.
+	defaultGrace = 30 * time.Second
+	minRate      = 32 << 10
+
+	// smallRequest is the longest message that does not count in the budget.
+	smallRequest = 16 << 10
+)
+
+var (
+	errNoRequest = status.Error(codes.Internal, "the call has ended without a request")
+	errTooSlow   = status.Error(codes.DeadlineExceeded, "the request has not arrived in time; nothing was done")
+	errNoMemory  = refusal.New(refusal.Unavailable, budget.ErrExhausted.Error()).Retry(reply.MemoryRetry)
+)
+
+// RecvMsg implements grpc.ServerStream. m is a proto.Message, or a *Message, which the caller must free.
+func (c *Call) RecvMsg(m any) error {
+	share := &c.share
+	if c.Route.Streams {
+		share = new(c.conn.server.config.Memory.Share())
+		defer share.Close()
+	}
+	data, err := c.receive(share)
+	if err != nil {
+		return err
+	}
+	if raw, ok := m.(*Message); ok {
+		raw.Data = data
+		return nil
+	}
+	defer data.Free()
+	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
+	defer whole.Free()
+	if err := proto.Unmarshal(whole.ReadOnlyData(), m.(proto.Message)); err != nil {
+		return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", err)
+	}
+	return nil
+}
+
+// receive reads the next message, and reserves its memory in share. A stream may be silent for ever
+// between its messages, but the only request of a call must come in time.
+func (c *Call) receive(share *budget.Share) (mem.BufferSlice, error) {
+	config := &c.conn.server.config
+	var late *time.Timer
+	if !c.Route.Streams {
+		late = time.AfterFunc(config.BodyGrace, c.abortLate)
+		defer late.Stop()
+	}
+	if err := c.wire.ReadMessageHeader(c.prefix[:]); err != nil {
+		return nil, c.explainRead(err, c.Route.Streams)
+	}
+	size, limit := int(binary.BigEndian.Uint32(c.prefix[1:])), config.Limits.MaxRequestBytes+RequestSlack
+	if size > limit {
+		return nil, status.Errorf(codes.ResourceExhausted, "grpc: received message larger than max (%d vs. %d)", size, limit)
+	}
+	if size > smallRequest {
+		if late != nil {
+			late.Stop()
+		}
+		if err := c.reserve(share, size); err != nil {
+			return nil, err
+		}
+		defer time.AfterFunc(config.BodyGrace+time.Duration(size/minRate)*time.Second, c.abortLate).Stop()
+	}
+	data, err := c.wire.Read(size)
+	if err != nil {
+		return nil, c.explainRead(err, false)
+	}
+	if c.prefix[0] == 0 {
+		return data, nil
+	}
+	defer data.Free()
+	return c.decompress(data, share, limit)
+}
+
+func (c *Call) abortLate() { c.Abort(errTooSlow) }
+
+// explainRead returns the error of a read as RecvMsg reports it.
+func (c *Call) explainRead(err error, mayEnd bool) error {
+	switch {
+	case c.ctx.Err() != nil:
+		return status.FromContextError(c.ctx.Err()).Err()
+	case mayEnd && errors.Is(err, io.EOF):
+		return io.EOF
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return errNoRequest
+	}
+	return status.Convert(err).Err()
+}
+
+// reserve takes the memory for a request of size bytes, which exists twice while it is decoded.
+//
+// A client does not repeat a write that was refused, so a request waits for its memory; flow control
+// holds the client back meanwhile. It has sent a window's worth by then, so the waiters are limited too.
+func (c *Call) reserve(share *budget.Share, size int) error {
+	if share.Take(2 * size) {
+		return nil
+	}
+	s := c.conn.server
+	// The last quarter of the budget is for responses that have begun.
+	quarter := int(s.config.Memory.Limit() / 4)
+	defer s.waiting.Add(-1)
+	if s.waiting.Add(1) > int64(quarter/streamWindow) {
+		return errNoMemory
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, s.config.Limits.WriteTimeout)
+	defer cancel()
+	if share.Wait(ctx, 2*size+quarter) != nil {
+		return errNoMemory
+	}
+	share.Return(quarter)
+	return nil
+}
+
+// decompress returns the plain form of a message, of at most limit bytes.
+func (c *Call) decompress(data mem.BufferSlice, share *budget.Share, limit int) (mem.BufferSlice, error) {
+	compressor := encoding.GetCompressor(c.wire.RecvCompress())
+	if compressor == nil || c.prefix[0] != 1 {
+		return nil, status.Error(codes.Internal, "the message is marked as compressed, but the call names no grpc-encoding")
+	}
+	compressed := data.Reader()
+	defer compressed.Close()
+	r, err := compressor.Decompress(compressed)
+	var plain []byte
+	if err == nil {
+		plain, err = io.ReadAll(io.LimitReader(r, smallRequest+1))
+	}
+	if err == nil && len(plain) > smallRequest { // its size is known only at its end
+		share.Close() // holding memory while waiting for more could block all calls
+		if err := c.reserve(share, limit); err != nil {
+			return nil, err
+		}
+		plain, err = io.ReadAll(io.MultiReader(bytes.NewReader(plain), io.LimitReader(r, int64(limit+1-len(plain)))))
+		share.Return(2 * max(limit-len(plain), 0))
+	}
+	switch {
+	case err != nil:
+		return nil, status.Errorf(codes.Internal, "grpc: failed to decompress the message: %v", err)
+	case len(plain) > limit:
+		return nil, status.Errorf(codes.ResourceExhausted, "grpc: received message after decompression larger than max %d", limit)
+	}
+	return mem.BufferSlice{mem.SliceBuffer(plain)}, nil
+}

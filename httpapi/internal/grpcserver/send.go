@@ -1,0 +1,78 @@
+package grpcserver
+
+import (
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+)
+
+// Message is an encoded message.
+type Message struct{ Data mem.BufferSlice }
+
+// Codec is the codec of gRPC for a *Message. A Call encodes and decodes by itself, because a codec does
+// not know which connection a message is for.
+type Codec struct{}
+
+// Name implements encoding.CodecV2.
+func (Codec) Name() string { return "proto" }
+
+// Marshal implements encoding.CodecV2. The caller of SendMsg keeps its reference to the data.
+func (Codec) Marshal(v any) (mem.BufferSlice, error) {
+	data := v.(*Message).Data
+	data.Ref()
+	return data, nil
+}
+
+// Unmarshal implements encoding.CodecV2. The caller of RecvMsg must free the data.
+func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
+	data.Ref()
+	v.(*Message).Data = data
+	return nil
+}
+
+// SendMsg implements grpc.ServerStream. m is a proto.Message or a *Message, and is not used after SendMsg
+// returns.
+func (c *Call) SendMsg(m any) error {
+	// The chain has looked before the first message of a call.
+	if unsent := &c.conn.unsent; c.sent.Load() > 0 && unsent.overdrawn() {
+		if err := await(c.ctx, func() bool { return !unsent.overdrawn() }); err != nil {
+			return status.FromContextError(err).Err()
+		}
+	}
+	data, err := c.encode(m)
+	if err != nil {
+		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
+	}
+	defer data.Free()
+	c.sent.Add(int64(len(c.prefix) + data.Len()))
+	c.out.Data = mem.BufferSlice{data} // grpc-go keeps the slice until it is written
+	return c.ServerStream.SendMsg(&c.out)
+}
+
+// encode returns the wire form of m.
+func (c *Call) encode(m any) (mem.Buffer, error) {
+	if raw, ok := m.(*Message); ok {
+		buffer, b := c.buffer(raw.Data.Len())
+		raw.Data.CopyTo(b)
+		return buffer, nil
+	}
+	message := m.(proto.Message)
+	buffer, b := c.buffer(proto.Size(message))
+	if _, err := (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b[:0], message); err != nil {
+		buffer.Free()
+		return nil, err
+	}
+	return buffer, nil
+}
+
+// buffer returns a buffer for a message of size bytes, and those bytes. It counts for the connection, unless
+// it is a short one of a call that stays open: grpc-go queues only 64 KiB for each of those.
+func (c *Call) buffer(size int) (mem.Buffer, []byte) {
+	if size < minBuffer && c.Route.Streams {
+		b := make([]byte, size)
+		return mem.SliceBuffer(b), b
+	}
+	b := c.conn.unsent.Get(size)
+	return mem.NewBuffer(b, &c.conn.unsent), *b
+}

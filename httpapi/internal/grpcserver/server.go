@@ -1,0 +1,193 @@
+package grpcserver
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/keepalive"
+
+	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/observe"
+)
+
+const (
+	// RequestSlack is how far above the limit of a request a message is still read, as in etcd. The
+	// service then refuses it with the error that etcd's clients know.
+	RequestSlack = 512 << 10
+
+	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
+	// client can send that nobody has reserved memory for. It grows for a message that is being read.
+	streamWindow = 64 << 10
+	connWindow   = 4 << 20
+
+	readBuffer  = 16 << 10 // every connection keeps one
+	writeBuffer = 64 << 10 // from a pool, while a connection writes
+
+	// workers is how many goroutines keep their grown stacks for the next call. Further calls get new ones.
+	workers = 128
+
+	// closeGrace is how long clients have to read the last responses and to leave, once all calls have ended.
+	closeGrace = time.Second
+
+	// pollInterval is for the rare waits that nothing signals.
+	pollInterval = 10 * time.Millisecond
+)
+
+// Handler serves a call. Its error is a gRPC status or a *refusal.Error.
+type Handler func(*Call) error
+
+// Config configures a Server. All fields but BodyGrace are required.
+type Config struct {
+	Handler  Handler
+	Logger   zerolog.Logger
+	Observer *observe.Observer
+	Limiter  *admission.Limiter
+	Memory   *budget.Budget
+
+	Limits    httpserver.Limits // from Limits.WithDefaults
+	BodyGrace time.Duration     // see httpserver.Receiver
+}
+
+// Server serves the gRPC connections of a process. It is safe for concurrent use.
+type Server struct {
+	config  Config
+	health  *health.Server
+	checks  *Methods // of health
+	handoff *clientconn.Listener
+
+	calls   atomic.Int64 // that are being served
+	waiting atomic.Int64 // requests that wait for memory
+
+	closing    context.Context // ends the calls that wait without a bound
+	beginClose context.CancelFunc
+	running    sync.WaitGroup
+
+	mu    sync.Mutex
+	grpc  *grpc.Server // nil until the first connection, so that a server without one has no workers
+	gone  bool         // GoAway was called
+	conns map[*conn]struct{}
+}
+
+// New returns a Server whose health is NOT_SERVING. The caller must close it.
+func New(c Config) *Server {
+	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
+	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]struct{}{}}
+	s.closing, s.beginClose = context.WithCancel(context.Background())
+	s.health.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
+	healthpb.RegisterHealthServer(s.checks, s.health)
+	return s
+}
+
+func (s *Server) options() []grpc.ServerOption {
+	limits := &s.config.Limits
+	return []grpc.ServerOption{
+		grpc.UnknownServiceHandler(s.serve),
+		grpc.ForceServerCodecV2(Codec{}),
+		grpc.Creds(newHandshake()),
+		grpc.NumStreamWorkers(workers),
+		grpc.StaticStreamWindowSize(streamWindow),
+		grpc.StaticConnWindowSize(connWindow),
+		grpc.ReadBufferSize(readBuffer),
+		grpc.WriteBufferSize(writeBuffer),
+		grpc.MaxSendMsgSize(math.MaxInt32),
+		grpc.MaxHeaderListSize(uint32(limits.MaxHeaderBytes)),
+		grpc.MaxConcurrentStreams(limits.MaxConcurrentStreams),
+		grpc.ConnectionTimeout(limits.HeaderTimeout),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: limits.PingMinTime, PermitWithoutStream: true}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: limits.PingInterval, Timeout: limits.PingTimeout}),
+	}
+}
+
+// Take serves nc, from which read has been read. After GoAway it closes nc.
+func (s *Server) Take(nc net.Conn, read []byte) {
+	s.mu.Lock()
+	if s.gone {
+		s.mu.Unlock()
+		_ = nc.Close()
+		return
+	}
+	if s.grpc == nil {
+		server := grpc.NewServer(s.options()...)
+		s.grpc = server
+		s.running.Go(func() { _ = server.Serve(s.handoff) }) // this listener fails only when it is closed
+	}
+	c := newConn(s, nc, read)
+	s.conns[c] = struct{}{}
+	s.mu.Unlock()
+	s.handoff.Pass(c)
+}
+
+func (s *Server) forget(c *conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.conns, c)
+}
+
+func (s *Server) open() []*conn {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.conns))
+}
+
+// Ready makes the server's health SERVING, unless it is draining.
+func (s *Server) Ready() { s.health.SetServingStatus("", healthpb.HealthCheckResponse_SERVING) }
+
+// Drain makes the server's health NOT_SERVING, and calls GoAway after delay. It does not wait.
+func (s *Server) Drain(delay time.Duration) {
+	s.health.Shutdown()
+	time.AfterFunc(delay, s.GoAway)
+}
+
+// GoAway tells clients to make their next calls elsewhere, and takes no more connections. Calls that
+// are on their way are still served: a client would not repeat a write that was refused.
+func (s *Server) GoAway() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.gone && s.grpc != nil {
+		s.running.Go(s.grpc.GracefulStop)
+	}
+	s.gone = true
+}
+
+// Close ends the calls that wait without a bound, waits for the others, and closes all connections. If
+// ctx ends first, it aborts the calls and returns ctx's error.
+func (s *Server) Close(ctx context.Context) error {
+	s.health.Shutdown()
+	s.GoAway()
+	s.beginClose()
+	err := await(ctx, func() bool { return s.calls.Load() == 0 })
+	grace, cancel := context.WithTimeout(ctx, closeGrace)
+	defer cancel()
+	_ = await(grace, func() bool { return len(s.open()) == 0 }) // a client that does not read is no failure
+	for _, c := range s.open() {
+		_ = c.Close()
+	}
+	s.running.Wait()
+	return err
+}
+
+// await returns nil when done holds, or else the error of ctx.
+func await(ctx context.Context, done func() bool) error {
+	for !done() {
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package grpcserver
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/mem"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+)
+
+const (
+	// allowance is how many unsent bytes of a connection do not count in the budget.
+	allowance = 256 << 10
+
+	// A connection above its allowance is stalled while it takes less than minProgress bytes in
+	// each stallCheck.
+	stallCheck  = time.Second
+	minProgress = 8 << 10
+
+	// stallPatience is how long a connection may be stalled while the budget is exhausted.
+	stallPatience = 2 * time.Second
+
+	// minBuffer is above the size up to which grpc-go does not return buffers to their pool.
+	minBuffer = 1<<10 + 1
+
+	// maxPooled is the largest buffer that is kept for another response.
+	maxPooled = 1 << 20
+)
+
+// unsent counts the responses that grpc-go holds for one connection. It is the pool of their buffers,
+// so it learns when each has been written or dropped.
+//
+// A client may stop reading a stream for as long as it likes, as with etcd, until its memory is needed.
+// Then its connection is closed: grpc-go cannot drop what it has queued for a single stream.
+type unsent struct {
+	conn    *conn
+	bytes   atomic.Int64 // changed under mu
+	written atomic.Int64 // to the socket since the last check
+
+	mu       sync.Mutex
+	share    budget.Share // holds what is above the allowance
+	watching bool         // check is scheduled
+	stalled  time.Duration
+	closed   bool // grpc-go does not return the buffers of a closed connection
+}
+
+// Get implements mem.BufferPool. It does not refuse: the response exists already.
+func (u *unsent) Get(size int) *[]byte {
+	var b *[]byte
+	if size > maxPooled {
+		b = new(make([]byte, size))
+	} else {
+		b = mem.DefaultBufferPool().Get(max(size, minBuffer))
+		*b = (*b)[:size]
+	}
+	u.add(cap(*b))
+	return b
+}
+
+// Put implements mem.BufferPool.
+func (u *unsent) Put(b *[]byte) {
+	u.add(-cap(*b))
+	if cap(*b) <= maxPooled {
+		mem.DefaultBufferPool().Put(b)
+	}
+}
+
+func (u *unsent) add(n int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.closed {
+		return
+	}
+	switch more := max(int(u.bytes.Add(int64(n)))-allowance, 0) - u.share.Held(); {
+	case more < 0:
+		u.share.Return(-more)
+	case more > 0:
+		u.share.Force(more)
+		if !u.watching {
+			u.watching, u.stalled = true, 0
+			u.written.Store(0)
+			time.AfterFunc(stallCheck, u.check)
+		}
+	}
+}
+
+// overdrawn reports whether the connection must get no more responses for now.
+func (u *unsent) overdrawn() bool {
+	return u.bytes.Load() > allowance && exhausted(u.conn.server.config.Memory)
+}
+
+// exhausted reports whether b refuses new requests.
+func exhausted(b *budget.Budget) bool { return b.Used() > b.Limit()-b.Limit()/4 }
+
+// check closes the connection if it is stalled and others may need its memory.
+func (u *unsent) check() {
+	config := &u.conn.server.config
+	u.mu.Lock()
+	if u.stalled += stallCheck; u.written.Swap(0) >= minProgress {
+		u.stalled = 0
+	}
+	stalled, held := u.stalled, u.share.Held()
+	if u.watching = held > 0; u.watching {
+		time.AfterFunc(stallCheck, u.check)
+	}
+	u.mu.Unlock()
+	if held > 0 && (stalled >= stallPatience && exhausted(config.Memory) ||
+		stalled >= config.Limits.WriteTimeout && config.Memory.Used() > config.Memory.Limit()/4) {
+		config.Logger.Info().Str("client", u.conn.remote).Int("bytes", held).Msg("closed a gRPC connection that does not read its responses")
+		_ = u.conn.Close()
+	}
+}
+
+func (u *unsent) close() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.closed = true
+	u.bytes.Store(0)
+	u.share.Close()
+}

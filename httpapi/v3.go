@@ -1,0 +1,110 @@
+package httpapi
+
+import (
+	"context"
+	"maps"
+	"net"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v3api"
+	"github.com/witan-kv/witan/httpapi/internal/v3json"
+	"github.com/witan-kv/witan/httpapi/v3compat"
+	"github.com/witan-kv/witan/internal/refusal"
+)
+
+// This file connects etcd's v3 API to the client port.
+
+// startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1. If b has no flat key
+// space at all, HTTP/2 is left to net/http and package v3compat from now on.
+func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Reporter) route.Handlers {
+	member, ok := b.(v3api.Member)
+	if !ok {
+		s.withoutV3.Store(true)
+		s.grpc.GoAway()
+		hints := route.Handlers{}
+		for _, rt := range route.Table {
+			if rt.V3 {
+				hints[rt.Pattern] = v3compat.ServeJSONHint
+			}
+		}
+		return hints
+	}
+	c := &s.config
+	services := v3api.New(member, v3api.Config{
+		Logger: s.log, Memory: s.memory, Closing: s.closing,
+		Failures: failures, Users: b, Healthy: b.Healthy, Audited: c.Audit != nil,
+		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout,
+	})
+	methods := grpcserver.NewMethods(services.Unary, services.Stream)
+	services.Register(methods)
+	serve := grpcserver.Handler(methods.Serve)
+	if c.Audit != nil {
+		serve = audited(guard, serve)
+	}
+	s.calls.Store(&serve)
+	s.grpc.Ready()
+
+	handlers := route.Handlers{}
+	if !c.NoJSONAPI {
+		maps.Copy(handlers, v3json.New(services, v3json.Config{
+			Memory: s.memory, CORS: c.CORS, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,
+		}).Handlers())
+	}
+	return handlers
+}
+
+// divertGRPC gives a new connection to the gRPC server if it speaks HTTP/2. See longpoll.Config.Divert.
+func (s *Server) divertGRPC(nc net.Conn, read []byte) (all []byte, taken bool) {
+	all, http2 := grpcserver.Sniff(nc, read)
+	if taken = http2 && !s.withoutV3.Load(); taken {
+		s.grpc.Take(nc, all)
+	}
+	return all, taken
+}
+
+// serveCall is the handler of gRPC calls.
+func (s *Server) serveCall(c *grpcserver.Call) error {
+	if serve := s.calls.Load(); serve != nil {
+		return (*serve)(c)
+	}
+	return s.notStarted().Retry(time.Second)
+}
+
+// notStarted returns the refusal of a member that has not started.
+func (s *Server) notStarted() *refusal.Error {
+	return refusal.New(refusal.Unavailable, "the member has not started yet: "+*s.waiting.Load())
+}
+
+// audited returns a handler that records the calls to next, unless they are public.
+func audited(guard *access.Guard, next grpcserver.Handler) grpcserver.Handler {
+	return func(c *grpcserver.Call) (err error) {
+		if c.Route.Write == route.Public {
+			return next(c)
+		}
+		guard.AuditCall(c.Request(), func(ctx context.Context) codes.Code {
+			c.SetContext(ctx)
+			err = c.Outcome(next(c))
+			return status.Code(err)
+		})
+		return err
+	}
+}
+
+// auditClass returns the class by which a request is audited. The v3 API over HTTP/1 takes no credentials
+// of v2, so its rows are public, but its requests are audited as the calls that they stand for.
+func auditClass(rt *route.Route, need route.Access) route.Access {
+	switch {
+	case rt.Call != "":
+		return route.OfCall(rt.Call).Write
+	case rt.Pattern == route.V3Keys:
+		return route.ByKey
+	}
+	return need
+}
