@@ -18,6 +18,7 @@ var (
 func main() {
 	version, commit = buildinfo.Complete(version, commit)
 	timerslack.Widen()
+	captureGRPCLog()
 	ctx, release := catchSignals(context.Background())
 	status := run(ctx, os.Args[1:], os.Environ(), os.Stdout, os.Stderr)
 	release()

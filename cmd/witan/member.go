@@ -227,9 +227,9 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		CertUsers:     s.cfg.TLS.Client.CertAuth,
 		Pprof:         s.cfg.EnablePprof,
 
-		BackendVersion: true,
+		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
 
-		Limits: serverLimits(&s.cfg.Limits), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
+		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"time"
 
@@ -38,6 +39,7 @@ func (s *service) serve(ctx context.Context) error {
 		return err
 	}
 	defer stopObserver()
+	grpcLog.to.Store(new(s.log))
 	if s.cfg.IsGateway() {
 		return s.runGateway(ctx)
 	}
@@ -92,10 +94,14 @@ func (s *service) delayShutdown(drain func(time.Duration)) {
 	}
 }
 
-func serverLimits(l *config.Limits) httpserver.Limits {
+func serverLimits(c *config.Config) httpserver.Limits {
+	l := &c.Limits
+	minTime, interval, timeout := c.GRPC.Pings()
 	return httpserver.Limits{
 		HeaderTimeout: l.HeaderTimeout, IdleTimeout: l.IdleTimeout, WriteTimeout: l.WriteTimeout,
 		MaxHeaderBytes: l.HeaderBytes, MaxBodyBytes: l.BodyBytes, MaxBufferBytes: int64(l.BufferBytes),
+		MaxRequestBytes: c.GRPC.RequestLimit(), MaxConcurrentStreams: uint32(min(c.GRPC.Streams, math.MaxUint32)),
+		PingMinTime: minTime, PingInterval: interval, PingTimeout: timeout,
 	}
 }
 

@@ -57,6 +57,7 @@ type Config struct {
 	MaxClusterVersion int  `flag:"max-cluster-version" validate:"min=0" help:"keep the cluster's version at or below this, so that members can go back to an earlier release (default no limit)"`
 
 	Flat Flat
+	GRPC GRPC
 
 	_ section `title:"Discovery (used once, when the data directory is empty)" env:"WITAN ETCD"`
 
@@ -248,7 +249,6 @@ func ignoredFlags() []ignoredGroup {
 		{"metric-", "--listen-metrics-urls uses the TLS settings for clients"},
 		{"wal-dir", "the log is kept inside --data-dir"},
 		{"max-snapshots max-wals snapshot-catchup-", noDisk},
-		{"max-request-bytes", "--max-value-bytes limits values, and --max-body-bytes bodies"},
 		{"pre-vote", "it is always on"},
 		{"v2-", "the v2 API is always on"},
 		{"log-package-levels", "--log-level sets the level of all parts"},

@@ -1,0 +1,41 @@
+package config
+
+import (
+	"fmt"
+	"math"
+	"time"
+)
+
+// maxRequestBytes is the most that --max-request-bytes can raise the limit to. etcd only warns above it, so
+// a higher value is lowered and not refused.
+const maxRequestBytes = 10 << 20
+
+// GRPC holds the flags for the connections of the v3 API.
+type GRPC struct {
+	_ section `title:"Requests of the v3 API" env:"WITAN ETCD"`
+
+	RequestBytes uint          `flag:"max-request-bytes" default:"1572864" help:"longest request, in bytes, up to 10485760"`
+	Streams      uint          `flag:"max-concurrent-streams" default:"4294967295" help:"open calls of one gRPC connection"`
+	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"shortest time between two pings of a client, 0 for any"`
+	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"silence after which a client is pinged, 0 for never"`
+	PingTimeout  time.Duration `flag:"grpc-keepalive-timeout" default:"20s" help:"time for the answer to that ping, 0 for no pings"`
+	JSON         bool          `flag:"enable-grpc-gateway" default:"true" help:"serve the v3 API as JSON too"`
+}
+
+// RequestLimit returns the longest request in bytes, or 0 for the default.
+func (g *GRPC) RequestLimit() int { return int(min(g.RequestBytes, maxRequestBytes)) }
+
+// Pings returns the three times of pings, with those that are turned off as their extremes.
+func (g *GRPC) Pings() (minTime, interval, timeout time.Duration) {
+	if g.PingInterval <= 0 || g.PingTimeout <= 0 {
+		return max(g.PingMinTime, 1), math.MaxInt64, 0
+	}
+	return max(g.PingMinTime, 1), g.PingInterval, g.PingTimeout
+}
+
+func (g *GRPC) warnings() []string {
+	if g.RequestBytes > maxRequestBytes {
+		return []string{fmt.Sprintf("flag --max-request-bytes has no effect above %d, which is the limit now", maxRequestBytes)}
+	}
+	return nil
+}
