@@ -107,6 +107,10 @@ type Config struct {
 	// 0 means 1 s.
 	ElectionTimeout time.Duration
 
+	// WatchProgressInterval is how often an idle v3 watch that asks for it is told the revision. 0 means
+	// ten minutes, and less than 100 ms counts as that.
+	WatchProgressInterval time.Duration
+
 	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
 	// does not decide when a key expires (docs/internals/design.md §5).
 	Now func() time.Time

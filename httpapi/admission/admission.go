@@ -29,7 +29,7 @@ type Limiter struct {
 	rate    *httprate.RateLimiter
 	parked  func() int
 	watches atomic.Int64 // watches whose handlers are running
-	streams atomic.Int64 // gRPC streams with many requests
+	streams atomic.Int64 // v3 streams with many requests
 
 	mu        sync.Mutex
 	inFlight  int
@@ -49,8 +49,14 @@ func New(limits Limits, parked func() int) *Limiter {
 // httpserver.Receiver, so that slow uploads do not count against the limit.
 func (l *Limiter) Concurrency(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case route.Of(r).Exempt:
+		switch rt := route.Of(r); {
+		case rt.Exempt:
+		case rt.Call != "" && route.OfCall(rt.Call).Streams: // as in EnterCall
+			defer l.streams.Add(-1)
+			if exceeds(int(l.streams.Add(1)), l.limits.Watches) {
+				refuse(w, r, refusal.Unavailable, tooManyWatches, l.limits.Watches)
+				return
+			}
 		case httpserver.IsWatch(r):
 			defer l.watches.Add(-1)
 			if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {

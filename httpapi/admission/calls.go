@@ -46,3 +46,15 @@ func (l *Limiter) LeaveCall(rt *route.Route, address string) {
 		l.leave(address)
 	}
 }
+
+// OpenWatch counts one watch of a stream. Unless it refuses the watch, CloseWatch must follow.
+func (l *Limiter) OpenWatch() *refusal.Error {
+	if exceeds(int(l.watches.Add(1))+l.parked(), l.limits.Watches) {
+		l.CloseWatch()
+		return exceeded(refusal.Unavailable, tooManyWatches, l.limits.Watches)
+	}
+	return nil
+}
+
+// CloseWatch ends what OpenWatch has begun.
+func (l *Limiter) CloseWatch() { l.watches.Add(-1) }

@@ -1,6 +1,7 @@
 package grpcserver
 
 import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
@@ -55,6 +56,11 @@ func (c *Call) encode(m any) (mem.Buffer, error) {
 	if raw, ok := m.(*Message); ok {
 		buffer, b := c.buffer(raw.Data.Len())
 		raw.Data.CopyTo(b)
+		return buffer, nil
+	}
+	if r, ok := m.(*pb.WatchResponse); ok && carriesEvents(r) {
+		buffer, b := c.buffer(eventsSize(r))
+		appendEvents(b[:0], r)
 		return buffer, nil
 	}
 	message := m.(proto.Message)

@@ -15,7 +15,10 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
+	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // Member is what the services need of a member. *cluster.Node implements it.
@@ -39,6 +42,15 @@ type Config struct {
 
 	MaxRequestBytes int // 0 means no limit
 	ElectionTimeout time.Duration
+
+	Watches               WatchLimit
+	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes
+}
+
+// WatchLimit counts the watches of a member. *admission.Limiter implements it.
+type WatchLimit interface {
+	OpenWatch() *refusal.Error
+	CloseWatch()
 }
 
 // Services are the v3 services of one member. They are safe for concurrent use.
@@ -60,7 +72,9 @@ func (s *Services) Register(r grpc.ServiceRegistrar) {
 	pb.RegisterKVServer(r, kvService{Services: s})
 	pb.RegisterLeaseServer(r, leaseService{Services: s})
 
-	pb.RegisterWatchServer(r, pb.UnimplementedWatchServer{})
+	pb.RegisterWatchServer(r, watchService{Services: s})
+	v3lockpb.RegisterLockServer(r, lockService{Services: s})
+	v3electionpb.RegisterElectionServer(r, electionService{Services: s})
 
 	s.registerCluster(r)
 	pb.RegisterAuthServer(r, authService{Services: s})

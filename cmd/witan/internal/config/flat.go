@@ -18,6 +18,8 @@ type Flat struct {
 	QuotaBytes          int    `flag:"quota-backend-bytes" help:"size of keys and values above which puts are refused, 0 for what the disk holds"`
 	MaxTxnOps           int    `flag:"max-txn-ops" default:"128" validate:"min=1" help:"most operations in a transaction"`
 
+	WatchProgress time.Duration `flag:"watch-progress-notify-interval" alias:"experimental-watch-progress-notify-interval" default:"10m" validate:"min=0" help:"time after which an idle watch that asks for it is told the revision; at least 100ms is used"`
+
 	Retention cluster.Retention // the first two flags; set by Config.Validate
 }
 

@@ -99,7 +99,6 @@ func etcdDefaults() map[string]string {
 		"wait-cluster-ready-timeout":        "5s",
 		"warning-apply-duration":            "100ms",
 		"warning-unary-request-duration":    "300ms",
-		"watch-progress-notify-interval":    "10m0s 10m",
 	}
 }
 
