@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -69,4 +70,47 @@ func TestLeaderStops(t *testing.T) {
 			mustPut(t, n, "/k", "v")
 		}
 	}
+}
+
+// After MoveLeader a member leads nothing, and the balancers spread the groups over the other voters.
+func TestMoveLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the balancer")
+	}
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 6})
+	learner := c.Nodes[c.JoinLearner(0)].Status().ID
+	leads := func(n *cluster.Node) map[uint64]int {
+		s := n.Status()
+		count := map[uint64]int{}
+		for _, g := range s.Groups {
+			count[g.Leader]++
+		}
+		return count
+	}
+	clustertest.Eventually(t, "every voter leads two groups", func() bool {
+		return !slices.ContainsFunc(c.Nodes[:3], func(n *cluster.Node) bool { return leads(n)[n.Status().ID] != 2 })
+	})
+	from := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.MoveLeader(t.Context(), n.Status().ID) == nil })
+	n, other := c.Nodes[from], c.Nodes[(from+1)%3]
+	self, target := n.Status().ID, other.Status().ID
+	if err := other.MoveLeader(t.Context(), self); !errors.Is(err, cluster.ErrNotLeader) {
+		t.Errorf("asking a follower: %v", err)
+	}
+	for _, bad := range []uint64{0, 7, learner} {
+		if err := n.MoveLeader(t.Context(), bad); !errors.Is(err, cluster.ErrBadTransferee) {
+			t.Errorf("moving to %x: %v", bad, err)
+		}
+	}
+	if err := n.MoveLeader(t.Context(), target); err != nil {
+		t.Fatal(err)
+	}
+	if leads(n)[self] > 0 || n.Status().Meta.Leader == self {
+		t.Fatalf("it still leads: %+v", n.Status())
+	}
+	// A balancer that ignored the request would end at two groups each.
+	clustertest.Eventually(t, "the other two lead three groups each", func() bool {
+		count := leads(n)
+		return len(count) == 2 && count[target] == 3 && count[0]+count[self]+count[learner] == 0
+	})
 }
