@@ -117,7 +117,7 @@ var All = []Format{
 	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
 
 	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
-	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups"},
+	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners"},
 	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys and leases of the flat key space"},
 }
 

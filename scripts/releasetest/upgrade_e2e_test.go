@@ -119,7 +119,8 @@ func (u *upgrade) stage(victim *procs.Member, status string) {
 	t.Logf("stage %d, after %s was killed:\n%s", u.stages, victim.Name, table)
 }
 
-// compare pauses the load, and checks that all members have the same hashes, keys and users.
+// compare pauses the load, and checks that all members have the same hashes, keys and users, and
+// claim the version of etcd that the release did.
 func (u *upgrade) compare() {
 	t, r := u.t, u.release
 	defer u.load.pause()()
@@ -132,6 +133,12 @@ func (u *upgrade) compare() {
 			return !slices.EqualFunc(first, groups, func(a, b procs.GroupStatus) bool { return a.Index == b.Index && a.Hash == b.Hash })
 		})
 	})
+	for _, m := range u.Members {
+		var claimed struct{ Etcdserver string }
+		if must(t, m.GetJSON(t.Context(), "/version", &claimed)); claimed.Etcdserver != "2.3.8" {
+			t.Fatalf("at stage %d, %s claims etcd %s", u.stages, m.Name, claimed.Etcdserver)
+		}
+	}
 	for _, m := range u.Members[1:] {
 		if got, want := keys(t, r, m)+users(t, r, m), keys(t, r, u.Members[0])+users(t, r, u.Members[0]); got != want {
 			t.Fatalf("at stage %d, %s says\n%s\nand m0\n%s", u.stages, m.Name, shorten(got), shorten(want))
