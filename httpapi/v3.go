@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3json"
+	"github.com/witan-kv/witan/httpapi/internal/v3rest"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 	"github.com/witan-kv/witan/internal/refusal"
 )
@@ -52,7 +53,7 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Repor
 	s.calls.Store(&serve)
 	s.grpc.Ready()
 
-	handlers := route.Handlers{}
+	handlers := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS}).Handlers()
 	if !c.NoJSONAPI {
 		maps.Copy(handlers, v3json.New(services, v3json.Config{
 			Memory: s.memory, CORS: c.CORS, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,

@@ -29,18 +29,19 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "access failure reply route clientconn budget httpserver longpoll observe " +
+	{"httpapi/internal/v2api", "access failure rawvalue reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
 	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal", "members and gateways share it"},
 	{"httpapi/internal/v3api", "access failure reply route audit refusal cluster budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
+	{"httpapi/internal/v3rest", "v3api v3http rawvalue reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
 	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
+	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
 	{"httpapi/gateway", "grpcserver clientconn admission httpserver observe tlsconn v3compat reply route durable tlserror refusal", "it sees members from outside"},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v2code"
 )
@@ -70,7 +71,7 @@ func decodeValues(value, prevValue *string) *reply.V2Error {
 
 // ifMatch turns the header into prevIndex, or for "*" into prevExist=true.
 func (f *form) ifMatch(method, tag string, p *params) {
-	index := parseETag(tag)
+	index := rawvalue.ParseETag(tag)
 	switch {
 	case method == http.MethodPost:
 		f.fail(v2code.InvalidField, `"If-Match" can only be used with PUT and DELETE`)

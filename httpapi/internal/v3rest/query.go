@@ -1,0 +1,94 @@
+package v3rest
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/v3http"
+)
+
+// query reads the values of parameters, and keeps the first error.
+type query struct {
+	names  []string          // in their order
+	values map[string]string // without those that bool has found to be false
+	err    error
+}
+
+func parseQuery(text string) (q query) {
+	if text != "" {
+		q.values = map[string]string{}
+	}
+	for text != "" && q.err == nil {
+		name, value, rest, err := httpserver.NextParameter(text)
+		_, known := parameters[name]
+		switch text = rest; {
+		case err != nil:
+			q.fail("the query cannot be read: %v", err)
+		case name == "" && value == "":
+		case !known:
+			q.fail("unknown parameter %.40q: there are %s", name, strings.Join(ParameterNames(), ", "))
+		case slices.Contains(q.names, name):
+			q.fail("%q is given twice", name)
+		default:
+			q.names, q.values[name] = append(q.names, name), value
+		}
+	}
+	return q
+}
+
+func (q *query) fail(format string, args ...any) {
+	if q.err == nil {
+		q.err = v3http.Invalid(format, args...)
+	}
+}
+
+func (q *query) bool(name string) bool {
+	text, given := q.values[name]
+	if !given {
+		return false
+	}
+	on, err := strconv.ParseBool(text)
+	if err != nil {
+		q.fail("invalid value for %q: use true or false", name)
+	}
+	if !on {
+		delete(q.values, name)
+	}
+	return on
+}
+
+func (q *query) number(name string, least, most int64) int64 {
+	text, given := q.values[name]
+	if !given {
+		return 0
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < least || n > most {
+		q.fail("invalid value for %q: use a decimal number from %d to %d", name, least, most)
+	}
+	return n
+}
+
+func (q *query) duration(name string) time.Duration {
+	text, given := q.values[name]
+	if !given {
+		return 0
+	}
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		text += "s"
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 {
+		q.fail("invalid value for %q: use a positive duration such as 30s or 1m30s, or a number of seconds", name)
+	}
+	return d
+}
+
+// seconds rounds a duration up, so that a key never expires early.
+func (q *query) seconds(name string) int64 {
+	d := q.duration(name)
+	return int64(d/time.Second) + int64(min(d%time.Second, 1))
+}

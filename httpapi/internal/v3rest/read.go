@@ -1,0 +1,47 @@
+package v3rest
+
+import (
+	"cmp"
+	"net/http"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/rawvalue"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+)
+
+// read responds with the value of a key and nothing else.
+func (q *request) read() error {
+	found, err := q.callRange(&pb.RangeRequest{Key: q.key, Revision: q.revision, Serializable: q.serializable})
+	if err != nil {
+		return err
+	}
+	q.setRevision(cmp.Or(q.revision, found.Header.Revision))
+	if len(found.Kvs) == 0 {
+		return notFound()
+	}
+	kv, h := found.Kvs[0], q.w.Header()
+	q.describe(kv)
+	if match := q.condition.match; match != nil && !match.has(kv.ModRevision) {
+		return changed(kv)
+	}
+	if kv.Lease != 0 && q.revision == 0 && !q.serializable { // the time that is left needs a quorum
+		lease, err := call(q.ctx, q.Server, pb.Lease_LeaseTimeToLive_FullMethodName, q.leases.LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: kv.Lease})
+		if err != nil {
+			return err
+		}
+		setNumber(h, headerTTL, max(lease.TTL, 0)) // it may have ended since the read
+	}
+	rawvalue.Protect(h)
+	if q.condition.noneMatch.has(kv.ModRevision) {
+		q.w.WriteHeader(http.StatusNotModified)
+		return nil
+	}
+	setNumber(h, reply.HeaderContentLength, int64(len(kv.Value)))
+	h.Set(reply.HeaderContentType, rawvalue.ContentType(q.r, kv.Value))
+	clientconn.ExpectBody(q.r, len(kv.Value))
+	q.w.WriteHeader(http.StatusOK)
+	reply.Body(q.w, kv.Value)
+	return nil
+}

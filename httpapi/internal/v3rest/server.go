@@ -1,0 +1,144 @@
+// Package v3rest serves /v3/keys: the flat key space with plain keys and values (docs/v3.md).
+//
+// It is a view, and has no state. Each request becomes calls of the services in package v3api, through
+// the interceptors that gRPC's calls pass.
+//
+//	server.go, calls.go   dispatch, errors, and the calls of the services
+//	params.go, query.go   parameters
+//	condition.go          If-Match and If-None-Match
+//	read.go, list.go      a value; a page of keys
+//	write.go, lease.go    PUT and DELETE; the lease behind a TTL
+//	wait.go               long polls and server-sent events
+//	encode.go             keys as JSON and as headers
+package v3rest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v3api"
+	"github.com/witan-kv/witan/httpapi/internal/v3http"
+)
+
+// Config configures a Server.
+type Config struct {
+	Memory *budget.Budget  // for large responses
+	CORS   httpserver.CORS // the origins whose pages may make changes
+}
+
+// Server has the handler of /v3/keys. It is safe for concurrent use.
+type Server struct {
+	services *v3api.Services
+	config   Config
+	kv       pb.KVServer
+	leases   pb.LeaseServer
+}
+
+// New returns a Server for the keys of the services.
+func New(services *v3api.Services, c Config) *Server {
+	s := &Server{services: services, config: c}
+	services.Register(s)
+	return s
+}
+
+// RegisterService implements grpc.ServiceRegistrar, for New.
+func (s *Server) RegisterService(_ *grpc.ServiceDesc, service any) {
+	switch service := service.(type) {
+	case pb.KVServer:
+		s.kv = service
+	case pb.LeaseServer:
+		s.leases = service
+	}
+}
+
+// Handlers returns the handler for the row of route.Table that this package serves.
+func (s *Server) Handlers() route.Handlers {
+	return route.Handlers{route.V3Keys: func(w http.ResponseWriter, r *http.Request) {
+		err := s.serve(w, r)
+		if err == nil {
+			return
+		}
+		e := errorOf(err)
+		if e.Status == http.StatusServiceUnavailable && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+			e.RetryAfter = max(e.RetryAfter, time.Second) // nothing was done, so a gateway may try another member
+		}
+		e.Write(w)
+	}}
+}
+
+// request is a request that is being served.
+type request struct {
+	*Server
+	params
+	w   http.ResponseWriter
+	r   *http.Request
+	ctx context.Context // of its calls
+}
+
+// serve responds to r, unless it returns an error.
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
+	if err := v3http.CheckOrigin(r, s.config.CORS); err != nil {
+		return err
+	}
+	p, err := parseParams(r)
+	if err != nil {
+		return err
+	}
+	ctx, cancel, err := v3http.Context(r)
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	q := &request{Server: s, params: p, w: w, r: r, ctx: ctx}
+	if p.op == opWait {
+		defer clientconn.OnDisconnect(r, cancel)()
+		return q.wait()
+	}
+	defer clientconn.CancelOnDisconnect(r)()
+	switch p.op {
+	case opList:
+		return q.list()
+	case opCount:
+		return q.count()
+	case opPut:
+		return q.put()
+	case opDelete:
+		return q.delete()
+	}
+	return q.read()
+}
+
+// errorOf gives a status of their own to the errors for which HTTP has one, and etcd's JSON does not use it.
+func errorOf(err error) *reply.V3Error {
+	e := v3http.ErrorOf(err)
+	switch {
+	case errors.Is(err, rpctypes.ErrGRPCCompacted):
+		e.Status = http.StatusGone
+	case errors.Is(err, rpctypes.ErrGRPCRequestTooLarge):
+		e.Status, e.Text = http.StatusRequestEntityTooLarge, e.Text+": the key and the value exceed --max-request-bytes"
+	case errors.Is(err, rpctypes.ErrGRPCNoSpace):
+		e.Status = http.StatusInsufficientStorage
+	}
+	return e
+}
+
+func notFound() error {
+	return &reply.V3Error{Status: http.StatusNotFound, Code: int(codes.NotFound), Text: "key not found"}
+}
+
+func conditionFailed(format string, args ...any) error {
+	return &reply.V3Error{Status: http.StatusPreconditionFailed, Code: int(codes.FailedPrecondition), Text: fmt.Sprintf(format, args...)}
+}
