@@ -111,6 +111,9 @@ type Config struct {
 	// ten minutes, and less than 100 ms counts as that.
 	WatchProgressInterval time.Duration
 
+	// SlowCall is the time above which a request of the v3 API is logged. 0 means that none is.
+	SlowCall time.Duration
+
 	// Now is the wall clock from which the "expiration" field is computed. Nil means time.Now. It
 	// does not decide when a key expires (docs/internals/design.md §5).
 	Now func() time.Time

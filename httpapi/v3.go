@@ -41,7 +41,7 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Repor
 	services := v3api.New(member, v3api.Config{
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
 		Failures: failures, Users: b, Healthy: b.Healthy, Audited: c.Audit != nil,
-		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout,
+		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		Watches: s.limiter, WatchProgressInterval: c.WatchProgressInterval,
 	})
 	methods := grpcserver.NewMethods(services.Unary, services.Stream)

@@ -228,7 +228,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		Pprof:         s.cfg.EnablePprof,
 
 		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
-		WatchProgressInterval: s.cfg.Flat.WatchProgress,
+		WatchProgressInterval: s.cfg.Flat.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
 
 		Limits: serverLimits(s.cfg), Admission: admissionLimits(&s.cfg.Limits), BodyGrace: s.cfg.Limits.BodyTimeout,
 		MaxKeyBytes: s.cfg.Limits.KeyBytes, MaxKeyDepth: s.cfg.Limits.KeyDepth,

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi/internal/access"
 )
 
 // node is what the services Cluster and Maintenance need beside Member. *cluster.Node implements it.
@@ -61,7 +62,7 @@ func (s clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest)
 }
 
 func (s clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
-	urls, err := s.peerURLs(r.PeerURLs)
+	urls, err := s.peerURLs(ctx, r.PeerURLs)
 	if err != nil {
 		return nil, err
 	}
@@ -71,32 +72,32 @@ func (s clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (
 	}
 	m, err := add(ctx, urls)
 	if err != nil {
-		return nil, s.changeFailed("MemberAdd", err)
+		return nil, s.changeFailed(ctx, "MemberAdd", err)
 	}
 	return &pb.MemberAddResponse{Header: s.header(), Member: memberMessages(m)[0], Members: s.members()}, nil
 }
 
 func (s clusterService) MemberRemove(ctx context.Context, r *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
 	if err := s.node.RemoveMember(ctx, r.ID); err != nil {
-		return nil, s.changeFailed("MemberRemove", err)
+		return nil, s.changeFailed(ctx, "MemberRemove", err)
 	}
 	return &pb.MemberRemoveResponse{Header: s.header(), Members: s.members()}, nil
 }
 
 func (s clusterService) MemberUpdate(ctx context.Context, r *pb.MemberUpdateRequest) (*pb.MemberUpdateResponse, error) {
-	urls, err := s.peerURLs(r.PeerURLs)
+	urls, err := s.peerURLs(ctx, r.PeerURLs)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.node.UpdateMember(ctx, r.ID, urls); err != nil {
-		return nil, s.changeFailed("MemberUpdate", err)
+		return nil, s.changeFailed(ctx, "MemberUpdate", err)
 	}
 	return &pb.MemberUpdateResponse{Header: s.header(), Members: s.members()}, nil
 }
 
 func (s clusterService) MemberPromote(ctx context.Context, r *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
 	if err := s.node.PromoteMember(ctx, r.ID); err != nil {
-		return nil, s.changeFailed("MemberPromote", err)
+		return nil, s.changeFailed(ctx, "MemberPromote", err)
 	}
 	return &pb.MemberPromoteResponse{Header: s.header(), Members: s.members()}, nil
 }
@@ -124,24 +125,22 @@ func memberMessages(members ...cluster.Member) []*pb.Member {
 }
 
 // peerURLs parses the URLs of a request. Clients know the error by its text, so the cause is only logged.
-func (s clusterService) peerURLs(raw []string) (cluster.PeerURLs, error) {
+func (s clusterService) peerURLs(ctx context.Context, raw []string) (cluster.PeerURLs, error) {
 	for i, u := range raw {
 		raw[i] = strings.TrimSpace(u)
 	}
 	urls, err := cluster.ParsePeerURLs(raw)
 	if err != nil {
-		s.config.Logger.Warn().Str("error", clip(err.Error())).Msg("a membership change was refused")
+		s.config.Logger.Warn().Str("error", access.Clip(err.Error())).Str("client", clientOf(ctx)).Msg("a membership change was refused")
 		return nil, rpctypes.ErrGRPCMemberBadURLs
 	}
 	return urls, nil
 }
 
-// clip shortens a text that quotes a request, for the log.
-func clip(text string) string { return text[:min(len(text), 512)] }
-
-// changeFailed logs a change that did not complete, with its exact cause, and returns etcd's error.
-func (s clusterService) changeFailed(method string, err error) error {
-	log := s.config.Logger.With().Err(err).Str("method", method).Logger()
+// changeFailed returns etcd's error for a change that was refused or is unfinished, and logs the exact
+// cause. Unary does both for any other error.
+func (s clusterService) changeFailed(ctx context.Context, method string, err error) error {
+	log := s.config.Logger.With().Err(err).Str("method", method).Str("client", clientOf(ctx)).Logger()
 	if _, ok := errors.AsType[*cluster.UnfinishedError](err); ok {
 		log.Warn().Msg("a membership change takes long; it continues in the background")
 		return rpctypes.ErrGRPCTimeout
@@ -149,9 +148,6 @@ func (s clusterService) changeFailed(method string, err error) error {
 	if refusal := changeRefusal(err); refusal != nil {
 		log.Warn().Msg("a membership change was refused")
 		return refusal
-	}
-	if !errors.Is(err, context.Canceled) { // or the client is gone
-		log.Warn().Msg("a membership change failed")
 	}
 	return err
 }

@@ -17,10 +17,12 @@ import (
 // Unary is the grpc.UnaryServerInterceptor through which every encoding calls a method. Its error is a
 // gRPC status.
 func (s *Services) Unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+	began := s.slow.now()
 	resp, err := s.unary(ctx, req, info.FullMethod, handler)
 	if err != nil {
 		resp, err = nil, s.statusOf(ctx, info.FullMethod, explainAuth(info, err))
 	}
+	s.slow.check(ctx, began, info.FullMethod, req, resp)
 	if s.config.Audited {
 		auditCall(access.RecordOf(ctx), info.FullMethod, req, resp, err)
 	}

@@ -42,6 +42,7 @@ type Config struct {
 
 	MaxRequestBytes int // 0 means no limit
 	ElectionTimeout time.Duration
+	SlowCall        time.Duration // a unary call that takes longer is logged; 0 means none
 
 	Watches               WatchLimit
 	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes
@@ -58,11 +59,12 @@ type Services struct {
 	member Member
 	config Config
 	open   openCalls
+	slow   slowLog
 }
 
 // New returns the services of m.
 func New(m Member, c Config) *Services {
-	s := &Services{member: m, config: c}
+	s := &Services{member: m, config: c, slow: newSlowLog(&c)}
 	s.open.services = s
 	return s
 }

@@ -62,11 +62,15 @@ type statusError interface {
 }
 
 func (s *Services) logFailure(ctx context.Context, method string, err error) {
-	client := ""
-	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
-		client = p.Addr.String()
-	}
 	if s.config.Failures != nil {
-		s.config.Failures.Log("POST", method, client, err)
+		s.config.Failures.Log("POST", method, clientOf(ctx), err)
 	}
+}
+
+// clientOf returns the address of the caller for the log, or "".
+func clientOf(ctx context.Context) string {
+	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
+		return p.Addr.String()
+	}
+	return ""
 }

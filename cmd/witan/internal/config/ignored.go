@@ -98,7 +98,6 @@ func etcdDefaults() map[string]string {
 		"v2-deprecation":                    "not-yet write-only",
 		"wait-cluster-ready-timeout":        "5s",
 		"warning-apply-duration":            "100ms",
-		"warning-unary-request-duration":    "300ms",
 	}
 }
 

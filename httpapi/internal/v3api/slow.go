@@ -1,0 +1,43 @@
+package v3api
+
+import (
+	"context"
+	"time"
+
+	"github.com/rs/zerolog"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
+)
+
+// slowLog warns of slow calls, at most ten times in ten seconds: an overloaded member has only such calls.
+type slowLog struct {
+	limit time.Duration // 0 means no warnings
+	epoch time.Time     // a time since then needs only the monotonic clock, which is cheaper
+	log   zerolog.Logger
+}
+
+func newSlowLog(c *Config) slowLog {
+	return slowLog{c.SlowCall, time.Now(), c.Logger.Sample(&zerolog.BurstSampler{Burst: 10, Period: 10 * time.Second})}
+}
+
+// now returns the start of a call, for check.
+func (l *slowLog) now() time.Duration { return time.Since(l.epoch) }
+
+// check logs a call that has taken too long, unless it is one that waits for other clients. It logs no
+// keys and no values.
+func (l *slowLog) check(ctx context.Context, began time.Duration, method string, req, resp any) {
+	took := l.now() - began
+	if l.limit == 0 || took <= l.limit || route.OfCall(method).Waits != route.Never {
+		return
+	}
+	if e := l.log.Warn(); e.Enabled() {
+		e.Str("method", method).Str("client", clientOf(ctx)).Stringer("took", took).
+			Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp)).Msg("a v3 request was slow")
+	}
+}
+
+func messageBytes(message any) int {
+	m, _ := message.(proto.Message)
+	return proto.Size(m)
+}
