@@ -50,6 +50,9 @@ const (
 	CommandLimitedDepth = 2
 )
 
+// FlatCommand is the format of a command in the log of the flat key space.
+const FlatCommand = 1
+
 // The layouts of a store's database.
 const (
 	LayoutPlain    = 5
@@ -62,6 +65,7 @@ const (
 	CheckpointPlain    = 1
 	CheckpointLineage  = 2
 	CheckpointRemovals = 3
+	CheckpointFlat     = 64 // far from the tree's, so that neither store opens the other's database
 )
 
 // The formats in which a store is sent to another member.
@@ -118,6 +122,8 @@ var All = []Format{
 
 	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
 	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners"},
+	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
+	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
 	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys and leases of the flat key space"},
 }
 

@@ -83,6 +83,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"watch/internal/hub", "", "it knows neither events nor keys"},
 
 	{"store", "store/... envelope v2code", "it returns what happened and calls nothing above it"},
+	{"store/flat", "store store/backup replicated mvcc wire envelope", "it returns what happened and calls nothing above it"},
 	{"store/internal/replicated", "snapshot mvcc badgerguard wire durable envelope", "it does not know what keys, values and commands mean"},
 	{"store/internal/treekey", "mvcc wire", "it is only a format"},
 	{"store/internal/snapshot", "mvcc wire", "it is only a format"},

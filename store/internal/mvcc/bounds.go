@@ -22,8 +22,8 @@ type Bounds struct {
 	Truncated      bool // events before Oldest have been dropped
 
 	// Start is 0, or the index after the one up to which the history was last cut. The group has no
-	// event in [Start, Oldest), but with several groups, readers of the root may still be there. It is
-	// not stored.
+	// event in [Start, Oldest), but with several groups, readers of the root may still be there. The tree
+	// does not store it. A writer that keeps the event at Base sets it to Oldest+1.
 	Start uint64
 
 	// LoadedAt is the first frontier of a store that was loaded from a backup, and otherwise 0. No

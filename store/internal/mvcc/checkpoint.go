@@ -18,6 +18,7 @@ type Checkpoint[H Head] struct {
 	Head    H
 	Trimmed uint64 // no history segment on disk ends below this index
 	Record  []byte // the writer's encoding of the fields above, and of any other state it needs
+	Journal string // set only by Engine.CheckpointView
 }
 
 // layout is the version of the whole on-disk format. It is stored in the byte before the checkpoint

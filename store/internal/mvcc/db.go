@@ -33,6 +33,7 @@ type DB struct {
 	layout  byte   // found with the checkpoint when the database was opened
 	inspect bool   // DBOptions.Inspect
 	commit  uint64 // Badger version of the newest checkpoint
+	journal journalParts
 
 	mu      sync.Mutex
 	pins    map[uint64]int // number of views by their lowest index

@@ -22,6 +22,9 @@ type Config[H Head] struct {
 	WriteLock sync.Locker
 	// Encode returns the record of a [Checkpoint]. It is called with WriteLock held.
 	Encode func(head H, trimmed uint64) []byte
+	// Journal, if not nil, returns what a flush does to the journal. It is called with WriteLock held,
+	// and must return nothing unless the head has changed since the last call.
+	Journal func() JournalWrite
 	// BeforeFlush, if not nil, may free disk space. It is called without WriteLock.
 	BeforeFlush func()
 
@@ -193,13 +196,19 @@ func (e *Engine[H]) WriterView() (View, H) {
 }
 
 // CheckpointView returns the newest durable checkpoint, and a view from which its state can be
-// exported. It waits for a running flush. The error is ErrClosed.
+// exported. It waits for a running flush. The error is ErrClosed, or that of reading the journal.
 func (e *Engine[H]) CheckpointView() (View, Checkpoint[H], error) {
 	e.flushMu.Lock()
 	defer e.flushMu.Unlock()
 	c := e.Checkpoint()
 	e.layers.mu.RLock()
-	defer e.layers.mu.RUnlock()
 	v, err := e.layers.pinLocked(c.Head.bounds().Base())
+	e.layers.mu.RUnlock()
+	if err != nil {
+		return View{}, c, err
+	}
+	if c.Journal, err = v.db.Journal(); err != nil {
+		v.Release()
+	}
 	return v, c, err
 }

@@ -74,7 +74,11 @@ func (e *Engine[H]) Quiesce(f func() error) error {
 // it. The caller holds flushMu and Config.WriteLock.
 func (e *Engine[H]) rotateLocked() (*Memtable, Checkpoint[H]) {
 	head := e.Head()
-	return e.layers.rotate(), Checkpoint[H]{Head: head, Trimmed: e.trimmed, Record: e.cfg.Encode(head, e.trimmed)}
+	t := e.layers.rotate()
+	if e.cfg.Journal != nil {
+		t.journal = e.cfg.Journal()
+	}
+	return t, Checkpoint[H]{Head: head, Trimmed: e.trimmed, Record: e.cfg.Encode(head, e.trimmed)}
 }
 
 // flushLocked makes the immutable memtable durable and drops it. The caller holds flushMu.
@@ -105,7 +109,7 @@ func (e *Engine[H]) failWrite(err error) {
 // When both are durable, it writes the checkpoint.
 func (e *Engine[H]) writeLocked(t *Memtable, trim []uint64, record []byte) error {
 	db := e.layers.db
-	if t.bytes > 0 || len(trim) > 0 {
+	if t.bytes > 0 || len(trim) > 0 || len(t.journal.Bytes) > 0 {
 		if err := db.write(t, trim); err != nil {
 			return err
 		}
@@ -146,7 +150,7 @@ func (e *Engine[H]) SimulatePowerCut(keep func() bool) error {
 	e.flushMu.Lock()
 	defer e.flushMu.Unlock()
 	e.cfg.WriteLock.Lock()
-	t := e.layers.rotate()
+	t, _ := e.rotateLocked()
 	e.cfg.WriteLock.Unlock()
 	defer e.Fail(errors.New("power cut"))
 	w := e.layers.db.Guard.NewWriter()

@@ -83,15 +83,15 @@ func (d *DB) segmentEnds(from, to uint64, limit int) (ends []uint64) {
 }
 
 // DropTornSegments deletes the segments that end above the frontier of the checkpoint. A torn flush
-// has left them, and replaying the log may divide their events differently. It must be called after
-// opening a database and before [Engine.Use].
+// has left them, and replaying the log may divide their events differently. The same goes for its parts
+// of the journal. It must be called after opening a database and before [Engine.Use].
 func (d *DB) DropTornSegments(frontier uint64) error {
 	txn := d.Guard.Badger.NewTransactionAt(math.MaxUint64, false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{SpaceHistory}, AllVersions: true})
 	defer it.Close()
-	var torn [][]byte
-	newest := d.commit
+	torn, newest := d.findJournal(txn)
+	newest = max(newest, d.commit)
 	for it.Seek([]byte(HistoryKey(frontier + 1))); it.Valid(); it.Next() {
 		torn = append(torn, it.Item().KeyCopy(nil))
 		newest = max(newest, it.Item().Version())

@@ -23,8 +23,11 @@ func NewImporter(dir string, o DBOptions) (*Importer, error) {
 	return &Importer{db: db, writer: db.Guard.NewWriter()}, nil
 }
 
-// Add writes a version or an event. Events must be ascending.
+// Add writes a version, an event, or the journal under [JournalKey]. Events must be ascending.
 func (im *Importer) Add(m Mutation) error {
+	if m.Key == JournalKey {
+		return im.db.journalEntries(JournalWrite{Bytes: []byte(m.Value)}, im.writer.Add)
+	}
 	if m.Key[0] != SpaceHistory {
 		return im.writer.Add(versionEntry(m.Key, m.Version))
 	}

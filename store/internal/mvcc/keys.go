@@ -8,11 +8,12 @@ import (
 
 // The first byte of a key selects its key space:
 //
-//	'n' …               → the writer's keys, which can be read at any index of the history
-//	't' …               → the writer's keys that are read only at the frontier, such as timers
-//	'h' index (8 bytes) → the history segment that ends at this index
-//	'k' number (1 byte) → reserved for package badgerguard
-//	'm'                 → the checkpoint
+//	'n' …                → the writer's keys, which can be read at any index of the history
+//	't' …                → the writer's keys that are read only at the frontier, such as timers
+//	'h' index (8 bytes)  → the history segment that ends at this index
+//	'j' number (8 bytes) → a part of the journal
+//	'k' number (1 byte)  → reserved for package badgerguard
+//	'm'                  → the checkpoint
 //
 // An export has no old versions of SpaceCurrent, and the node cache holds only SpaceVersioned. The
 // index is big-endian, so keys sort as the numbers do.
@@ -20,6 +21,7 @@ const (
 	SpaceVersioned = 'n'
 	SpaceCurrent   = 't'
 	SpaceHistory   = 'h'
+	spaceJournal   = 'j'
 	checkpointKey  = "m"
 )
 

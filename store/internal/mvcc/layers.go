@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 )
@@ -92,6 +93,15 @@ func (l *layers) rotate() *Memtable {
 // dropImmutable drops the flushed memtable, after copying the newest version of each of its nodes
 // to the node cache, unless the range cache has it. flushed is the checkpoint that covers it.
 func (l *layers) dropImmutable(flushed Bounds) {
+	for _, p := range l.immutable.purges {
+		for chunk := range slices.Chunk(p.keys, versionsPerLock) {
+			l.mu.Lock()
+			for _, key := range chunk {
+				l.cache.remove(key)
+			}
+			l.mu.Unlock()
+		}
+	}
 	var nodes []*chain
 	for key, c := range l.immutable.chains {
 		if key[0] == SpaceVersioned {
@@ -120,11 +130,16 @@ func (l *layers) dropImmutable(flushed Bounds) {
 func (l *layers) fillCache(key []byte, v Version, db *DB, epoch uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.db != db || l.epoch != epoch || l.active.chains[string(key)] != nil ||
-		l.immutable != nil && l.immutable.chains[string(key)] != nil {
+	if l.db != db || l.epoch != epoch {
 		return
 	}
-	l.cache.put(string(key), v)
+	name := string(key)
+	for t := cmp.Or(l.immutable, l.active); t != nil; t = t.next {
+		if _, written := t.Newest(name); written {
+			return
+		}
+	}
+	l.cache.put(name, v)
 }
 
 func (l *layers) viewLocked() View {

@@ -50,9 +50,12 @@ func (c *chain) at(index uint64) (Version, bool) {
 type Memtable struct {
 	chains map[string]*chain
 	events []event // ascending; append-only, so readers may keep subslices
+	purges []purge // ascending by index
 	size   int     // bytes of the versions since the last event
 	bytes  int64
 	next   *Memtable // the engine's next memtable; guarded by layers.mu
+
+	journal JournalWrite // flushed with this memtable; only the flusher uses it
 
 	// The chains are sorted only when a scan needs it, because the range cache serves most scans.
 	orderMu  sync.Mutex
@@ -92,14 +95,15 @@ func (t *Memtable) add(m Mutation) *chain {
 	c := t.chains[m.Key]
 	if c == nil {
 		c = &chain{key: m.Key}
-		c.first[0] = m.Version
-		c.versions = c.first[:]
+		c.versions = c.first[:0]
+		if tombstone, ok := t.purged(m.Key); ok {
+			c.versions = append(c.versions, tombstone)
+		}
 		t.chains[m.Key] = c
 		t.unsorted = append(t.unsorted, c)
 		t.bytes += int64(len(m.Key)) + keyOverhead - versionOverhead
-	} else {
-		c.versions = append(c.versions, m.Version)
 	}
+	c.versions = append(c.versions, m.Version)
 	return c
 }
 
@@ -118,7 +122,7 @@ func (t *Memtable) sorted() *btree.BTreeG[*chain] {
 func (t *Memtable) Newest(key string) (Version, bool) {
 	c := t.chains[key]
 	if c == nil {
-		return Version{}, false
+		return t.purged(key)
 	}
 	return c.newest(), true
 }
@@ -138,6 +142,12 @@ func (t *Memtable) eventsFrom(index uint64) []event {
 // collect returns the versions at index of at most limit keys in [from, to), in key order,
 // including tombstones. If more is true, the result is complete only up to its last key.
 func (t *Memtable) collect(from, to string, index uint64, limit int) (out []Mutation, more bool) {
+	out, more = t.collectChains(from, to, index, limit)
+	return t.withPurges(out, more, from, to, index, limit)
+}
+
+// collectChains is collect without the purges.
+func (t *Memtable) collectChains(from, to string, index uint64, limit int) (out []Mutation, more bool) {
 	if len(t.chains) == 0 {
 		return out, false
 	}

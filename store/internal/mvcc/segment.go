@@ -49,6 +49,8 @@ const (
 	metaPack      = 1 // a pack
 	metaWindowEnd = 2 // the last segment of a window
 	metaUnpacked  = 3 // an imported segment: the versions of its events are not packed
+
+	metaJournalStart = 4 // the first part of a journal that replaces the earlier parts
 )
 
 // endsSegment reports whether e is the last event of its segment. That is so with a probability of

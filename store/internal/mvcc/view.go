@@ -88,17 +88,20 @@ func (v *View) getFromMemory(key []byte, at uint64) (Version, bool, memoryMiss) 
 	if l.db != v.db {
 		return Version{}, false, memoryMiss{flushed: math.MaxUint64}
 	}
+	name := unsafe.String(unsafe.SliceData(key), len(key))
 	for _, t := range []*Memtable{l.active, l.immutable} {
 		if t == nil {
 			continue
 		}
-		if c := t.chains[string(key)]; c != nil {
+		if c := t.chains[name]; c != nil {
 			if version, ok := c.at(at); ok {
 				return version, true, memoryMiss{}
 			}
+		} else if version, ok := t.purged(name); ok && version.Index <= at {
+			return version, true, memoryMiss{}
 		}
 	}
-	if version, ok := l.ranges.get(unsafe.String(unsafe.SliceData(key), len(key)), at); ok {
+	if version, ok := l.ranges.get(name, at); ok {
 		return version, true, memoryMiss{}
 	}
 	if version, ok := l.cache.get(key); ok && version.Index <= at {

@@ -18,6 +18,7 @@ func (d *DB) write(t *Memtable, trim []uint64) error {
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("store: write: %w", err)
 	}
+	d.journal.advance(t.journal)
 	return d.Guard.CollectValueLog()
 }
 
@@ -27,6 +28,9 @@ func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) er
 		if err := each(badgerguard.Entry{Key: HistoryKey(end), Version: d.commit + 1, Delete: true}); err != nil {
 			return err
 		}
+	}
+	if err := d.journalEntries(t.journal, each); err != nil {
+		return err
 	}
 	var ends []uint64
 	err := cutSegments(t.events, func(segment []event) error {
@@ -43,6 +47,16 @@ func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) er
 	for key, c := range t.chains {
 		if err := pack(key, c.versions, ends, each); err != nil {
 			return err
+		}
+	}
+	for _, p := range t.purges {
+		for _, key := range p.keys {
+			if t.chains[key] != nil {
+				continue
+			}
+			if err := each(versionEntry(key, Version{Index: p.index, Tombstone: true})); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -23,6 +23,9 @@ func (s *Store[H]) StartLineage(lineage string) error {
 	h := s.Engine.Head()
 	base := s.machine.Head(&h)
 	base.RaftIndex, base.Lineage = 0, lineage
+	if s.machine.NewLineage != nil {
+		s.machine.NewLineage(&h)
+	}
 	s.Engine.SetHead(h)
 	s.WriteLock.Unlock()
 	s.Engine.Flush()

@@ -39,6 +39,13 @@ type Machine[H AnyHead] struct {
 	Encode func(*Checkpoint[H]) []byte
 	Decode func(record string) (Checkpoint[H], error)
 
+	// Journal, if not nil, is mvcc.Config.Journal. Resume reads the journal back.
+	Journal func() mvcc.JournalWrite
+
+	// Created and NewLineage, if not nil, adjust the head of a new store, and the head with which
+	// StartLineage begins.
+	Created, NewLineage func(h *H)
+
 	// Resume, if not nil, is called when Open or Restore has put a database in use, before any command
 	// is applied to it.
 	Resume func() error

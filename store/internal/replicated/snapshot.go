@@ -14,10 +14,11 @@ import (
 // versions that the history refers to. It can be written concurrently with commands and reads. Its
 // versions stay on disk until it is closed.
 type Snapshot struct {
-	store  source
-	open   *openSnapshots
-	bounds mvcc.Bounds
-	raw    []byte // the checkpoint
+	store   source
+	open    *openSnapshots
+	bounds  mvcc.Bounds
+	raw     []byte // the checkpoint
+	journal string
 
 	mu       sync.Mutex // held during WriteTo; taken before openSnapshots.mu
 	view     mvcc.View
@@ -44,7 +45,7 @@ func (s *Store[H]) Snapshot() (*Snapshot, error) {
 	}
 	v, flushed, err := s.Engine.CheckpointView()
 	if err != nil {
-		return nil, err
+		return nil, s.FailIfDamaged(err)
 	}
 	c, err := s.machine.decode(string(flushed.Record))
 	if err != nil {
@@ -53,7 +54,7 @@ func (s *Store[H]) Snapshot() (*Snapshot, error) {
 	}
 	bounds := c.Head.base().Bounds
 	c.Trimmed = bounds.Oldest
-	snap := &Snapshot{store: s, open: &s.snapshots, bounds: bounds, raw: s.machine.Encode(&c), view: v}
+	snap := &Snapshot{store: s, open: &s.snapshots, bounds: bounds, raw: s.machine.Encode(&c), journal: flushed.Journal, view: v}
 	s.snapshots.mu.Lock()
 	defer s.snapshots.mu.Unlock()
 	// Close may already have ended the open snapshots, and would wait for this one.
@@ -85,7 +86,13 @@ func (snap *Snapshot) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	if err := snap.view.Export(snap.bounds, snap.store.Interrupted(stop), out.Add); err != nil {
 		return fmt.Errorf("store: write snapshot: %w", snap.store.FailIfDamaged(err))
 	}
-	if err := out.Finish(); err != nil {
+	if snap.journal != "" {
+		err = out.Add(mvcc.Mutation{Key: mvcc.JournalKey, Version: mvcc.Version{Value: snap.journal}})
+	}
+	if err == nil {
+		err = out.Finish()
+	}
+	if err != nil {
 		return fmt.Errorf("store: write snapshot: %w", err)
 	}
 	return nil

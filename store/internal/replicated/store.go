@@ -51,6 +51,7 @@ func New[H AnyHead](o Options, m Machine[H]) *Store[H] {
 	s.Engine = mvcc.New(mvcc.Config[H]{
 		WriteLock:     &s.WriteLock,
 		Encode:        s.encodeCheckpoint,
+		Journal:       m.Journal,
 		BeforeFlush:   o.Room,
 		FlushInterval: o.FlushInterval,
 		Memory:        mvcc.Memory(o.MemoryBytes),
@@ -138,6 +139,9 @@ func (s *Store[H]) openCurrent() error {
 func (s *Store[H]) createFirst() error {
 	c := Checkpoint[H]{Group: s.opt.Group, Groups: s.opt.Groups}
 	s.machine.Head(&c.Head).Frontier = s.opt.FirstIndex
+	if s.machine.Created != nil {
+		s.machine.Created(&c.Head)
+	}
 	if err := mvcc.CreateDB(databaseDir(s.opt.Dir, 1), s.opt.dbOptions(), s.machine.Encode(&c)); err != nil {
 		return err
 	}

@@ -9,7 +9,8 @@
 //	0 count
 //	CRC-32C of all earlier bytes, 4 bytes little-endian
 //
-// The checkpoint is opaque to this package. The records are those of mvcc.View.Export.
+// The checkpoint is opaque to this package. The records are those of mvcc.View.Export, and then the
+// journal, if there is one.
 package snapshot
 
 import (

@@ -88,9 +88,9 @@ func (r *Reader) acceptEvent(m *mvcc.Mutation) bool {
 	return ok
 }
 
-// validKey reports whether key can occur in a snapshot. The longest prefix of a path has 9 bytes.
+// validKey reports whether key can occur in a snapshot. The longest prefix of a key has 10 bytes.
 func validKey(key string) bool {
-	return len(key) > 1 && len(key) <= wire.MaxPathBytes+9 &&
+	return key == mvcc.JournalKey || len(key) > 1 && len(key) <= wire.MaxPathBytes+10 &&
 		(key[0] == mvcc.SpaceVersioned || key[0] == mvcc.SpaceCurrent || key[0] == mvcc.SpaceHistory)
 }
 

@@ -1,0 +1,117 @@
+package flat
+
+import (
+	"errors"
+	"sort"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/internal/replicated"
+)
+
+// compact gives up the revisions below the given one (docs/internals/v3-contract.md §4). It only moves
+// the bounds of the history. Badger drops the versions later.
+func (tx *txn) compact(revision int64) error {
+	h := &tx.next
+	switch {
+	case revision <= h.compacted():
+		return rpctypes.ErrGRPCCompacted
+	case revision > h.revision():
+		return rpctypes.ErrGRPCFutureRev
+	}
+	at := uint64(revision)
+	if h.Events > 0 && at >= h.Oldest {
+		record, err := tx.historyRecord(at)
+		tx.check(err)
+		h.Oldest, h.Events, h.Truncated, h.freed = at, int(h.Newest-at+1), true, record.retired
+	}
+	h.Start = at + 1
+	m := tombstone("", at)
+	h.Hash = tx.store.base.Digest.Version(h.Hash, &m)
+	return nil
+}
+
+// Compacted returns the revision of the last compaction, or -1 if there was none.
+func (s *Store) Compacted() int64 {
+	h := s.engine.Head()
+	return h.compacted()
+}
+
+// HistorySize returns how many revisions the history holds, and the oldest.
+func (s *Store) HistorySize() (revisions int, oldest uint64) {
+	h := s.engine.Head()
+	return h.Events, h.Oldest
+}
+
+// RevisionAt returns the revision that was current at time t, by the wall clocks of the members that
+// proposed the commands. If the history does not reach back to t, the result is below its oldest revision,
+// and at most the compacted one or 1.
+func (s *Store) RevisionAt(t time.Time) (int64, error) {
+	var v view
+	if err := s.viewHistory(&v); err != nil {
+		return 0, err
+	}
+	defer v.Release()
+	if v.head.Events == 0 {
+		return v.head.revision(), nil
+	}
+	var failed error
+	older := sort.Search(v.head.Events, func(i int) bool {
+		record, err := v.historyRecord(v.head.Oldest + uint64(i))
+		failed = errors.Join(failed, err)
+		return record.time > t.UnixMilli()
+	})
+	return int64(v.head.Oldest) + int64(older) - 1, s.base.FailIfDamaged(failed)
+}
+
+// Reclaim gives the disk space of compacted versions back, and returns 0. It never shortens the history,
+// because all members must agree on what is compacted. So it uses only o.Stop. Reads and commands continue
+// meanwhile.
+func (s *Store) Reclaim(o store.ReclaimOptions) (dropped int, err error) {
+	return s.base.Reclaim(replicated.ReclaimOptions{Stop: o.Stop})
+}
+
+// CompactionBytes estimates the free disk space that Badger's compactions may need for a while.
+func (s *Store) CompactionBytes() int64 { return s.base.CompactionBytes() }
+
+// Reclaim rewrites much of the database. So it runs by itself only when compactions have freed
+// leastReclaimed bytes, and a share of what remains.
+const (
+	leastReclaimed = 4 << 20
+	reclaimDivisor = 4
+	reclaimDelay   = time.Second // lets the requests end that have pinned the old history
+)
+
+func (s *Store) wakeReclaimer() {
+	select {
+	case s.compacted <- struct{}{}:
+	default:
+	}
+}
+
+// runReclaimer frees space after compactions, until the store closes. Badger would do so only when new
+// writes push the old versions down. reclaimed is head.freed at the start.
+func (s *Store) runReclaimer(reclaimed uint64) {
+	for {
+		select {
+		case <-s.compacted:
+		case <-s.base.Closing():
+			return
+		}
+		h := s.engine.Head()
+		if h.freed < reclaimed+max(leastReclaimed, (uint64(h.live)+h.retired-h.freed)/reclaimDivisor) {
+			continue
+		}
+		select {
+		case <-time.After(reclaimDelay):
+		case <-s.base.Closing():
+			return
+		}
+		// A failure of the store is reported through Failed.
+		if _, err := s.Reclaim(store.ReclaimOptions{}); err == nil {
+			reclaimed = h.freed
+		}
+	}
+}

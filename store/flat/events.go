@@ -1,0 +1,133 @@
+package flat
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/store/internal/wire"
+)
+
+// EventQuery selects events from the history.
+type EventQuery struct {
+	Key, RangeEnd []byte // as in a request
+	From, To      int64  // the first and the last revision; a To of 0 means the present one
+	PrevKV        bool   // events have PrevKv, except those of the compacted revision
+	MaxBytes      int    // no further revision is read once the events have about this size; 0 means 1 MiB
+}
+
+const (
+	defaultPageBytes = 1 << 20
+	maxExamined      = 16 << 10 // changes after which a call of Events begins no further revision
+	eventOverhead    = 192      // bytes of an event in memory beside its keys and values
+)
+
+// Events returns a page of the history: all matching events of the revisions from q.From up to, but not
+// including, next. The work of a call is bounded, so a page may be empty though more follow. The error is
+// rpctypes.ErrGRPCCompacted if q.From is below the compacted revision.
+func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err error) {
+	var p eventPage
+	if err := s.viewHistory(&p.view); err != nil {
+		return nil, 0, err
+	}
+	defer p.Release()
+	if next, err = p.read(q); err != nil {
+		return nil, 0, s.base.FailIfDamaged(err)
+	}
+	return p.events, next, nil
+}
+
+// read fills the page, and returns the first revision that it does not cover.
+func (p *eventPage) read(q EventQuery) (next int64, err error) {
+	if q.From < p.head.compacted() {
+		return 0, rpctypes.ErrGRPCCompacted
+	}
+	p.span, p.previous = spanOf(q.Key, q.RangeEnd), q.PrevKV
+	last := min(cmp.Or(q.To, p.head.revision()), p.head.revision())
+	next = max(q.From, int64(p.head.Oldest))
+	if p.head.Events == 0 || next > last {
+		return max(q.From, last+1), nil
+	}
+	var failed error
+	full := false
+	err = p.History(uint64(next), uint64(last), func(revision uint64, record string) bool {
+		if revision != uint64(next) {
+			return false
+		}
+		failed = p.addRevision(revision, record)
+		next++
+		full = p.bytes >= cmp.Or(q.MaxBytes, defaultPageBytes) || p.examined >= maxExamined
+		return failed == nil && !full
+	})
+	if err = cmp.Or(err, failed); err == nil && !full && next <= last {
+		err = fmt.Errorf("store: revision %d is missing from the history: %w", next, wire.ErrMalformed)
+	}
+	return next, err
+}
+
+// eventPage is the state of one call of Events.
+type eventPage struct {
+	view
+	span     span
+	previous bool
+	discard  bool // the events are only read, for Verify
+
+	events          []*mvccpb.Event
+	bytes, examined int
+	last            entry // the last put, which is the previous version for the next event of a busy key
+}
+
+// matches reports whether the query selects a key, or with prefix set any key that begins with it.
+func (p *eventPage) matches(key string, prefix bool) bool {
+	from := p.span.from[len(recordSpace):]
+	return (key >= from || prefix && strings.HasPrefix(from, key)) &&
+		(p.span.to == recordEnd || key < p.span.to[len(recordSpace):])
+}
+
+func (p *eventPage) addRevision(revision uint64, encoded string) error {
+	record, err := decodeHistoryRecord(revision, encoded)
+	if p.examined++; err != nil || record.pieces > 0 && !p.matches(record.list, true) {
+		return err
+	}
+	list, err := p.changes(revision, &record)
+	if err != nil {
+		return err
+	}
+	return readChanges(list, func(kind mvccpb.Event_EventType, key string) error {
+		if p.examined++; !p.matches(key, false) {
+			return nil
+		}
+		return p.addEvent(revision, kind, strings.Clone(key))
+	})
+}
+
+func (p *eventPage) addEvent(revision uint64, kind mvccpb.Event_EventType, key string) error {
+	e := entry{key: key, mod: int64(revision)}
+	if kind == mvccpb.Event_PUT {
+		if found, err := p.getLoaded(&e, key, revision); err != nil || !found || e.mod != int64(revision) {
+			return cmp.Or(err, lostVersion(key, revision))
+		}
+	}
+	var previous *entry
+	if p.previous && e.version != 1 && int64(revision) > p.head.compacted() {
+		if previous = &p.last; p.last.key != key {
+			if found, err := p.getLoaded(previous, key, revision-1); err != nil || !found {
+				return cmp.Or(err, lostVersion(key, revision-1))
+			}
+		}
+		p.bytes += int(previous.bytes())
+	}
+	if !p.discard {
+		p.events = append(p.events, newEvent(kind, &e, previous))
+	}
+	p.bytes += len(key) + e.size + eventOverhead
+	p.last = e
+	return nil
+}
+
+func lostVersion(key string, revision uint64) error {
+	return fmt.Errorf("store: the history names the v3 key %.200q, which is missing at revision %d: %w", key, revision, wire.ErrMalformed)
+}
