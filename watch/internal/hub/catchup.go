@@ -26,6 +26,16 @@ func (w *Watcher[E, F]) Lagging() bool {
 	return !inTail || w.hub.tail.n-i > nearEvents
 }
 
+// NeedsPage reports whether Poll would read a page of past events. Only the reader may call it.
+func (w *Watcher[E, F]) NeedsPage() bool {
+	if len(w.page) > 0 {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.live && !w.done && len(w.queue) == 0
+}
+
 // catchUp advances w by one page of the tail, or of the Source if the tail does not reach back far
 // enough. It scans the last page and makes w live in one critical section, so no event can fall
 // between the two. Only w's reader may call it.

@@ -13,8 +13,8 @@ var ErrEnded = errors.New("watch: the watcher has ended")
 // Watcher returns the events that match one filter. While it catches up, it is a cursor over the
 // history. Once it has reached the newest event it is live: a queue that the hub fills.
 //
-// Only one goroutine at a time, the reader, may call Next, Poll, AppendRest, Position, Lagging and
-// DropBuffered. The other methods are safe for concurrent use.
+// Only one goroutine at a time, the reader, may call Next, Poll, AppendRest, Position, Lagging,
+// NeedsPage and DropBuffered. The other methods are safe for concurrent use.
 //
 // A member holds many thousands of watchers, so the fields are ordered to leave few gaps.
 type Watcher[E, F any] struct {

@@ -1,0 +1,97 @@
+package flatwatch
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/store/flat"
+	"github.com/witan-kv/witan/watch/internal/hub"
+)
+
+// A page with more than largePage events is shared for shareFor.
+const (
+	largePage = 4 * hub.PageEvents
+	shareFor  = 2 * time.Second
+)
+
+// history is the hub.Source of the flat key space.
+type history struct{ store *flat.Store }
+
+// page is the events of a span in the revisions from one up to, but without, next.
+type page struct {
+	events     []event
+	from, next uint64
+	previous   bool // they have their previous values
+}
+
+// sharedPage is a group's last large page. All watchers of a prefix need the revision that deletes
+// it at the same moment, and would each hold a copy of their own.
+type sharedPage struct {
+	mu   sync.Mutex // held while the group's history is read
+	page *page
+}
+
+// Read implements hub.Source. The result must not be modified.
+func (h history) Read(f *filter, q hub.Query) ([]event, uint64, error) {
+	p, err := h.page(f, q)
+	if err != nil {
+		return nil, 0, err
+	}
+	events := p.events
+	if f.noPut || f.noDelete {
+		events = slices.DeleteFunc(slices.Clone(events), func(e event) bool { return !f.wantsType(e) })
+	}
+	return events, p.next, nil
+}
+
+// page returns the group's shared page if that answers q, and else reads one.
+func (h history) page(f *filter, q hub.Query) (*page, error) {
+	shared := &f.group.page
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	if p := shared.page; p != nil && p.from == q.From && p.next <= q.To+1 && (p.previous || !f.previous) {
+		return p, nil
+	}
+	p, err := h.read(f, q)
+	if err == nil && len(p.events) > largePage {
+		if shared.page == nil {
+			time.AfterFunc(shareFor, shared.drop)
+		}
+		shared.page = p
+	}
+	return p, err
+}
+
+func (s *sharedPage) drop() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.page = nil
+}
+
+// read reads a page from the store.
+func (h history) read(f *filter, q hub.Query) (*page, error) {
+	query := flat.EventQuery{Key: []byte(f.group.start), From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
+	if f.group.end == "" {
+		query.RangeEnd = []byte{0}
+	} else if !f.group.single() {
+		query.RangeEnd = []byte(f.group.end)
+	}
+	stored, next, err := h.store.Events(query)
+	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
+		return nil, &flatapi.CompactedError{Revision: h.store.Compacted()}
+	} else if err != nil {
+		return nil, err
+	}
+	p := &page{events: make([]event, len(stored)), from: q.From, next: uint64(next), previous: f.previous}
+	for i, e := range stored {
+		if p.events[i] = newEvent(e); f.previous {
+			p.events[i].full = e
+		}
+	}
+	return p, nil
+}
