@@ -23,6 +23,11 @@ type deviation struct {
 	// watch reports whether the deviation explains why etcd's events differ from the expected ones,
 	// which the journal predicts and witan has sent.
 	watch func(w watchSpec, etcd, expected []string) bool
+
+	// before may change what etcd is asked in the v3 API, and after may change the answers. Both report whether they
+	// have.
+	before func(x *exchange) bool
+	after  func(x *exchange) bool
 }
 
 // amendment holds the requests that make the two servers comparable again.

@@ -212,7 +212,7 @@ func TestDifferencesPage(t *testing.T) {
 	for _, m := range regexp.MustCompile(`<!--([a-z0-9-]+)-->`).FindAllStringSubmatch(string(page), -1) {
 		marked[m[1]] = true
 	}
-	for _, d := range deviations() {
+	for _, d := range append(deviations(), deviationsV3()...) {
 		if !marked[d.name] {
 			t.Errorf("docs/differences.md has no row marked <!--%s-->: %s", d.name, d.why)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -15,6 +16,7 @@ import (
 
 // options are the flags.
 type options struct {
+	api      string
 	seeds    int
 	seed     uint64
 	requests int
@@ -67,11 +69,12 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	var o options
 	fs := flag.NewFlagSet("conformance", flag.ContinueOnError)
 	fs.SetOutput(stderr)
+	fs.StringVar(&o.api, "api", "v2", "the API to compare: v2, or v3 over gRPC and over JSON")
 	fs.IntVar(&o.seeds, "seeds", 10, "random sequences to run, with seeds 1 to `n`; 0 runs the scripts alone")
 	fs.Uint64Var(&o.seed, "seed", 0, "run this one random sequence and no scripts")
 	fs.IntVar(&o.requests, "requests", 2000, "requests in each random sequence")
 	fs.IntVar(&o.groups, "groups", 1, "key groups of the witan server")
-	fs.StringVar(&o.etcd, "etcd", "etcd", "the etcd 3.4 `binary`")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default: 3.4 as etcd in PATH for v2, bin/etcd-3.7 for v3)")
 	fs.StringVar(&o.witan, "witan", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "witan", "what to compare etcd with: witan, or etcd itself as a self-check")
 	fs.StringVar(&o.scripts, "scripts", "", "run the scripts of this `directory` instead of the built-in ones, and no seeds unless given")
@@ -89,7 +92,9 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if given["scripts"] && !given["seeds"] {
 		o.seeds = 0
 	}
-	if fs.NArg() > 0 || o.groups < 1 || o.jobs < 1 || o.against != "witan" && o.against != "etcd" {
+	reference, known := map[string]string{"v2": "etcd", "v3": "bin/etcd-3.7"}[o.api]
+	o.etcd = cmp.Or(o.etcd, reference)
+	if !known || fs.NArg() > 0 || o.groups < 1 || o.jobs < 1 || o.against != "witan" && o.against != "etcd" {
 		fs.Usage()
 		return o, errUsage
 	}
@@ -106,6 +111,9 @@ func compareAll(ctx context.Context, o options, stdout io.Writer) (found bool, e
 	rep := newReport()
 	products := [2]product{etcdProduct(o.etcd), witanProduct(o.witan, o.groups)}
 	list := deviations()
+	if o.api == "v3" {
+		products, list = productsV3(o.etcd, o.witan, o.groups), deviationsV3()
+	}
 	if o.against == "etcd" {
 		products[right], list, o.groups = products[left], nil, 1
 	}
@@ -132,7 +140,9 @@ func compareAll(ctx context.Context, o options, stdout io.Writer) (found bool, e
 		return false, err
 	}
 	sh := shrinker{products: products, groups: o.groups, deviations: list}
-	if err := sh.shrinkAll(ctx, rep); err != nil {
+	if o.api == "v3" {
+		sh.shrinkV3(ctx, rep, work)
+	} else if err := sh.shrinkAll(ctx, rep); err != nil {
 		return false, err
 	}
 	rep.print(stdout, list, o.verbose)
@@ -152,10 +162,13 @@ func feedQueue(ctx context.Context, queue chan<- script, work []script) {
 
 // scriptsToRun returns the scripts to run: files first, then generated ones.
 func scriptsToRun(o options) ([]script, error) {
+	if o.api == "v3" {
+		return scriptsToRunV3(o)
+	}
 	if o.seed != 0 {
 		return []script{generate(o.seed, o.requests, o.groups)}, nil
 	}
-	scripts, err := loadScripts(o.scripts)
+	scripts, err := loadScripts(o.scripts, builtinV2)
 	if err != nil {
 		return nil, err
 	}
@@ -176,6 +189,9 @@ func (pl *player) run(ctx context.Context, s script, products [2]product, groups
 	for i := range products {
 		products[i].config.Members = max(s.members, 1)
 		products[i].config.Extra = slices.Concat(products[i].config.Extra, s.flags)
+	}
+	if s.encoding != "" {
+		return pl.runV3(ctx, s, products)
 	}
 	pl.pair, err = newPair(ctx, products, groups)
 	if err != nil {

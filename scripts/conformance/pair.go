@@ -34,8 +34,24 @@ type side struct {
 	clusterID string // X-Etcd-Cluster-Id, once seen
 }
 
-// newPair starts both servers.
+// newPair starts both servers for the v2 API.
 func newPair(ctx context.Context, products [2]product, groups int) (*pair, error) {
+	p, err := startPair(ctx, products, groups)
+	if err != nil {
+		return nil, err
+	}
+	if err = p.reset(); err == nil && groups == 1 && p.idx.offset != 0 {
+		// This is fatal, because all later index comparisons depend on it.
+		err = fmt.Errorf("fresh members should start at the same index; the difference is %d", p.idx.offset)
+	}
+	if err != nil {
+		return nil, errors.Join(err, p.stop())
+	}
+	return p, nil
+}
+
+// startPair starts both servers at the same time.
+func startPair(ctx context.Context, products [2]product, groups int) (*pair, error) {
 	p := &pair{groups: groups, tops: make(map[string]bool)}
 	started := make(chan error, 2)
 	for i, product := range products {
@@ -47,15 +63,7 @@ func newPair(ctx context.Context, products [2]product, groups int) (*pair, error
 			started <- err
 		}()
 	}
-	err := errors.Join(<-started, <-started)
-	if err == nil {
-		err = p.reset()
-	}
-	if err == nil && groups == 1 && p.idx.offset != 0 {
-		// This is fatal, because all later index comparisons depend on it.
-		err = fmt.Errorf("fresh members should start at the same index; the difference is %d", p.idx.offset)
-	}
-	if err != nil {
+	if err := errors.Join(<-started, <-started); err != nil {
 		return nil, errors.Join(err, p.stop())
 	}
 	return p, nil

@@ -21,6 +21,8 @@ type script struct {
 
 	members int      // in each cluster; 0 = 1
 	flags   []string // for all members of both sides
+
+	encoding encoding // of v3 requests; "" in a file = both, and in a script that is played = the v2 API
 }
 
 // step is one line of a script, with the indented lines below it.
@@ -32,12 +34,18 @@ type step struct {
 	line  int      // line number in the file
 }
 
-//go:embed testdata/*.txt
+//go:embed testdata/*.txt testdata/v3/*.txt
 var embedded embed.FS
 
+// Where the built-in scripts are.
+const (
+	builtinV2 = "testdata"
+	builtinV3 = "testdata/v3"
+)
+
 // loadScripts reads all *.txt files of dir, or the built-in ones if dir is "".
-func loadScripts(dir string) ([]script, error) {
-	fsys, err := fs.Sub(embedded, "testdata")
+func loadScripts(dir, builtin string) ([]script, error) {
+	fsys, err := fs.Sub(embedded, builtin)
 	if dir != "" {
 		fsys, err = os.DirFS(dir), nil
 	}
@@ -78,6 +86,8 @@ func parseScript(name, text string) (script, error) {
 			s.members, err = strconv.Atoi(strings.TrimPrefix(line, "members "))
 		case strings.HasPrefix(line, "flags "):
 			s.flags = strings.Fields(strings.TrimPrefix(line, "flags "))
+		case line == "encoding grpc" || line == "encoding json":
+			s.encoding = encoding(strings.TrimPrefix(line, "encoding "))
 		case strings.HasPrefix(line, "  "):
 			err = s.detail(line[2:])
 		default:

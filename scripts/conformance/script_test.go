@@ -22,7 +22,7 @@ func render(steps []step) string {
 
 // A printed script must parse to the same steps.
 func TestScriptsRoundTrip(t *testing.T) {
-	scripts, err := loadScripts("")
+	scripts, err := loadScripts("", builtinV2)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 type product struct {
 	name   string
 	config procs.Config // without Dir
+	v3     bool         // it is asked through the v3 API alone
 }
 
 func etcdProduct(binary string) product {
@@ -63,6 +64,9 @@ func start(ctx context.Context, p product) (s *server, err error) {
 func (s *server) await(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+	if s.v3 {
+		return s.awaitV3(ctx)
+	}
 	var all []identity
 	for _, m := range s.cluster.Members {
 		id := identity{name: m.Name, client: m.Client, peer: m.Peer}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// v3side is one server with what its answers have told. Templates stand for these values:
+//
+//	'text'        the text in base64, as a JSON string
+//	<N*text>      the text N times, with commas
+//	${bytes N}    N bytes in base64, without quotes
+//	${rev N}      the present revision plus N, which may be negative
+//	${oldest N}   the revision of the last compaction plus N
+//	${member N}   the ID of a member: 0 is the one that is asked, and added ones come last
+//	${peer N}     the peer URL of an initial member
+//	${spare N}    a URL that is reserved, but where nothing listens; N is 0 or 1
+//	${lease N}    a lease ID that the server has chosen
+type v3side struct {
+	transport
+	members []identity
+	leases  []string
+	spares  []string
+}
+
+// revisions are the same on both sides.
+type revisions struct{ present, oldest int64 }
+
+var (
+	repetition = regexp.MustCompile(`<(\d+)\*([^>]*)>`)
+	v3Template = regexp.MustCompile(`'[^']*'|\$\{(\w+) (-?\d+)\}`)
+)
+
+func (s *v3side) expand(text string, at revisions) string {
+	text = repetition.ReplaceAllStringFunc(text, func(template string) string {
+		m := repetition.FindStringSubmatch(template)
+		n, _ := strconv.Atoi(m[1])
+		return strings.Join(slices.Repeat(m[2:], n), ",")
+	})
+	return v3Template.ReplaceAllStringFunc(text, func(template string) string {
+		m := v3Template.FindStringSubmatch(template)
+		n, _ := strconv.Atoi(m[2])
+		switch name := m[1]; {
+		case name == "":
+			return `"` + base64.StdEncoding.EncodeToString([]byte(strings.Trim(template, "'"))) + `"`
+		case name == "rev":
+			return fmt.Sprint(at.present + int64(n))
+		case name == "oldest":
+			return fmt.Sprint(at.oldest + int64(n))
+		case n < 0:
+		case name == "bytes":
+			return base64.StdEncoding.EncodeToString(make([]byte, n))
+		case name == "member" && n < len(s.members):
+			return s.members[n].member
+		case name == "peer" && n < len(s.members):
+			return s.members[n].peer
+		case name == "spare" && n < len(s.spares):
+			return s.spares[n]
+		case name == "lease" && n < len(s.leases):
+			return s.leases[n]
+		}
+		return "1" // after a difference, or in a shrunk script
+	})
+}
+
+// learn records the IDs that the server has chosen.
+func (s *v3side) learn(r request, a answer) {
+	switch r.path() {
+	case "/v3/cluster/member/add":
+		t, _ := parseTree(string(a.body))
+		if added, ok := t.get("member"); ok {
+			s.members = append(s.members, identity{member: added.text("ID")})
+		}
+	case "/v3/lease/grant":
+		t, _ := parseTree(string(a.body))
+		if id := t.text("ID"); id != "" && id[0] != '-' && !strings.Contains(r.body, `"ID"`) {
+			s.leases = append(s.leases, id)
+		}
+	}
+}
+
+// ownValues matches the fields that only have to be present and not zero.
+var ownValues = regexp.MustCompile(`"(cluster_id|raft_term|raftTerm|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse|hash)":"?[1-9]\d*"?`)
+
+// anonymize replaces what differs between two equal servers by placeholders, and sorts the lists that have no order.
+func (s *v3side) anonymize(r request, body string) string {
+	var pairs []string
+	for i, m := range s.members {
+		for what, value := range map[string]string{"member": m.member, "name": m.name, "client": m.client, "peer": m.peer} {
+			if value != "" {
+				pairs = append(pairs, `"`+value+`"`, fmt.Sprintf(`"${%s %d}"`, what, i))
+			}
+		}
+	}
+	for i, id := range s.leases {
+		pairs = append(pairs, `"`+id+`"`, fmt.Sprintf(`"${lease %d}"`, i))
+	}
+	body = ownValues.ReplaceAllString(strings.NewReplacer(pairs...).Replace(body), `"$1":"…"`)
+	if strings.Contains(r.path(), "/kv/") && !strings.Contains(r.path(), "/lease/") {
+		return body
+	}
+	t, err := parseTree(body)
+	if err != nil {
+		return body
+	}
+	for _, name := range []string{"members", "leases", "keys", "alarms"} {
+		list, _ := t.get(name)
+		slices.SortFunc(list.items, func(a, b tree) int { return strings.Compare(a.String(), b.String()) })
+	}
+	return t.String()
+}
