@@ -1,3 +1,9 @@
-// Package v3test runs real clients of etcd's v3 API against witan processes: Kubernetes' storage layer with its own
-// tests, and etcd's Go client with its recipes. It is a module of its own, so that witan depends on none of them.
+// Package v3test is the root of a module that runs real clients of etcd's v3 API against witan processes. It is a
+// module of its own, so that witan depends on none of them.
+//
+//	kubernetes  Kubernetes' storage layer, with the tests that it exports (make kubernetes)
+//	goclient    etcd's Go client with its recipes (make goclient)
+//	etcd        etcd's server, as the reference (make bin/etcd-3.7)
+//
+// With ARGS=-etcd=$PWD/bin/etcd-3.7 the tests run against etcd instead, which checks the tests themselves.
 package v3test
