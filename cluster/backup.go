@@ -55,7 +55,7 @@ func (n *Node) CheckSpace(dir string) error {
 	if err != nil {
 		return err
 	}
-	if need := 2 * datadir.LowWater(len(n.keys.Groups), size); free < need {
+	if need := 2 * datadir.LowWater(n.storeCount(), size); free < need {
 		return fmt.Errorf("cluster: %d bytes are free on the disk of %s, and %d are to stay free; remove what is not needed, or choose another disk", free, dir, need)
 	}
 	return nil

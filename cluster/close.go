@@ -88,6 +88,9 @@ func (n *Node) stopServing() {
 	for _, hub := range n.keys.Hubs() {
 		hub.Close()
 	}
+	if space := n.flat.Load(); space != nil {
+		space.Hub.Close()
+	}
 }
 
 func closePeerServer(s *peer.Server) {

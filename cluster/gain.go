@@ -8,16 +8,20 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/added"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/cluster/internal/upgrade"
 )
 
 // This file lets a running cluster gain groups. The table of the meta group says which there are. The
 // identity says of which this member has a replica, because stores are opened before the table is read.
 
-// gainRetry is the pause after a failed proposal to add a group.
-const gainRetry = time.Second
+const (
+	gainRetry = time.Second          // pause after a failed proposal to add a group
+	gainPoll  = 2 * time.Millisecond // between two looks of awaitGain
+)
 
 // gainGroups starts a replica of each group that the table gains, and proposes the groups that the
 // cluster's version calls for. It runs until ctx ends.
@@ -70,7 +74,10 @@ func (n *Node) proposeGroups(ctx context.Context, table *membership.Table) error
 // before its store exists, so a start after a crash at any point finds it.
 func (n *Node) gainGroup(ctx context.Context, of membership.AddedGroup) error {
 	entry := datadir.AddedGroup{Entry: of.Entry, Founders: of.Founders}
-	if err := n.updateIdentity(func(id *datadir.Identity) { id.Added = append(id.Added, entry) }); err != nil {
+	if err := n.updateIdentity(func(id *datadir.Identity) {
+		id.Require(max(id.Required(), n.meta.ClusterVersion())) // a founder that starts late has promised nothing
+		id.Added = append(id.Added, entry)
+	}); err != nil {
 		return err
 	}
 	g, err := n.openAddedGroup(ctx, n.id.AddedReplica(entry))
@@ -84,8 +91,35 @@ func (n *Node) gainGroup(ctx context.Context, of membership.AddedGroup) error {
 		return err
 	}
 	n.runGroup(ctx, g)
+	if count := len(n.id.Added); len(of.Founders) > 1 && !g.begin.Joined && n.keys.Groups[0].IsLeader() {
+		n.wg.Go(func() { leadership.CampaignFirst(ctx, g.Replica, of.Founders, count, n.transport) })
+	}
 	n.log.Info().Str("group", g.Name()).Bool("founder", !g.begin.Joined).Msg("the cluster has gained a group, and this member runs its replica")
 	return nil
+}
+
+// awaitGain waits until done, for at most two election timeouts and a second. It does not wait while the
+// cluster's version is held back by more than a member that is starting.
+func (n *Node) awaitGain(ctx context.Context, done func() bool) {
+	deadline := time.Now().Add(2*n.cfg.ElectionTimeout + time.Second)
+	for !done() && time.Now().Before(deadline) {
+		if slices.ContainsFunc(n.upgrader.Status().WaitsFor, func(w UpgradeWait) bool { return w.Reason != upgrade.Starting }) {
+			return
+		}
+		select {
+		case <-time.After(gainPoll):
+		case <-ctx.Done():
+			return
+		case <-n.life.Stopped():
+			return
+		}
+	}
+}
+
+// hasAllGroups reports whether this member runs a replica of every kind, and has seen a leader of each.
+func (n *Node) hasAllGroups() bool {
+	groups, _ := n.groups.running()
+	return len(groups) == n.storeCount() && !slices.ContainsFunc(groups, func(g *group) bool { return g.LeaderInfo().Changes == 0 })
 }
 
 // currentGroups returns all groups with a store that the cluster had when it was called, each with all

@@ -8,6 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/added"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -19,7 +20,8 @@ type group struct {
 	begin      datadir.Replica
 	store      groupstore.Store
 	checkEntry func(entry []byte, member, bootCount uint64) error
-	machine    added.Machine // nil in a key group
+	machine    added.Machine    // nil in a key group
+	space      *flatspace.Space // nil but in the flat group
 	usage      datadir.Usage
 
 	// Guarded by groupList.mu.

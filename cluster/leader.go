@@ -55,7 +55,7 @@ func (n *Node) MoveLeader(ctx context.Context, target uint64) error {
 // mainReplica returns the group whose leader the v3 API shows.
 func (n *Node) mainReplica() *replica.Replica {
 	groups, _ := n.groups.running()
-	if i := slices.IndexFunc(groups, func(g *group) bool { return g.Kind == catalog.Kind("flat") }); i >= 0 {
+	if i := slices.IndexFunc(groups, func(g *group) bool { return g.Kind == catalog.FlatKind }); i >= 0 {
 		return groups[i].Replica
 	}
 	return groups[0].Replica

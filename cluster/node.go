@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/authlease"
 	"github.com/witan-kv/witan/cluster/internal/bootstrap"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/cluster/internal/healthlog"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -44,6 +45,7 @@ type Node struct {
 	metaGroup *replica.Replica
 	groups    *groupList // all others
 	keys      *keyspace.Keyspace
+	flat      atomic.Pointer[flatspace.Space] // nil until its replica runs
 	latency   metrics.Latencies
 	movedAway atomic.Pointer[time.Time] // when MoveLeader last began; nil if it has failed
 

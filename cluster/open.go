@@ -24,7 +24,8 @@ import (
 // says. Otherwise it restarts from the directory, and ignores Join and InitialCluster.
 //
 // Open returns when the member has caught up with a quorum and has published its name and client
-// URLs. Only ctx limits that wait; it has no effect afterwards. The caller must close the Node.
+// URLs. Only ctx limits that wait; it has no effect afterwards. If the cluster can now gain the flat key
+// space, Open waits a moment for that too. The caller must close the Node.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	for {
 		n, err := open(ctx, cfg)
@@ -72,6 +73,8 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 		return nil, err
 	}
 	n.life.Enter(lifecycle.Serving)
+	n.cfg.reportWaiting("its cluster adds the key space of the v3 API")
+	n.awaitGain(ctx, n.hasAllGroups)
 	return n, nil
 }
 

@@ -12,12 +12,20 @@ func (n *Node) newTransport() *peer.Transport {
 	return peer.New(peer.Config{
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
-		Release:  func() peer.Release { return n.upgrader.Release() }, // the upgrader needs the transport, and comes later
+		Release:  n.release,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
 		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: n.peerHandler,
 		Logger: n.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
+}
+
+// release returns what this member says about itself in a handshake.
+func (n *Node) release() peer.Release {
+	r := n.upgrader.Release()
+	groups, _ := n.groups.running()
+	r.Added = max(len(groups)-n.id.Groups, 0)
+	return r
 }
 
 // silenceTicks is how long a leader may send no heartbeat before it counts as silent.

@@ -8,6 +8,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/added"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/leadership"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
@@ -21,7 +22,7 @@ import (
 // openStores opens the store of every group, and sets up n.groups and n.keys.
 func (n *Node) openStores(ctx context.Context) (err error) {
 	n.cfg.reportWaiting("it opens its stores")
-	n.space = datadir.NewSpace(n.lock, n.id.Groups, n.halt, n.log)
+	n.space = datadir.NewSpace(n.lock, n.storeCount(), n.halt, n.log)
 	if err := n.space.Check(); err != nil {
 		return err
 	}
@@ -42,6 +43,10 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 	return nil
 }
 
+// storeCount returns the number of stores that the member has, or will have when its cluster has gained
+// all groups. They share the disk.
+func (n *Node) storeCount() int { return n.id.Groups + len(added.Kinds) }
+
 func (n *Node) openKeyGroup(ctx context.Context, r datadir.Replica) error {
 	st, err := groupstore.OpenOrRebuild(ctx, n.storeConfig(), r, n.storePeers(), store.Open)
 	if err != nil {
@@ -61,7 +66,14 @@ func (n *Node) openAddedGroup(ctx context.Context, r datadir.Replica) (*group, e
 	if err != nil {
 		return nil, err
 	}
+	flat, isFlat := m.(*flatspace.Machine)
+	if isFlat {
+		flat.Config = n.flatConfig(r)
+	}
 	g := &group{Group: m.NewGroup(n.groupConfig(r)), begin: r, store: m, checkEntry: m.CheckEntry, machine: m}
+	if isFlat {
+		g.space = flat.Space
+	}
 	n.groups.add(g)
 	return g, nil
 }
@@ -71,7 +83,7 @@ func (n *Node) groupConfig(r datadir.Replica) raftgroup.Config {
 		Replica:   replica.New(r.Entry, n.metaGroup.Config),
 		BootCount: n.id.Boots,
 		Lineage:   r.Lineage,
-		LogBytes:  raftgroup.LogBytes(n.id.Groups+len(added.Kinds), n.diskSize),
+		LogBytes:  raftgroup.LogBytes(n.storeCount(), n.diskSize),
 		Halt:      func(err error) error { return n.haltGroup(r.Name(), err) },
 		Latency:   raftgroup.Latency{Proposal: n.latency.Proposal, Apply: n.latency.Apply, Snapshot: n.latency.Snapshot},
 		Log:       n.log.With().Any("group", r.Label()).Logger(),
@@ -145,6 +157,10 @@ func (n *Node) startGroup(g *group) error {
 func (n *Node) runGroup(ctx context.Context, g *group) {
 	n.runReplica(ctx, g.Replica)
 	n.wg.Go(func() { g.Run(ctx, n.cfg.Now) })
+	if g.space != nil {
+		n.flat.Store(g.space)
+		n.wg.Go(func() { g.space.Run(ctx) })
+	}
 }
 
 // runReplica is the part of runGroup that the meta group needs too.

@@ -136,7 +136,7 @@ func (n *Node) storeBytes(shard uint64) int64 {
 func (n *Node) Metrics() prometheus.Collector {
 	source := &metrics.Source{
 		ClusterID: n.id.ClusterID, Name: n.cfg.Name,
-		Meta: n.metaGroup, Replicas: n.replicas, Keys: n.keys, Transport: n.transport, Latencies: n.latency,
+		Meta: n.metaGroup, Replicas: n.replicas, Keys: n.keys, Flat: n.flat.Load, Transport: n.transport, Latencies: n.latency,
 		Members: n.meta, Position: n.peerHandler.Position, Disk: n.diskMetrics,
 	}
 	return prometheus.CollectorFunc(source.Collect)
@@ -148,6 +148,6 @@ func (n *Node) diskMetrics() metrics.Disk {
 		d.Stores = append(d.Stores, n.storeBytes(g.Shard))
 	}
 	d.Free, d.Size, d.Err = datadir.FreeSpace(n.cfg.DataDir)
-	d.Required = datadir.LowWater(len(n.keys.Groups), d.Size)
+	d.Required = datadir.LowWater(n.storeCount(), d.Size)
 	return d
 }

@@ -278,17 +278,31 @@ func Backup(tb testing.TB, n *cluster.Node) (file []byte, index uint64) {
 func SameHashes(tb testing.TB, c *Cluster) {
 	tb.Helper()
 	Eventually(tb, "all replicas have applied the same", func() bool {
-		first := c.Nodes[0].Status()
+		first := digests(c.Nodes[0])
 		for _, n := range c.Nodes[1:] {
-			for i, g := range n.Status().Groups {
-				if g.RaftIndex != first.Groups[i].RaftIndex {
+			for group, d := range digests(n) {
+				if want, ok := first[group]; !ok || d.raftIndex != want.raftIndex {
 					return false
 				}
-				if g.Hash != first.Groups[i].Hash {
-					tb.Fatalf("group %d at raft index %d: hash %x and %x", i, g.RaftIndex, g.Hash, first.Groups[i].Hash)
+				if d.hash != first[group].hash {
+					tb.Fatalf("group %s at raft index %d: hash %x and %x", group, d.raftIndex, d.hash, first[group].hash)
 				}
 			}
 		}
 		return true
 	})
+}
+
+type digest struct{ raftIndex, hash uint64 }
+
+// digests returns the state of a member's stores, by the names of their groups.
+func digests(n *cluster.Node) map[string]digest {
+	s, all := n.Status(), map[string]digest{}
+	for _, g := range s.Groups {
+		all[fmt.Sprint(g.Group)] = digest{g.RaftIndex, g.Hash}
+	}
+	for _, g := range s.Added {
+		all[g.Kind] = digest{g.RaftIndex, g.Hash}
+	}
+	return all
 }

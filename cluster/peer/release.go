@@ -18,18 +18,21 @@ import (
 const headerRelease = "X-Witan-Release"
 
 // Release is what a member says about its binary and the cluster's version. A member that says
-// nothing has 1 in all fields.
+// nothing has version 1 in all fields.
 type Release struct {
 	Supported int // the newest cluster version that the binary knows
 	Offered   int // the newest one that its settings let the cluster rise to
 	// Promised is the version without which no binary can open the member's data directory. The
 	// promise holds until the member has published a later start.
 	Promised int
+	// Added is the number of added groups whose replicas the member runs. It is 0 if not said.
+	Added int
 }
 
 func (r Release) encode() string {
 	return url.Values{
 		"supported": {strconv.Itoa(r.Supported)}, "offered": {strconv.Itoa(r.Offered)}, "promised": {strconv.Itoa(r.Promised)},
+		"added": {strconv.Itoa(r.Added)},
 	}.Encode()
 }
 
@@ -43,7 +46,8 @@ func releaseOf(h http.Header) Release {
 		}
 		return max(v, formats.ClusterInitial)
 	}
-	return Release{Supported: version("supported"), Offered: version("offered"), Promised: version("promised")}
+	added, _ := strconv.Atoi(fields.Get("added"))
+	return Release{Supported: version("supported"), Offered: version("offered"), Promised: version("promised"), Added: added}
 }
 
 // offers reports whether an Upgrade header lists a protocol.

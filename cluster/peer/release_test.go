@@ -8,11 +8,11 @@ import (
 )
 
 func TestAskReturnsTheRelease(t *testing.T) {
-	if r := releaseOf(http.Header{}); r != (Release{1, 1, 1}) {
+	if r := releaseOf(http.Header{}); r != (Release{1, 1, 1, 0}) {
 		t.Errorf("a member that says nothing: %+v", r)
 	}
 	a, b := pair(t)
-	later := Release{Supported: 9, Offered: 8, Promised: 7}
+	later := Release{Supported: 9, Offered: 8, Promised: 7, Added: 6}
 	b.cfg.Release = func() Release { return later }
 	if c, err := a.Ask(t.Context(), bob); err != nil || c.Release != later {
 		t.Errorf("a later release: %+v, %v", c, err)

@@ -51,10 +51,11 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 
 	memory := memlimit.Find(s.cfg.MemoryBytes)
 	memory.Log(s.log)
-	m.stopHeapLimit = memory.LimitHeap(s.cfg.Groups)
+	stores := s.cfg.Groups + 1 // the flat key space has its own
+	m.stopHeapLimit = memory.LimitHeap(stores)
 	files, err := fdlimit.Max()
 	if err == nil {
-		err = fdlimit.CheckDataDir(files, s.cfg.Groups, s.cfg.DataDir)
+		err = fdlimit.CheckDataDir(files, stores, s.cfg.DataDir)
 	}
 	if err != nil {
 		return m, err
@@ -79,7 +80,7 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	}
 	// Until the member has joined, clients get an error that says what it is waiting for.
 	m.server = httpapi.NewStartingServer(api)
-	m.serveClients(fdlimit.NewBudget(s.clientSlots(files-fdlimit.Reserved, m.clients), s.cfg.Groups, s.log))
+	m.serveClients(fdlimit.NewBudget(s.clientSlots(files-fdlimit.Reserved, m.clients), stores, s.log))
 	if m.stopMetricsURLs, err = s.serveMetricsURLs(ctx, m.server.Checks()); err != nil {
 		return m, err
 	}
@@ -253,6 +254,7 @@ func nodeConfig(c *config.Config, memory memlimit.Limit, log zerolog.Logger) clu
 		EventHistory:        c.EventHistory,
 		Retention:           c.Flat.Retention,
 		QuotaBytes:          int64(max(c.Flat.QuotaBytes, 0)),
+		MaxRequestBytes:     c.GRPC.RequestLimit(),
 		MaxTxnOps:           c.Flat.MaxTxnOps,
 		MemoryLimit:         memory.Bytes,
 		SnapshotCount:       c.SnapshotCount,

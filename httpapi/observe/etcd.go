@@ -14,6 +14,7 @@ func etcdMemberMetrics() []derived {
 	reads := func(l map[string]string) bool { return l["action"] == "get" }
 	writes := func(l map[string]string) bool { return l["action"] != "get" }
 	first := func(l map[string]string) bool { return l["group"] == "0" } // its leader is the one of /v2/members/leader
+	flat := func(l map[string]string) bool { return l["group"] == "flat" }
 	all := []derived{
 		// etcd 2.3
 		{name: "etcd_http_received_total", from: requestDurations, by: method, where: keys, count: true},
@@ -37,6 +38,13 @@ func etcdMemberMetrics() []derived {
 		{name: "etcd_server_proposals_pending", from: "witan_proposals_pending"},
 		{name: "etcd_server_proposals_failed_total", from: "witan_proposals_failed_total"},
 		{name: "etcd_disk_wal_fsync_duration_seconds", from: "witan_raft_log_fsync_duration_seconds"},
+		{name: "etcd_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: flat},
+		{name: "etcd_mvcc_db_total_size_in_use_in_bytes", from: "witan_v3_used_bytes"},
+		{name: "etcd_server_quota_backend_bytes", from: "witan_v3_quota_bytes"},
+		{name: "etcd_debugging_mvcc_keys_total", from: "witan_v3_keys"},
+		{name: "etcd_debugging_mvcc_current_revision", from: "witan_v3_revision"},
+		{name: "etcd_debugging_mvcc_compact_revision", from: "witan_v3_compacted_revision"},
+		{name: "etcd_debugging_mvcc_watcher_total", from: "witan_v3_watchers"},
 	}
 	for _, store := range []string{"etcd_store_", "etcd_debugging_store_"} {
 		all = append(all,

@@ -46,6 +46,7 @@ func TestE2ERollingUpgrade(t *testing.T) {
 		u.compare()
 
 		u.load.finish(t)
+		u.useV3()
 		if crashes, err := u.Crashes(); err != nil || len(crashes) > 0 {
 			t.Errorf("crashes: %q, %v", crashes, err)
 		}
@@ -142,6 +143,22 @@ func (u *upgrade) compare() {
 	for _, m := range u.Members[1:] {
 		if got, want := keys(t, r, m)+users(t, r, m), keys(t, r, u.Members[0])+users(t, r, u.Members[0]); got != want {
 			t.Fatalf("at stage %d, %s says\n%s\nand m0\n%s", u.stages, m.Name, shorten(got), shorten(want))
+		}
+	}
+}
+
+// useV3 checks that the cluster has gained the flat key space, with no step but the upgrade.
+func (u *upgrade) useV3() {
+	t := u.t
+	succeed(t, u.Members[0], "DELETE", "/v2/auth/enable", "")
+	must(t, u.ReadyV3(t.Context()))
+	var put struct{ Header struct{ Revision string } }
+	must(t, u.Members[0].PostJSON(t.Context(), "/v3/kv/put", `{"key":"aw==","value":"dg=="}`, &put))
+	for _, m := range u.Members {
+		var got struct{ Kvs []struct{ Value []byte } }
+		must(t, m.PostJSON(t.Context(), "/v3/kv/range", `{"key":"aw=="}`, &got))
+		if put.Header.Revision != "2" || len(got.Kvs) != 1 || string(got.Kvs[0].Value) != "v" {
+			t.Errorf("the first put has revision %s, and %s reads %+v", put.Header.Revision, m.Name, got)
 		}
 	}
 }

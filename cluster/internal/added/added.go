@@ -10,13 +10,19 @@ import (
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/flat"
 )
 
 // Kinds lists the kinds of this build. Only tests change it, while no member runs.
-var Kinds []Kind
+var Kinds = []Kind{{
+	Name: catalog.FlatKind, Since: formats.ClusterGroups, Verify: flat.Verify,
+	Open: func(o store.Options) (Machine, error) { return flatspace.Open(o) },
+}}
 
 // Kind is one kind of group.
 type Kind struct {

@@ -56,7 +56,7 @@ type Space struct {
 	lastLow  time.Time  // when a check last found the free space below the mark
 }
 
-// NewSpace returns a monitor for a locked directory with the given number of key groups.
+// NewSpace returns a monitor for a locked directory with the given number of stores.
 // BeforeWrite calls halt if the directory is lost.
 func NewSpace(lock *Lock, groups int, halt func(error), log zerolog.Logger) *Space {
 	var st unix.Stat_t

@@ -35,17 +35,19 @@ type Config struct {
 }
 
 // Options returns the options of a group's store. That of an added group is alone in its key space.
+// Each key space gets half of the memory.
 func (c *Config) Options(group catalog.Entry) store.Options {
 	o := store.Options{
 		Dir:         datadir.StoreDir(c.DataDir, group),
 		Groups:      1,
 		History:     c.EventHistory,
-		MemoryBytes: c.MemoryLimit / int64(c.Identity.Groups),
+		MemoryBytes: c.MemoryLimit / 2,
 		Room:        c.BeforeWrite,
 		Headroom:    c.Headroom,
 		Logger:      c.Logger.With().Str("component", "store").Any("group", group.Label()).Logger(),
 	}
 	if group.Kind == catalog.TreeKind {
+		o.MemoryBytes /= int64(c.Identity.Groups)
 		o.Group, o.Groups, o.FirstIndex = group.Number(), c.Identity.Groups, c.Identity.FirstIndex
 	}
 	return o

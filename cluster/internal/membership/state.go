@@ -78,6 +78,14 @@ func (s *State) Record(id uint64) (Record, bool) {
 	return r, ok
 }
 
+// OnlyMember reports whether the table has no member but one, not even one that is being removed. That
+// holds until changed is closed.
+func (s *State) OnlyMember(id uint64) (only bool, changed <-chan struct{}) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return len(s.table.Members) == 1 && has(s.table.Members, id), s.changed
+}
+
 // removed reports whether the removal of a member is complete.
 func (s *State) removed(id uint64) bool {
 	s.mu.RLock()

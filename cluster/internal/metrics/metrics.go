@@ -3,9 +3,13 @@ package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/proposal"
+	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
@@ -40,6 +44,7 @@ type Source struct {
 	Meta      *replica.Replica
 	Replicas  func() []*replica.Replica // of all groups
 	Keys      *keyspace.Keyspace
+	Flat      func() *flatspace.Space // nil while the member has none
 	Transport *peer.Transport
 	Latencies Latencies
 
@@ -67,9 +72,13 @@ func (m *Source) Collect(out chan<- prometheus.Metric) {
 	collectDisk(s, disk)
 	for _, g := range m.Keys.Groups {
 		s := s.with("group", g.Name())
-		m.collectLog(s, g)
-		collectStore(s, g, disk.Stores[g.ID])
-		collectProposals(s, g)
+		m.collectGroup(s, g.Group, disk.Stores[g.ID], g.Proposer.Stats())
+		collectTree(s, g)
+	}
+	if space := m.Flat(); space != nil {
+		status := space.Status()
+		m.collectGroup(s.with("group", space.Group.Name()), space.Group, status.DbSize, space.Proposer.Stats())
+		collectFlat(s, space, status)
 	}
 	out <- m.Latencies.Proposal
 	out <- m.Latencies.Apply
@@ -137,18 +146,22 @@ func (m *Source) collectWatchers(s samples) {
 	s.counter("witan_watchers_dropped_total", "Watches ended because the history could not supply their next event.", total.Dropped)
 }
 
-func (m *Source) collectLog(s samples, g *keyspace.Group) {
+// collectGroup sends what every group with a store has.
+func (m *Source) collectGroup(s samples, g *raftgroup.Group, diskBytes int64, proposals proposal.Stats) {
 	at, _ := m.Position(g.Shard)
-	index, applied := g.Store.Position()
+	_, applied := g.Store.Position()
 	commit := max(at.Commit, applied) // the two are read at different moments
 	s.gauge("witan_group_last_index", "The last position in the raft log.", float64(at.Last))
 	s.gauge("witan_group_commit_index", "The last position in the raft log known to be committed.", float64(commit))
 	s.gauge("witan_group_applied_index", "The position in the raft log of the last command applied.", float64(applied))
 	s.gauge("witan_group_apply_lag_entries", "Committed entries after the last command applied.", float64(commit-applied))
-	s.gauge("witan_group_index", "The index of the group, as in X-Etcd-Index.", float64(index))
+	s.gauge("witan_store_size_bytes", "Disk space of the group's Badger database.", float64(diskBytes))
+	s.counter("witan_proposals_total", "Commands proposed by this member.", proposals.Proposed)
+	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", proposals.Failed)
+	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(proposals.Pending))
 }
 
-func collectStore(s samples, g *keyspace.Group, diskBytes int64) {
+func collectTree(s samples, g *keyspace.Group) {
 	stats := g.Store.Stats()
 	for action, counts := range map[string][2]uint64{
 		"get":              {stats.GetsSuccess, stats.GetsFail},
@@ -165,7 +178,7 @@ func collectStore(s samples, g *keyspace.Group, diskBytes int64) {
 	}
 	_, timed := g.Store.Clock()
 	events, oldest := g.Store.HistorySize()
-	s.gauge("witan_store_size_bytes", "Disk space of the group's Badger database.", float64(diskBytes))
+	s.gauge("witan_group_index", "The index of the group, as in X-Etcd-Index.", float64(g.Store.Frontier()))
 	s.gauge("witan_ttl_keys", "Keys and directories with a TTL.", float64(timed))
 	s.counter("witan_ttl_expired_total", "Keys and directories that have expired.", stats.ExpireCount)
 	s.counter("witan_events_total", "Events applied on this replica.", g.Hub.Stats().Published)
@@ -173,9 +186,16 @@ func collectStore(s samples, g *keyspace.Group, diskBytes int64) {
 	s.gauge("witan_history_oldest_index", "The index of the oldest event kept.", float64(oldest))
 }
 
-func collectProposals(s samples, g *keyspace.Group) {
-	stats := g.Proposer.Stats()
-	s.counter("witan_proposals_total", "Commands proposed by this member.", stats.Proposed)
-	s.counter("witan_proposals_failed_total", "Proposals that timed out or were stopped.", stats.Failed)
-	s.gauge("witan_proposals_pending", "Proposals that wait for their result.", float64(stats.Pending))
+func collectFlat(s samples, space *flatspace.Space, status *pb.StatusResponse) {
+	stats, watchers := space.Store.Stats(), space.Hub.Stats()
+	s.gauge("witan_v3_revision", "The present revision of the v3 keys.", float64(stats.Revision))
+	s.gauge("witan_v3_compacted_revision", "The oldest revision that can be read.", float64(max(stats.Compacted, 0)))
+	s.gauge("witan_v3_keys", "Keys of the v3 API.", float64(stats.Keys))
+	s.gauge("witan_v3_leases", "Leases that have not ended.", float64(stats.Leases))
+	s.gauge("witan_v3_live_bytes", "Size of the present v3 keys and values.", float64(stats.LiveBytes))
+	s.gauge("witan_v3_history_bytes", "Size of the earlier versions that are not compacted.", float64(stats.HistoryBytes))
+	s.gauge("witan_v3_used_bytes", "The part of the store's disk space that keys and history need.", float64(status.DbSizeInUse))
+	s.gauge("witan_v3_quota_bytes", "The quota, or else the size to which the disk lets the store grow.", float64(status.DbSizeQuota))
+	s.flag("witan_v3_no_space", "Whether the alarm NOSPACE refuses puts.", space.NoSpace())
+	s.gauge("witan_v3_watchers", "Open watches of the v3 API.", float64(watchers.Streams))
 }

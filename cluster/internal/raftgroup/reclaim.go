@@ -7,6 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -41,8 +42,8 @@ const (
 	tickTimeout = time.Second // for proposals that only let more be freed
 )
 
-// reclaimer frees disk space in rounds, from the raft logs and the stores. All that it does is local
-// to the member and needs no quorum, so members with different disks or releases stay equal.
+// reclaimer frees disk space in rounds, from the raft logs and the stores. What it does to them is
+// local to the member and needs no quorum, so members with different disks or releases stay equal.
 type reclaimer struct {
 	disk Disk
 	log  zerolog.Logger
@@ -167,8 +168,10 @@ func (r *reclaimer) report() {
 	}
 	var oldest uint64
 	for _, g := range r.groups {
-		_, index := g.Store.HistorySize()
-		oldest = max(oldest, index)
+		if g.Kind == catalog.TreeKind { // other groups count in their own way
+			_, index := g.Store.HistorySize()
+			oldest = max(oldest, index)
+		}
 	}
 	free, mark := r.disk.Free()
 	r.log.Warn().Int("events", r.events).Int("entries", r.entries).Uint64("oldestIndex", oldest).Int64("free", free).Int64("needed", mark).

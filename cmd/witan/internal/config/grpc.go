@@ -4,17 +4,19 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/witan-kv/witan/cluster"
 )
 
 // maxRequestBytes is the most that --max-request-bytes can raise the limit to. etcd only warns above it, so
 // a higher value is lowered and not refused.
-const maxRequestBytes = 10 << 20
+const maxRequestBytes = cluster.MaxRequestBytes
 
 // GRPC holds the flags for the connections of the v3 API.
 type GRPC struct {
 	_ section `title:"Requests of the v3 API" env:"WITAN ETCD"`
 
-	RequestBytes uint          `flag:"max-request-bytes" default:"1572864" help:"longest request, in bytes, up to 10485760"`
+	RequestBytes uint          `flag:"max-request-bytes" default:"1572864" help:"longest request, in bytes, up to 33554432"`
 	Streams      uint          `flag:"max-concurrent-streams" default:"4294967295" help:"open calls of one gRPC connection"`
 	PingMinTime  time.Duration `flag:"grpc-keepalive-min-time" default:"5s" help:"shortest time between two pings of a client, 0 for any"`
 	PingInterval time.Duration `flag:"grpc-keepalive-interval" default:"2h" help:"silence after which a client is pinged, 0 for never"`

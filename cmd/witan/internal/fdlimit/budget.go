@@ -34,7 +34,7 @@ type Budget struct {
 	accepted uint64
 }
 
-// NewBudget returns the budget of a member with that many raft groups. It never admits more clients
+// NewBudget returns the budget of a member with that many stores. It never admits more clients
 // than there are slots.
 func NewBudget(slots Slots, groups int, log zerolog.Logger) *Budget {
 	b := &Budget{

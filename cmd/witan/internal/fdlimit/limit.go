@@ -52,7 +52,7 @@ func CheckDataDir(limit, groups int, dir string) error {
 	if limit >= need {
 		return nil
 	}
-	return fmt.Errorf("only %d files may be open, and a member with %d groups and %d tables needs %d; raise the limit "+
+	return fmt.Errorf("only %d files may be open, and a member with %d stores and %d tables needs %d; raise the limit "+
 		"(ulimit -n %d, or LimitNOFILE=%d in the systemd unit)", limit, groups, len(tables)+len(logs), need, 2*need, 2*need)
 }
 

@@ -20,8 +20,8 @@ func TestFilesNeededToStart(t *testing.T) {
 		{"one group", 160, 1, 0, ""},
 		{"one group, too few", 159, 1, 0, "needs 160; raise the limit (ulimit -n 320, or LimitNOFILE=320"},
 		{"64 groups", 1000, 64, 0, ""},
-		{"64 groups, too few", 800, 64, 0, "with 64 groups and 0 tables needs 896"},
-		{"many tables", 1000, 1, 900, "with 1 groups and 900 tables needs 1"},
+		{"64 groups, too few", 800, 64, 0, "with 64 stores and 0 tables needs 896"},
+		{"many tables", 1000, 1, 900, "with 1 stores and 900 tables needs 1"},
 		{"groups that the flag does not tell of", 400, 1, 300, "and 300 tables needs 4"},
 	} {
 		data := filepath.Join(dir, tt.name+` [1]\x`) // a path is no pattern

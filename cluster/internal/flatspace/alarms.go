@@ -1,0 +1,108 @@
+package flatspace
+
+import (
+	"context"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/store/flat"
+)
+
+// An alarm has one of two sources. A client may activate one, which is in the store until a client
+// deactivates it. And NOSPACE is raised for this member for as long as it is full. That is not stored, so
+// it ends by itself.
+
+// full reports whether the disk has reached its low-water mark, or the store its quota.
+func (s *Space) full() bool {
+	return s.cfg.Disk.Low() || s.cfg.QuotaBytes > 0 && s.quotaSize() >= s.cfg.QuotaBytes
+}
+
+// quotaSize returns the bytes that count against the quota. History counts only if all of it must be
+// kept; otherwise it is cut to make room.
+func (s *Space) quotaSize() int64 {
+	stats := s.Store.Stats()
+	if s.cfg.Retention.All {
+		return stats.LiveBytes + stats.HistoryBytes
+	}
+	return stats.LiveBytes
+}
+
+// NoSpace reports whether the alarm NOSPACE is raised.
+func (s *Space) NoSpace() bool { return s.activated(pb.AlarmType_NOSPACE) || s.full() }
+
+func (s *Space) activated(alarm pb.AlarmType) bool { return s.raised.Load()&(1<<uint32(alarm)) != 0 }
+
+// loadAlarms copies the types of the store's alarms to where a write reads them cheaply.
+func (s *Space) loadAlarms() {
+	var raised uint32
+	for _, a := range s.Store.Alarms() {
+		raised |= 1 << uint32(a.Alarm)
+	}
+	s.raised.Store(raised)
+}
+
+// admit returns an error if an alarm forbids an operation. It is checked before the proposal, so an
+// alarm need not be equal on all members.
+func (s *Space) admit(op any) error {
+	var noSpace bool
+	switch op := op.(type) {
+	case *pb.AlarmRequest, flat.KeepAlive:
+		return nil
+	case *pb.PutRequest, *pb.LeaseGrantRequest:
+		noSpace = s.NoSpace()
+	case *pb.TxnRequest:
+		noSpace = s.NoSpace() && flat.HasPuts(op)
+	}
+	switch {
+	case s.activated(pb.AlarmType_CORRUPT):
+		return rpctypes.ErrGRPCCorrupt
+	case noSpace:
+		return rpctypes.ErrGRPCNoSpace
+	}
+	return nil
+}
+
+// alarms lists the alarms of both sources.
+func (s *Space) alarms() []*pb.AlarmMember {
+	list := s.Store.Alarms()
+	if own := (&pb.AlarmMember{MemberID: s.Group.Self, Alarm: pb.AlarmType_NOSPACE}); s.full() && !hasAlarm(list, own) {
+		return append(slices.Clip(list), own)
+	}
+	return list
+}
+
+func hasAlarm(list []*pb.AlarmMember, a *pb.AlarmMember) bool {
+	return slices.ContainsFunc(list, func(b *pb.AlarmMember) bool { return a.MemberID == b.MemberID && a.Alarm == b.Alarm })
+}
+
+// Alarm implements flatapi.Maintenance.
+func (s *Space) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
+	if pb.AlarmRequest_AlarmAction_name[int32(r.Action)] == "" || pb.AlarmType_name[int32(r.Alarm)] == "" {
+		return nil, status.Errorf(codes.InvalidArgument, "etcdserver: unknown alarm %d or action %d", r.Alarm, r.Action)
+	}
+	if err := s.linearize(ctx); err != nil {
+		return nil, err
+	}
+	resp := &pb.AlarmResponse{Header: s.Header()}
+	if r.Action == pb.AlarmRequest_GET {
+		for _, a := range s.alarms() {
+			if r.Alarm == pb.AlarmType_NONE || r.Alarm == a.Alarm {
+				resp.Alarms = append(resp.Alarms, a)
+			}
+		}
+		return resp, nil
+	}
+	named := &pb.AlarmMember{MemberID: r.MemberID, Alarm: r.Alarm}
+	if r.Alarm == pb.AlarmType_NONE || r.Action == pb.AlarmRequest_DEACTIVATE && !hasAlarm(s.Store.Alarms(), named) {
+		return resp, nil
+	}
+	if _, err := s.do(ctx, r); err != nil {
+		return nil, err
+	}
+	resp.Alarms = []*pb.AlarmMember{named}
+	return resp, nil
+}

@@ -1,0 +1,96 @@
+package flatspace
+
+import (
+	"cmp"
+	"context"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/store/flat"
+)
+
+// defaultMaxTxnOps is etcd's.
+const defaultMaxTxnOps = 128
+
+// beforeRange checks a range, and waits for the store unless the range is serializable.
+func (s *Space) beforeRange(ctx context.Context, r *pb.RangeRequest) error {
+	if err := flat.CheckRange(r); err != nil || r.Serializable {
+		return err
+	}
+	return s.linearize(ctx)
+}
+
+// Range implements flatapi.Keys.
+func (s *Space) Range(ctx context.Context, r *pb.RangeRequest, reserve flatapi.Reserve) (*pb.RangeResponse, error) {
+	if err := s.beforeRange(ctx, r); err != nil {
+		return nil, err
+	}
+	resp, err := s.Store.Range(r, reserve)
+	if err != nil {
+		return nil, memberError(err)
+	}
+	s.sign(resp.Header)
+	return resp, nil
+}
+
+// RangeStream implements flatapi.Keys.
+func (s *Space) RangeStream(ctx context.Context, r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
+	if err := s.beforeRange(ctx, r); err != nil {
+		return err
+	}
+	return memberError(s.Store.RangeStream(r, func(chunk *pb.RangeResponse) error {
+		if chunk.Header != nil {
+			s.sign(chunk.Header)
+		}
+		return send(chunk)
+	}))
+}
+
+// Put implements flatapi.Keys.
+func (s *Space) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
+	resp, err := s.Store.Put(r, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) })
+	if err != nil {
+		return nil, memberError(err)
+	}
+	s.sign(resp.Header)
+	return resp, nil
+}
+
+// DeleteRange implements flatapi.Keys.
+func (s *Space) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest, reserve flatapi.Reserve) (*pb.DeleteRangeResponse, error) {
+	resp, err := s.Store.DeleteRange(r, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) }, reserve)
+	if err != nil {
+		return nil, memberError(err)
+	}
+	s.sign(resp.Header)
+	return resp, nil
+}
+
+// Txn implements flatapi.Keys. A transaction of ranges alone is a read, and no log entry.
+func (s *Space) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatapi.Reserve) (*pb.TxnResponse, error) {
+	maxOps := cmp.Or(s.cfg.MaxTxnOps, defaultMaxTxnOps)
+	if readOnly, serializable := flat.ReadOnly(r); readOnly && !serializable {
+		if err := flat.CheckTxn(r, maxOps); err != nil {
+			return nil, err
+		}
+		if err := s.linearize(ctx); err != nil {
+			return nil, err
+		}
+	}
+	resp, err := s.Store.Txn(r, maxOps, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) }, reserve)
+	if err != nil {
+		return nil, memberError(err)
+	}
+	s.sign(resp.Header)
+	return resp, nil
+}
+
+// Compact implements flatapi.Keys. The disk space comes back afterwards, even if r.Physical is set.
+func (s *Space) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
+	result, err := s.do(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.CompactionResponse{Header: s.headerAt(result.Revision)}, nil
+}

@@ -1,0 +1,68 @@
+package flatspace
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/store"
+)
+
+// Status implements flatapi.Maintenance. Without a quota it reports the size to which the disk lets the
+// store grow, because dashboards divide by that field.
+func (s *Space) Status() *pb.StatusResponse {
+	leader, term, _ := s.Group.Leader()
+	_, applied := s.Store.Position()
+	stats, size := s.Store.Stats(), s.cfg.StoreBytes()
+	free, lowWater := s.cfg.Disk.Free()
+	resp := &pb.StatusResponse{
+		Header: s.Header(), Leader: leader, RaftTerm: term,
+		RaftIndex: max(s.cfg.Commit(), applied), RaftAppliedIndex: applied,
+		DbSize: size, DbSizeInUse: min(stats.LiveBytes+stats.HistoryBytes, size),
+		DbSizeQuota: cmp.Or(s.cfg.QuotaBytes, size+max(free-lowWater, 0)),
+	}
+	if leader == 0 {
+		resp.Errors = append(resp.Errors, rpctypes.ErrNoLeader.Error())
+	}
+	for _, a := range s.alarms() {
+		resp.Errors = append(resp.Errors, fmt.Sprintf("memberID:%d alarm:%s", a.MemberID, a.Alarm))
+	}
+	return resp
+}
+
+// Defragment implements flatapi.Maintenance.
+func (s *Space) Defragment(ctx context.Context) error {
+	_, err := s.Store.Reclaim(store.ReclaimOptions{HistoryBytes: math.MaxInt64, Stop: ctx.Done()})
+	return stoppedBy(ctx, err)
+}
+
+// Hash implements flatapi.Maintenance.
+func (s *Space) Hash(ctx context.Context) (*pb.HashResponse, error) {
+	resp, err := s.HashKV(ctx, new(pb.HashKVRequest))
+	if err != nil {
+		return nil, err
+	}
+	return &pb.HashResponse{Header: resp.Header, Hash: resp.Hash}, nil
+}
+
+// HashKV implements flatapi.Maintenance. It describes this member's replica, and needs no quorum.
+func (s *Space) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
+	resp, err := s.Store.HashKV(r.Revision, ctx.Done())
+	if err != nil {
+		return nil, stoppedBy(ctx, err)
+	}
+	s.sign(resp.Header)
+	return resp, nil
+}
+
+// stoppedBy is memberError for work that the end of ctx interrupts.
+func stoppedBy(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return memberError(err)
+}
