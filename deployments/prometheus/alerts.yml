@@ -90,6 +90,14 @@ groups:
           summary: '{{ $labels.instance }} refuses writes because its disk is nearly full.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanreadonly
 
+      - alert: WitanNoSpace
+        expr: witan_v3_no_space == 1 unless witan_read_only == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses v3 puts with the alarm NOSPACE.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannospace
+
       - alert: WitanNoRecentBackup
         expr: witan_backup_age_seconds > 1.5 * witan_backup_interval_seconds
         for: 5m

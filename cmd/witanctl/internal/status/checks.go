@@ -127,6 +127,10 @@ func (f *findings) checkResources(m *member) {
 	} else if free < 2*m.metrics["witan_disk_required_bytes"] || free < m.metrics["witan_disk_size_bytes"]/20 {
 		f.add(warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes.")
 	}
+	if m.metrics["witan_v3_no_space"] > m.metrics["witan_read_only"] {
+		f.add(problem, m.label()+" refuses v3 puts with the alarm NOSPACE",
+			"Delete keys or raise --quota-backend-bytes. If a client has activated the alarm: etcdctl alarm disarm")
+	}
 	const fsync = "witan_raft_log_fsync_duration_seconds"
 	if mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1); mean > maxFsyncSeconds {
 		f.add(warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own.")

@@ -18,6 +18,7 @@ func TestDiagnose(t *testing.T) {
 		"8999 log entries":           func(m *member) { m.Groups[0] = replica{RaftIndex: 1, Hash: "older"} },
 		"different versions":         func(m *member) { m.readMetrics(`witan_build_info{commit="c",version="2"} 1`) },
 		"refuses writes":             func(m *member) { m.readMetrics("witan_read_only 1") },
+		"alarm NOSPACE":              func(m *member) { m.readMetrics("witan_v3_no_space 1") },
 		"free disk space":            func(m *member) { m.readMetrics("witan_disk_free_bytes 1e+06\nwitan_disk_size_bytes 1e+09") },
 		"90 of 100 file":             func(m *member) { m.readMetrics("process_open_fds 90\nprocess_max_fds 100") },
 		"no recent backup":           func(m *member) { m.readMetrics("witan_backup_interval_seconds 60\nwitan_backup_age_seconds +Inf") },
