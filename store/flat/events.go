@@ -51,15 +51,40 @@ func (p *eventPage) read(q EventQuery) (next int64, err error) {
 	if p.head.Events == 0 || next > last {
 		return max(q.From, last+1), nil
 	}
+	if p.span.single() {
+		var e entry
+		if found, err := p.get(&e, p.span.from[len(recordSpace):], uint64(last)); err != nil || found && e.mod < next {
+			return last + 1, err
+		}
+	}
+	for p.maxBytes = cmp.Or(q.MaxBytes, defaultPageBytes); next <= last && err == nil && !p.full(); {
+		first := next - next%blockRevisions
+		end := min(last, first+blockRevisions-1)
+		var quiet bool
+		if quiet, err = p.isQuiet(first); quiet {
+			next = end + 1
+		} else if err == nil {
+			next, err = p.addRevisions(next, end)
+		}
+	}
+	return next, err
+}
+
+// full reports whether the page takes no further revision.
+func (p *eventPage) full() bool { return p.bytes >= p.maxBytes || p.examined >= maxExamined }
+
+// addRevisions adds at least the revision next, and those up to last until the page is full. It returns the
+// first one that it has not added.
+func (p *eventPage) addRevisions(next, last int64) (int64, error) {
 	var failed error
 	full := false
-	err = p.History(uint64(next), uint64(last), func(revision uint64, record string) bool {
+	err := p.History(uint64(next), uint64(last), func(revision uint64, record string) bool {
 		if revision != uint64(next) {
 			return false
 		}
 		failed = p.addRevision(revision, record)
 		next++
-		full = p.bytes >= cmp.Or(q.MaxBytes, defaultPageBytes) || p.examined >= maxExamined
+		full = p.full()
 		return failed == nil && !full
 	})
 	if err = cmp.Or(err, failed); err == nil && !full && next <= last {
@@ -73,6 +98,7 @@ type eventPage struct {
 	view
 	span     span
 	previous bool
+	maxBytes int
 	discard  bool // the events are only read, for Verify
 
 	events          []*mvccpb.Event
@@ -91,6 +117,9 @@ func (p *eventPage) addRevision(revision uint64, encoded string) error {
 	record, err := decodeHistoryRecord(revision, encoded)
 	if p.examined++; err != nil || record.pieces > 0 && !p.matches(record.list, true) {
 		return err
+	}
+	if record.pieces > 0 && !p.discard {
+		return p.addLongRevision(revision, &record)
 	}
 	list, err := p.changes(revision, &record)
 	if err != nil {

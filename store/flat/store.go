@@ -21,6 +21,7 @@ type Store struct {
 
 	leases leaseTable
 	counts countCache
+	events eventIndex
 	tx     txn // reused by every command; guarded by base.WriteLock
 
 	wantPrevious atomic.Bool

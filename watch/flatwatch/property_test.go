@@ -60,6 +60,8 @@ type model struct {
 	values   map[string]string
 	changes  []change
 	watchers []*modelWatcher
+
+	compactions []int64
 }
 
 type modelWatcher struct {
@@ -71,8 +73,10 @@ type modelWatcher struct {
 	over    bool
 }
 
+var modelKeys = []string{"a", "a\x00", "b", "b000100", "c", "d"}
+
 func (m *model) key(t *rapid.T) string {
-	return m.prefix + rapid.SampledFrom([]string{"a", "a\x00", "b", "b000100", "c", "d"}).Draw(t, "key")
+	return m.prefix + rapid.SampledFrom(modelKeys).Draw(t, "key")
 }
 
 // revision draws one of this run, or one up to ahead in the future.
@@ -91,7 +95,9 @@ func (m *model) write(t *rapid.T) []flat.Result {
 		case kind < 50:
 			keys, value = []string{m.key(t)}, value+strings.Repeat(".", kind%2*600) // long previous values are loaded on demand
 		case kind < 70:
-			keys = rapid.SliceOfNDistinct(rapid.Custom(m.key), 2, 4, rapid.ID).Draw(t, "keys")
+			for _, key := range rapid.Permutation(modelKeys).Draw(t, "keys")[:3] {
+				keys = append(keys, m.prefix+key)
+			}
 		case kind == 70:
 			keys = numbered(m.prefix+"b", 1100)
 		case kind < 75:
@@ -118,6 +124,7 @@ func (m *model) write(t *rapid.T) []flat.Result {
 func (m *model) compact(t *rapid.T) {
 	if revision := m.revision(t, 0); revision > m.store.Compacted() && revision <= m.store.Revision() {
 		m.commit(&pb.CompactionRequest{Revision: revision})
+		m.compactions = append(m.compactions, revision)
 	}
 }
 
@@ -159,8 +166,9 @@ func (m *model) pick(t *rapid.T) *modelWatcher {
 	return m.watchers[rapid.IntRange(0, len(m.watchers)-1).Draw(t, "watcher")]
 }
 
-// due returns, as show writes them, the events that w is owed up to a revision.
-func (m *model) due(w *modelWatcher, upTo int64) (events []string) {
+// due returns, as show writes them, the events that w is owed up to a revision. Those of the bare
+// revisions have no previous values.
+func (m *model) due(w *modelWatcher, upTo int64, bare []int64) (events []string) {
 	r := w.request
 	start, end := string(r.Key), string(r.RangeEnd)
 	for _, c := range m.changes {
@@ -169,7 +177,7 @@ func (m *model) due(w *modelWatcher, upTo int64) (events []string) {
 		if c.value == "" {
 			e.Type, filter = mvccpb.Event_DELETE, pb.WatchCreateRequest_NODELETE
 		}
-		if r.PrevKv && c.prev != "" && c.revision != w.bareAt {
+		if r.PrevKv && c.prev != "" && !slices.Contains(bare, c.revision) {
 			e.PrevKv = &mvccpb.KeyValue{Value: []byte(c.prev)}
 		}
 		inRange := c.key == start && end == "" || c.key >= start && (end == "\x00" || c.key < end)
@@ -198,10 +206,9 @@ func (m *model) read(t *rapid.T, w *modelWatcher, upTo int64) bool {
 		got = append(got, show(e))
 	}
 	position := w.Position()
-	if compacted := m.store.Compacted(); len(events) > 0 && !hasPrevious(events, compacted) {
-		w.bareAt = compacted // it has come from the history
-	}
-	switch want := m.due(w, position); {
+	// The history has no previous values at a compaction, but events that are in memory keep theirs.
+	bare := slices.DeleteFunc(slices.Clone(m.compactions), func(revision int64) bool { return hasPrevious(events, revision) })
+	switch want := m.due(w, position, append(bare, w.bareAt)); {
 	case !slices.Equal(got, want):
 		t.Fatalf("from %d to the position %d: got %.40q, want %.40q", w.next, position, got, want)
 	case len(events) > 0 && (!woken || events[len(events)-1].Kv.ModRevision > upTo):
