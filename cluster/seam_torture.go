@@ -12,13 +12,16 @@ import (
 
 // These methods exist only in builds for the torture suite, not in releases (docs/internals/design.md §9).
 
-// Groups returns how many key groups there are.
-func (n *Node) Groups() int { return len(n.keys.Groups) }
+// Groups returns how many groups with a store are running. The added groups follow the key groups.
+func (n *Node) Groups() int {
+	running, _ := n.groups.running()
+	return len(running)
+}
 
-// Lead asks the leader of a key group to transfer its leadership to this member. It waits until
+// Lead asks the leader of a group to transfer its leadership to this member. It waits until
 // that has happened or ctx ends.
 func (n *Node) Lead(ctx context.Context, group int) error {
-	g := n.keys.Groups[group]
+	g := n.groups.all()[group]
 	_, _, changed := g.Leader()
 	if g.IsLeader() {
 		return nil
@@ -37,14 +40,17 @@ func (n *Node) Lead(ctx context.Context, group int) error {
 	return nil
 }
 
-// Snapshot takes a snapshot of this member's replica of a key group, drops the
-// raft log before it, and compacts the group's database. It returns the raft
+// Snapshot takes a snapshot of this member's replica of a group, drops the
+// raft log before it, and compacts a key group's database. It returns the raft
 // index of the snapshot, or 0 if a snapshot at that index exists already.
 func (n *Node) Snapshot(ctx context.Context, group int) (uint64, error) {
-	g := n.keys.Groups[group]
+	g := n.groups.all()[group]
 	index, err := g.Host.SyncRequestSnapshot(ctx, g.Shard, dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: 1})
 	if err != nil && !errors.Is(err, dragonboat.ErrRejected) {
 		return 0, fmt.Errorf("cluster: group %d: snapshot: %w", group, err)
 	}
-	return index, g.Store.Compact()
+	if group >= len(n.keys.Groups) {
+		return index, nil
+	}
+	return index, n.keys.Groups[group].Store.Compact()
 }

@@ -109,7 +109,7 @@ func onGroup(n *cluster.Node, do func(context.Context, int) (any, error)) http.H
 	return func(w http.ResponseWriter, r *http.Request) {
 		group, err := strconv.Atoi(r.FormValue("group"))
 		if err != nil || group < 0 || group >= n.Groups() {
-			http.Error(w, "group: not one of the key groups", http.StatusBadRequest)
+			http.Error(w, "group: there is no such group", http.StatusBadRequest)
 			return
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), seamTimeout)

@@ -52,7 +52,22 @@ func (m *Member) Groups(ctx context.Context) ([]GroupStatus, error) {
 	return answer.Groups, err
 }
 
-// Replicas lists the voters of a group as one member sees them. Group is "meta" or a number.
+// StoreGroups is Groups followed by the added groups, which are numbered on as the seam numbers them.
+func (m *Member) StoreGroups(ctx context.Context) ([]GroupStatus, error) {
+	var answer struct {
+		Groups []GroupStatus `json:"groups"`
+		Added  []GroupStatus `json:"added"`
+	}
+	err := m.GetJSON(ctx, "/v2/stats/groups", &answer)
+	for _, g := range answer.Added {
+		g.Group = len(answer.Groups)
+		answer.Groups = append(answer.Groups, g)
+	}
+	return answer.Groups, err
+}
+
+// Replicas lists the voters of a group as one member sees them. Group is "meta", a number, or the kind
+// of an added group.
 type Replicas struct {
 	Group  string
 	Voters []string
@@ -62,11 +77,13 @@ type Replicas struct {
 func (m *Member) Replicas(ctx context.Context) ([]Replicas, error) {
 	type held struct {
 		Group  int      `json:"group"`
+		Kind   string   `json:"kind"`
 		Voters []string `json:"voters"`
 	}
 	var answer struct {
 		Meta   *held  `json:"meta"`
 		Groups []held `json:"groups"`
+		Added  []held `json:"added"`
 	}
 	if err := m.GetJSON(ctx, "/v2/stats/groups", &answer); err != nil {
 		return nil, err
@@ -77,6 +94,9 @@ func (m *Member) Replicas(ctx context.Context) ([]Replicas, error) {
 	out := []Replicas{{"meta", answer.Meta.Voters}}
 	for _, g := range answer.Groups {
 		out = append(out, Replicas{fmt.Sprint(g.Group), g.Voters})
+	}
+	for _, g := range answer.Added {
+		out = append(out, Replicas{g.Kind, g.Voters})
 	}
 	return out, nil
 }

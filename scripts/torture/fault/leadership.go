@@ -29,18 +29,18 @@ func leadershipFaults() family {
 
 // injectTransfer makes another member the leader of one group.
 func injectTransfer(ctx context.Context, nem *Nemesis) (healFunc, error) {
-	group, to := nem.rng.IntN(nem.Config.Groups), nem.anyRunning()
+	group, to := nem.rng.IntN(nem.Config.StoreGroups()), nem.anyRunning()
 	if to == nil {
 		return nil, errSkipped
 	}
-	before, err := to.Groups(ctx)
+	before, err := to.StoreGroups(ctx)
 	if err != nil || len(before) <= group || before[group].Leader == "" {
 		return nil, errSkipped
 	}
 	if to.Seam.Lead(ctx, group) != nil {
 		return nil, errSkipped
 	}
-	after, err := to.Groups(ctx)
+	after, err := to.StoreGroups(ctx)
 	if err != nil || len(after) <= group || after[group].Term == before[group].Term {
 		return nil, errSkipped // the member was already the leader
 	}
@@ -57,7 +57,7 @@ func injectTransferStorm(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	ctx, stop := context.WithCancel(ctx)
 	moved := make(chan struct{}, 1)
 	var done sync.WaitGroup
-	for g := range nem.Config.Groups {
+	for g := range nem.Config.StoreGroups() {
 		first := nem.rng.IntN(len(seams))
 		done.Go(func() {
 			for n := first; ctx.Err() == nil; n++ {
@@ -81,7 +81,7 @@ func injectTransferStorm(ctx context.Context, nem *Nemesis) (healFunc, error) {
 			return nil, errSkipped
 		}
 	}
-	nem.Logf("%d groups move from member to member", nem.Config.Groups)
+	nem.Logf("%d groups move from member to member", nem.Config.StoreGroups())
 	return func(context.Context) error { end(); return nil }, nil
 }
 

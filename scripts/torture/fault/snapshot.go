@@ -44,8 +44,8 @@ func injectLeftBehind(ctx context.Context, nem *Nemesis) (healFunc, error) {
 	if err != nil {
 		return nil, err
 	}
-	has, err := m.Groups(ctx)
-	if err != nil || len(has) != nem.Config.Groups {
+	has, err := m.StoreGroups(ctx)
+	if err != nil || len(has) < nem.Config.StoreGroups() {
 		nem.release(m)
 		return nil, errSkipped
 	}
@@ -89,7 +89,7 @@ func (nem *Nemesis) takeSnapshots(ctx context.Context, of []procs.Seam) (end fun
 	var done sync.WaitGroup
 	for _, m := range of {
 		done.Go(func() {
-			for g := 0; ctx.Err() == nil; g = (g + 1) % nem.Config.Groups {
+			for g := 0; ctx.Err() == nil; g = (g + 1) % nem.Config.StoreGroups() {
 				if index, err := m.Snapshot(ctx, g); err == nil && index > 0 {
 					select {
 					case told <- snapshot{g, index}:

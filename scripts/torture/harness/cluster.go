@@ -54,11 +54,14 @@ func (r *Run) BootSecure(ctx context.Context, c procs.Config) error {
 	return secure.EnableAuth(ctx, r.ClientURLs()[0])
 }
 
-// WaitReady waits up to StartTimeout until every member answers a quorum read.
+// WaitReady waits up to StartTimeout until every member answers a quorum read, on each API that is tested.
 func (r *Run) WaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	return r.Cluster.Ready(ctx)
+	if err := r.Cluster.Ready(ctx); err != nil || !r.Config.V3 {
+		return err
+	}
+	return r.Cluster.ReadyV3(ctx)
 }
 
 // Restart starts a member and waits until it serves. If it does not, that is a liveness violation.
@@ -150,7 +153,7 @@ func MemberID(list []api.Member, m *procs.Member) string {
 // one voter per member.
 func (r *Run) VotesEverywhere(ctx context.Context, m *procs.Member, id string) bool {
 	held, err := m.Replicas(ctx)
-	if err != nil || len(held) != r.Config.Groups+1 {
+	if err != nil || len(held) <= r.Config.StoreGroups() {
 		return false
 	}
 	for _, group := range held {

@@ -10,8 +10,9 @@ import (
 type Config struct {
 	Seed    uint64
 	Kind    procs.Kind
-	Members int // at the start
-	Groups  int // key groups
+	Members int  // at the start
+	Groups  int  // key groups
+	V3      bool // the v3 API is tested too
 
 	Binary      string // path of the server
 	OtherBinary string // if set, every second member (m1, m3, ...) runs this server instead
@@ -32,6 +33,15 @@ func (c *Config) Cluster() procs.Config {
 		Kind: c.Kind, Binary: c.Binary, OtherBinary: c.OtherBinary, Members: c.Members, Groups: c.Groups,
 		Dir: c.Dir, SnapshotCount: c.SnapshotCount, Extra: c.ServerFlags,
 	}
+}
+
+// StoreGroups returns the number of witan's groups that are tested: the key groups, and after them the
+// group of the v3 API.
+func (c *Config) StoreGroups() int {
+	if c.V3 {
+		return c.Groups + 1
+	}
+	return c.Groups
 }
 
 // RequireSeam returns an error unless all members have the test seam, which controls clocks,

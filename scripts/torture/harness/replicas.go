@@ -55,7 +55,7 @@ type samples struct {
 func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
 	positions := map[int]map[uint64]bool{}
 	for _, m := range r.Cluster.Members {
-		groups, err := m.Groups(ctx)
+		groups, err := m.StoreGroups(ctx)
 		if err != nil {
 			return false, err
 		}
@@ -67,7 +67,7 @@ func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
 			positions[g.Group][g.RaftIndex] = true
 		}
 	}
-	together := len(positions) == r.Config.Groups
+	together := len(positions) >= r.Config.StoreGroups()
 	for _, p := range positions {
 		together = together && len(p) == 1
 	}

@@ -144,18 +144,23 @@ func (r *Report) Merge(p *Report) {
 	}
 }
 
+// CountOp counts an operation by its outcome.
+func (r *Report) CountOp(outcome history.Outcome) {
+	r.Ops++
+	switch outcome {
+	case history.OK:
+		r.OK++
+	case history.Fail:
+		r.Fail++
+	case history.Unknown:
+		r.Unknown++
+	}
+}
+
 // Finish counts the recorded operations and decides whether the run passed.
 func (r *Report) Finish(rec *history.Recorder, took time.Duration) {
 	for _, op := range rec.Ops() {
-		r.Ops++
-		switch op.Outcome {
-		case history.OK:
-			r.OK++
-		case history.Fail:
-			r.Fail++
-		case history.Unknown:
-			r.Unknown++
-		}
+		r.CountOp(op.Outcome)
 	}
 	r.Seconds = took.Seconds()
 	r.Pass = len(r.Violations) == 0 && len(r.Inconclusive) == 0

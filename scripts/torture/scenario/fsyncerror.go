@@ -61,16 +61,18 @@ func (s *fsyncError) execute(ctx context.Context, run *harness.Run) error {
 	if err := run.Boot(ctx, c); err != nil {
 		return err
 	}
+	r.clients.StartV3(ctx, 40)
 	for round := range s.rounds {
 		if err := r.round(ctx, round); err != nil {
 			return err
 		}
 		if len(run.Report.Violations) > 0 {
-			break // later rounds would repeat the violation
+			r.clients.CheckIndexes(0)
+			return nil // later rounds would repeat the violation, and a member may be down
 		}
 	}
 	r.clients.CheckIndexes(0)
-	return nil
+	return r.clients.CheckV3(ctx)
 }
 
 // round fails one fsync of one member under load, waits for the member to exit, and restarts it. In

@@ -62,6 +62,7 @@ func (s *long) parts() []Scenario {
 		newCompactionDiskFull(),
 		with(newFailover(), func(s *failover) { s.pause = true }),
 		newLitmus(),
+		newLeases(),
 	}
 }
 
@@ -69,6 +70,9 @@ func (s *long) execute(ctx context.Context, run *harness.Run) error {
 	for i := 0; i == 0 || run.Now() < s.duration; i++ {
 		parts := s.parts() // new values, because each is good for one run
 		part := parts[i%len(parts)]
+		if _, v3Only := part.(*leases); v3Only && !s.V3 {
+			continue
+		}
 		r, err := runPart(ctx, run, &s.common, i, part)
 		if err != nil {
 			return err

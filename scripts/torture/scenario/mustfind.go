@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/report"
+	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
 // mustFind is the suite that tests the checks themselves.
@@ -84,6 +85,23 @@ func (s *mustFind) mutants() []mutant {
 	for _, c := range api.Corruptions() {
 		out = append(out, mutant{"corruption " + string(c), checks[c], mutatedNemesis("", c)})
 	}
+	return append(out, v3Mutants()...)
+}
+
+func v3Mutants() (out []mutant) {
+	checks := map[workload.V3Corruption]string{
+		workload.V3LostWrite:     "v3-durable",
+		workload.V3OldRead:       "v3-linearizable",
+		workload.V3SplitTxn:      "v3-atomic",
+		workload.V3DroppedEvents: "v3-watch",
+		workload.V3SplitRevision: "v3-watch",
+		workload.V3EarlyProgress: "v3-progress",
+		workload.V3LostRenewal:   "v3-lease-early",
+		workload.V3SharedLock:    "v3-lock",
+	}
+	for _, c := range workload.V3Corruptions() {
+		out = append(out, mutant{"v3 " + string(c), []string{checks[c]}, with(newLeases(), func(s *leases) { s.corruption, s.rounds = c, 1 })})
+	}
 	return out
 }
 
@@ -95,7 +113,7 @@ func (s *mustFind) execute(ctx context.Context, run *harness.Run) error {
 			return err
 		}
 		c.Keep = false // the run is expected to fail
-		if err := unsupported(m.scenario); err != nil {
+		if err := unsupported(&s.common, m.scenario); err != nil {
 			run.Logf("skipping %s: %v", m.name, err)
 			continue
 		}

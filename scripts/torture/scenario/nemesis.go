@@ -51,7 +51,8 @@ func (s *nemesis) flags(f *flag.FlagSet) {
 
 func (s *nemesis) execute(ctx context.Context, run *harness.Run) error {
 	clients := workload.NewDriver(run)
-	clients.Mutations = s.clientMutations
+	clients.Mutations, clients.V3.Drift = s.clientMutations, fault.ClockDrift
+	run.Config.V3 = run.Config.V3 && !s.secure // v2's users keep v3 closed
 	c := run.Config.Cluster()
 	nem, err := fault.NewNemesis(clients, s.NemesisOptions, &c)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
+	"strconv"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
@@ -18,6 +19,7 @@ type common struct {
 	harness.Config
 	wantsSeam  bool   // prefer bin/witan-torture to bin/witan
 	binaryFlag string // value of --binary; Config.Binary is the resolved path
+	v3Flag     *bool  // value of --v3, or nil if it was not given
 }
 
 func (c *common) Describe() (name, summary string) { return c.name, c.summary }
@@ -44,6 +46,11 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 		c.ServerFlags = append(c.ServerFlags, s)
 		return nil
 	})
+	f.BoolFunc("v3", "test the v3 API too (default true for witan, unless --other-binary or --secure is given)", func(s string) error {
+		on, err := strconv.ParseBool(s)
+		c.v3Flag = &on
+		return err
+	})
 	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
 }
 
@@ -62,6 +69,9 @@ func (c *common) resolve() error {
 		c.Groups = 1
 	default:
 		errs = append(errs, fmt.Errorf("--kind is %q, not witan or etcd", c.Kind))
+	}
+	if c.V3 = c.Kind == procs.Witan && c.OtherBinary == ""; c.v3Flag != nil {
+		c.V3 = *c.v3Flag
 	}
 	locate := func(flag, binary string) string {
 		path, err := exec.LookPath(binary)

@@ -144,6 +144,7 @@ func (s *partition) execute(ctx context.Context, run *harness.Run) error {
 	if err != nil {
 		return err
 	}
+	clients.StartV3(ctx, 20)
 	p := clients.StartAvailabilityProbe(ctx)
 	defer p.Stop()
 	asked := strings.Split(s.shapes, ",")

@@ -91,11 +91,14 @@ func (s *powerCut) execute(ctx context.Context, run *harness.Run) error {
 	}
 	run.Report.SetFigure("fsyncs of the last disks", float64(syncs))
 	r.clients.CheckIndexes(r.firstOp)
-	return nil
+	return r.clients.CheckV3(ctx)
 }
 
-// start boots a new cluster on empty disks.
+// start boots a new cluster on empty disks, and starts its v3 workload.
 func (r *powerCutRun) start(ctx context.Context, round int) error {
+	if err := r.clients.CheckV3(ctx); err != nil { // of the cluster before
+		return err
+	}
 	r.Shutdown()
 	c := r.Config.Cluster()
 	c.Dir = filepath.Join(r.Config.Dir, fmt.Sprint(round))
@@ -108,7 +111,11 @@ func (r *powerCutRun) start(ctx context.Context, round int) error {
 	if r.disks, err = fault.MountDisks(r.Run, &c, options); err != nil {
 		return err
 	}
-	return r.Boot(ctx, c)
+	if err := r.Boot(ctx, c); err != nil {
+		return err
+	}
+	r.clients.StartV3(ctx, 200)
+	return nil
 }
 
 // round cuts the power of all members under load, and checks that no acknowledged write is lost.

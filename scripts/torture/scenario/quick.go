@@ -40,12 +40,13 @@ func (*quick) parts() []Scenario {
 		with(newNemesis(), func(s *nemesis) {
 			s.Groups, s.Duration, s.Interval, s.Overlap = 1, 25*time.Second, 800*time.Millisecond, 2
 		}),
+		with(newLeases(), func(s *leases) { s.rounds = 2 }),
 	}
 }
 
 func (s *quick) execute(ctx context.Context, run *harness.Run) error {
 	for i, part := range s.parts() {
-		if err := unsupported(part); err != nil {
+		if err := unsupported(&s.common, part); err != nil {
 			run.Logf("skipping %s: %v", part.shared().name, err)
 			continue
 		}

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -22,7 +23,7 @@ func with[S Scenario](s S, change func(S)) S {
 func (c *common) inherit(suite *common, i int) error {
 	c.Seed, c.Dir = suite.Seed+uint64(i), filepath.Join(suite.Dir, strconv.Itoa(i))
 	c.Kind, c.binaryFlag, c.ServerFlags, c.Keep = suite.Kind, suite.binaryFlag, suite.ServerFlags, suite.Keep
-	if c.Members > 1 {
+	if c.v3Flag = suite.v3Flag; c.Members > 1 {
 		c.OtherBinary = suite.OtherBinary
 	}
 	if err := c.resolve(); err != nil {
@@ -44,10 +45,14 @@ func runPart(ctx context.Context, run *harness.Run, suite *common, i int, part S
 }
 
 // unsupported returns the reason why a part of quick or mustfind has to be skipped here, or nil.
-func unsupported(part Scenario) error {
+func unsupported(suite *common, part Scenario) error {
 	switch s := part.(type) {
 	case *powerCut, *fsyncError:
 		return powerfs.Possible()
+	case *leases:
+		if !suite.V3 || s.Members == 1 {
+			return errors.New("it needs --v3 and more than one member")
+		}
 	case *ttl:
 		if s.clock != "" {
 			return s.RequireSeam()

@@ -28,6 +28,9 @@ func (d *Driver) Check(ctx context.Context, watchers []*Watcher, loadTime time.D
 	if err := d.Heal(ctx); err != nil {
 		return d.NotHealed(ctx, err)
 	}
+	if err := d.CheckV3(ctx); err != nil {
+		return err
+	}
 	m := d.markerClient(endMarkerID)
 	defer m.Close()
 	if _, err := d.writeMarkers(ctx, m, "healed"); err != nil {
@@ -48,13 +51,16 @@ func (d *Driver) Check(ctx context.Context, watchers []*Watcher, loadTime time.D
 	return nil
 }
 
-// AwaitWrites waits until every directory of the Mix has accepted a write. It fails after
-// harness.HealTimeout.
+// AwaitWrites waits until every directory of the Mix has accepted a write, and the v3 API too. It fails
+// after harness.HealTimeout.
 func (d *Driver) AwaitWrites(ctx context.Context) error {
 	c := d.markerClient(firstQuiesceID + d.quiesces) // a new ID keeps the values unique
 	defer c.Close()
 	d.quiesces++
 	_, err := d.writeMarkers(ctx, c, "quiesced")
+	if err == nil && d.v3 != nil {
+		_, err = d.v3.mark(ctx)
+	}
 	return err
 }
 

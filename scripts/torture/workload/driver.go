@@ -18,6 +18,7 @@ import (
 type Mutations struct {
 	PlainAsQuorum bool           // send plain reads, but record them as quorum reads
 	Corruption    api.Corruption // applied by the clients of a Mix and by every Watcher
+	V3            V3Corruption
 }
 
 // Driver creates the clients of a run, and remembers the workloads that have checks of their own.
@@ -26,11 +27,13 @@ type Driver struct {
 	*harness.Run
 	// Mutations must be set before the first client is created.
 	Mutations Mutations
+	V3        V3Options
 
 	// These are nil unless the workload was started.
 	batches        *batchLoad
 	locks          *Locks
 	randomWatchers *randomWatchers
+	v3             *v3Load
 
 	oneOffClients int // calls of OneOffClient
 	quiesces      int // calls of AwaitWrites
@@ -51,6 +54,7 @@ const (
 	FirstScenarioID    = 4000 // for clients that a scenario drives itself
 	firstLockID        = 5000
 	firstUnaffectedID  = 6000
+	firstV3ID          = 7000
 )
 
 // GroupDir returns a top-level directory that witan stores in the given key group. A name of 20

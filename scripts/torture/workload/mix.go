@@ -50,14 +50,23 @@ func opShares() []opShare {
 }
 
 // StartMix starts two clients pinned to each member and two that fail over. Each performs rate
-// operations per second. After every opsPerKeySet operations they move on to new keys.
+// operations per second. After every opsPerKeySet operations they move on to new keys. The
+// workload of the v3 API runs beside them, at half the rate.
 func (d *Driver) StartMix(ctx context.Context, rate, opsPerKeySet int) *Mix {
+	d.StartV3(ctx, (rate+1)/2)
 	ctx, cancel := context.WithCancel(ctx)
 	m := &Mix{driver: d, workers: workers{cancel: cancel}, opsPerKeySet: opsPerKeySet, rate: rate, ctx: ctx}
 	for i := range 2*d.Config.Members + 2 {
 		m.startClient(i, i < 2*d.Config.Members)
 	}
 	return m
+}
+
+// Stop stops the clients of both APIs and waits for them. It may be called more than once.
+func (m *Mix) Stop() {
+	m.cancel()
+	m.driver.StopV3()
+	m.done.Wait()
 }
 
 // AddMember starts two clients pinned to a member that has joined.

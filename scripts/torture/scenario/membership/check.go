@@ -95,7 +95,7 @@ func (o *operator) differences(ctx context.Context) []check.Violation {
 		if err != nil {
 			return []check.Violation{{Check: "replicas", Detail: m.Name + " shows no groups: " + err.Error()}}
 		}
-		if len(shown) != o.Config.Groups+1 {
+		if len(shown) <= o.Config.StoreGroups() {
 			return []check.Violation{{Check: "replicas", Detail: m.Name + " does not show all groups"}}
 		}
 		for _, r := range shown {

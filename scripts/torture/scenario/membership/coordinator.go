@@ -96,7 +96,7 @@ func (o *operator) drawChange(ctx context.Context) (*change, error) {
 		answer:  make(chan error, 1),
 		killAll: o.rng.IntN(killAllOdds) == 0,
 	}
-	steps := 2 * (o.Config.Groups + 1)
+	steps := 2 * (o.Config.StoreGroups() + 1)
 	if c.add {
 		m, err := o.Cluster.Add()
 		if err != nil {
@@ -104,7 +104,7 @@ func (o *operator) drawChange(ctx context.Context) (*change, error) {
 		}
 		o.Endpoints.Add(m.Client)
 		m.Initial, m.State = o.Cluster.Initial(), "existing"
-		c.member, steps = m, 3*(o.Config.Groups+1)
+		c.member, steps = m, 3*(o.Config.StoreGroups()+1)
 	} else {
 		c.member, c.killAtTransfer = o.Cluster.Members[o.rng.IntN(size)], o.rng.IntN(2) == 0
 		if size == 5 && o.rng.IntN(2) == 0 { // with fewer members, two kills would lose the quorum
