@@ -22,7 +22,8 @@ type DirReport struct {
 	Added               []AddedReport
 }
 
-// AddedReport describes a group that the cluster has gained.
+// AddedReport describes a group that the cluster has gained. For the flat key space, Nodes counts the
+// keys, WithTTL the leases, and Index is the revision.
 type AddedReport struct {
 	Kind string
 	GroupReport
@@ -122,8 +123,9 @@ func checkReadable(log *raftlog.Log, from uint64) error {
 // BackupReport is the result of VerifyBackup.
 type BackupReport struct {
 	backup.Info
-	Nodes  uint64
-	SHA256 string
+	Nodes            uint64
+	FlatKeys, Leases uint64 // of the v3 API
+	SHA256           string
 }
 
 // VerifyBackup reads a backup to its end, and checks its structure and its checksums.
@@ -133,13 +135,11 @@ func VerifyBackup(r io.Reader) (BackupReport, error) {
 		return BackupReport{}, err
 	}
 	defer in.Close()
-	for {
-		_, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return BackupReport{Info: in.Info(), Nodes: in.Nodes(), SHA256: in.SHA256()}, nil
-		}
-		if err != nil {
-			return BackupReport{Info: in.Info(), Nodes: in.Nodes()}, err
-		}
+	for err = in.ReadFlat(nil, nil); err == nil; {
+		_, err = in.Next()
 	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return BackupReport{Info: in.Info(), Nodes: in.Nodes(), FlatKeys: in.FlatKeys(), Leases: in.Leases(), SHA256: in.SHA256()}, err
 }

@@ -59,6 +59,9 @@ func verifyBackup(r io.Reader, name string, stdout io.Writer) error {
 			name, found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
 		fmt.Fprintf(stdout, "nodes read: %d\n", found.Nodes)
 	}
+	if found.FlatUsed() {
+		fmt.Fprintf(stdout, "v3 keys read: %d, leases: %d; revision %d\n", found.FlatKeys, found.Leases, found.Revision)
+	}
 	return err
 }
 
@@ -68,15 +71,19 @@ func verifyDir(dir string, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stdout, "%s: member %x of cluster %x; members: %d, groups: %d\n", dir, found.MemberID, found.ClusterID, found.Members, len(found.Groups))
 	}
 	for i, g := range found.Groups {
-		log := "not started yet"
-		if g.LogLast > 0 {
-			log = fmt.Sprintf("log: %d to %d, applied: %d", g.LogFirst, g.LogLast, g.RaftIndex)
-		}
 		fmt.Fprintf(stdout, "group %d: nodes: %d (directories: %d, with a TTL: %d), events: %d; index %d; %s; hash %016x\n",
-			i, g.Nodes, g.Directories, g.WithTTL, g.Events, g.Index, log, g.Hash)
+			i, g.Nodes, g.Directories, g.WithTTL, g.Events, g.Index, describeLog(&g), g.Hash)
 	}
 	for _, g := range found.Added {
-		fmt.Fprintf(stdout, "group %s: log: %d to %d, applied: %d; hash %016x\n", g.Kind, g.LogFirst, g.LogLast, g.RaftIndex, g.Hash)
+		fmt.Fprintf(stdout, "group %s: v3 keys: %d, leases: %d; revision %d; %s; hash %016x\n",
+			g.Kind, g.Nodes, g.WithTTL, g.Index, describeLog(&g.GroupReport), g.Hash)
 	}
 	return err
+}
+
+func describeLog(g *offline.GroupReport) string {
+	if g.LogLast == 0 {
+		return "not started yet"
+	}
+	return fmt.Sprintf("log: %d to %d, applied: %d", g.LogFirst, g.LogLast, g.RaftIndex)
 }

@@ -68,6 +68,10 @@ type Info struct {
 	FoundedWithV3 bool `json:",omitempty"`
 }
 
+// FlatUsed reports whether the backup tells anything of the flat key space: it has data, or a revision
+// beyond the first.
+func (i Info) FlatUsed() bool { return i.HasFlat || i.Revision > 1 }
+
 // FileName suggests a name for the backup. It differs between any two states of a cluster's keys.
 func (i Info) FileName() string {
 	if i.Revision > 1 {

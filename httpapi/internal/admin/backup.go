@@ -11,7 +11,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/refusal"
 	"github.com/witan-kv/witan/store"
-	"github.com/witan-kv/witan/store/backup"
 )
 
 // maxBackups limits concurrent backups. Each uses a core and several megabytes of memory, and keeps
@@ -42,7 +41,7 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 	defer b.Close()
 	info := b.Info()
 	h.Set(reply.HeaderIndex, strconv.FormatUint(info.Index, 10))
-	h.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", backupName(info)))
+	h.Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", info.FileName()))
 	h.Set(reply.HeaderContentType, backupType)
 	if r.Method == http.MethodHead {
 		return
@@ -61,11 +60,6 @@ func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	s.config.Logger.Info().Uint64("index", info.Index).Int64("bytes", out.written).Dur("took", time.Since(begun)).Msg("a backup was served")
-}
-
-// backupName returns the file name that is suggested to the client.
-func backupName(info backup.Info) string {
-	return fmt.Sprintf("witan-%x-%d.wbk", info.ClusterID, info.Index)
 }
 
 // backupWriter counts the bytes of a backup and writes them in chunks. The connection's write

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,9 @@ import (
 
 // suggestedBackups is how many backups the error lists when an S3 URL names only a prefix.
 const suggestedBackups = 10
+
+// timeStamp finds the time in a backup's name.
+var timeStamp = regexp.MustCompile(`\d{8}T\d{6}Z`)
 
 // Open opens a backup for reading. from is a path, an S3 URL, or "-" for standard input.
 func Open(ctx context.Context, from string) (io.ReadCloser, error) {
@@ -46,7 +50,7 @@ func Open(ctx context.Context, from string) (io.ReadCloser, error) {
 // newestBackups returns the URLs of the newest backups among names, of any member or cluster. Those
 // that are dated in the future follow with a note, so that they are not taken for the newest.
 func newestBackups(names []string, now time.Time, url func(name string) string) []string {
-	stamp := func(name string) string { return strings.TrimSuffix(name[strings.LastIndexByte(name, '-')+1:], suffix) }
+	stamp := timeStamp.FindString
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(stamp(b), stamp(a)) })
 	var past, future []string
 	for _, name := range names {

@@ -9,46 +9,58 @@ import (
 	"time"
 )
 
-// The name of a backup consists of the member's name, the cluster ID, the index and the time:
+// The name of a backup consists of the member's name, the cluster ID, the index, the time, and the
+// revision of the v3 API unless that is still the first:
 //
 //	infra1-7e27652122e8b2ae-00000000000000004711-20260102T150405Z.wbk
+//	infra1-7e27652122e8b2ae-00000000000000004711-20260103T150405Z-r815.wbk
 //
 // A backup gets this name only when it is complete.
 const (
-	suffix     = ".wbk"
-	timeLayout = "20060102T150405Z"
+	suffix       = ".wbk"
+	timeLayout   = "20060102T150405Z"
+	revisionMark = "-r"
 )
 
 // stored is a complete backup.
 type stored struct {
-	name    string
-	index   uint64
-	created time.Time // by the member's wall clock, which may have been wrong
+	name     string
+	index    uint64
+	revision int64     // 0 if the name has none
+	created  time.Time // by the member's wall clock, which may have been wrong
 }
 
 // newStored names a backup. prefix ends with the hyphen before the index.
-func newStored(prefix string, index uint64, created time.Time) stored {
-	created = created.UTC().Truncate(time.Second)
-	return stored{fmt.Sprintf("%s%020d-%s%s", prefix, index, created.Format(timeLayout), suffix), index, created}
+func newStored(prefix string, index uint64, revision int64, created time.Time) stored {
+	b := stored{index: index, created: created.UTC().Truncate(time.Second)}
+	b.name = fmt.Sprintf("%s%020d-%s", prefix, index, b.created.Format(timeLayout))
+	if revision > 1 {
+		b.name, b.revision = fmt.Sprint(b.name, revisionMark, revision), revision
+	}
+	b.name += suffix
+	return b
 }
 
-// parseNames returns the backups among names that consist of prefix, an index and a time.
+// parseNames returns the backups among names that consist of prefix, an index, a time and perhaps a
+// revision.
 func parseNames(prefix string, names []string) (all []stored) {
 	for _, name := range names {
 		rest, ok := strings.CutPrefix(name, prefix)
 		rest, whole := strings.CutSuffix(rest, suffix)
+		rest, marked, _ := strings.Cut(rest, revisionMark)
+		revision, revisionErr := strconv.ParseInt(cmp.Or(marked, "0"), 10, 64)
 		digits, stamp, _ := strings.Cut(rest, "-")
 		index, indexErr := strconv.ParseUint(digits, 10, 64)
 		created, timeErr := time.Parse(timeLayout, stamp)
-		if ok && whole && indexErr == nil && timeErr == nil {
-			all = append(all, stored{name, index, created})
+		if ok && whole && indexErr == nil && timeErr == nil && revisionErr == nil {
+			all = append(all, stored{name, index, revision, created})
 		}
 	}
 	return all
 }
 
-// oldestFirst sorts the backups of one member. The index decides, because it grows whatever the
-// clock does. Among equal indexes, a date after now is known to be wrong and counts as the oldest.
+// oldestFirst sorts the backups of one member. The index and the revision decide, because they grow
+// whatever the clock does. Among equal ones, a date after now is known to be wrong and counts as the oldest.
 func oldestFirst(all []stored, now time.Time) {
 	date := func(b stored) time.Time {
 		if b.created.After(now) {
@@ -57,7 +69,7 @@ func oldestFirst(all []stored, now time.Time) {
 		return b.created
 	}
 	slices.SortFunc(all, func(x, y stored) int {
-		return cmp.Or(cmp.Compare(x.index, y.index), date(x).Compare(date(y)), strings.Compare(x.name, y.name))
+		return cmp.Or(cmp.Compare(x.index, y.index), cmp.Compare(x.revision, y.revision), date(x).Compare(date(y)), strings.Compare(x.name, y.name))
 	})
 }
 
@@ -73,12 +85,12 @@ func newestAge(all []stored, now time.Time) (age time.Duration, found bool) {
 }
 
 // surplus returns the backups to delete so that keep remain, with made, the one just saved, among
-// them. A backup with a higher index than made has changes that the cluster has lost. It is
-// returned in ahead and does not count.
+// them. A backup with a higher index or revision than made has changes that the cluster has lost. It
+// is returned in ahead and does not count.
 func surplus(all []stored, made stored, keep int) (remove, ahead []stored) {
 	oldestFirst(all, made.created)
 	for _, b := range all {
-		if b.index > made.index {
+		if b.index > made.index || b.revision > made.revision {
 			ahead = append(ahead, b)
 		} else if b.name != made.name {
 			remove = append(remove, b)

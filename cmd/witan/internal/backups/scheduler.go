@@ -127,7 +127,8 @@ func (s *Scheduler) prune(ctx context.Context, made stored) error {
 	}
 	remove, ahead := surplus(own, made, s.keep)
 	for _, b := range ahead {
-		s.log.Warn().Str("file", s.target.Path(b.name)).Uint64("index", made.index).Msg("a backup has a higher index than the cluster and is kept")
+		s.log.Warn().Str("file", s.target.Path(b.name)).Uint64("index", made.index).Int64("revision", made.revision).
+			Msg("a backup has a higher index than the cluster and is kept")
 	}
 	for _, b := range remove {
 		err = errors.Join(err, s.target.Remove(ctx, b.name))
@@ -145,6 +146,6 @@ func (s *Scheduler) save(ctx context.Context) (stored, error) {
 		return stored{}, err
 	}
 	defer source.Close()
-	made := newStored(s.prefix, source.Info().Index, source.Info().Time)
+	made := newStored(s.prefix, source.Info().Index, source.Info().Revision, source.Info().Time)
 	return made, s.target.Save(ctx, made.name, func(w io.Writer) error { return source.WriteTo(w, ctx.Done()) })
 }

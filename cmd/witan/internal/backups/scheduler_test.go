@@ -13,16 +13,21 @@ import (
 
 const prefix = "a-1f-"
 
-// parse turns "7@-2" into the backup at index 7 that is dated two hours before now.
+// parse turns "7@-2" into the backup at index 7 that is dated two hours before now. "7r5@-2" has
+// the revision 5 too.
 func parse(t *testing.T, now time.Time, text string) (all []stored) {
 	t.Helper()
 	for field := range strings.FieldsSeq(text) {
 		var index uint64
 		var hours int
-		if _, err := fmt.Sscanf(field, "%d@%d", &index, &hours); err != nil {
+		var revision int64
+		if !strings.Contains(field, "r") {
+			field = strings.Replace(field, "@", "r1@", 1)
+		}
+		if _, err := fmt.Sscanf(field, "%dr%d@%d", &index, &revision, &hours); err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, newStored(prefix, index, now.Add(time.Duration(hours)*time.Hour)))
+		all = append(all, newStored(prefix, index, revision, now.Add(time.Duration(hours)*time.Hour)))
 	}
 	return all
 }
@@ -40,11 +45,12 @@ func TestDueAndAge(t *testing.T) {
 		{"future and recent", "7@9000 8@-1", 23, 1},
 		{"future and overdue", "7@-25 8@9000", 0, 25},
 		{"the future has become the past", "7@-1 8@-5", 19, 5},
+		{"only v3 has changed", "7r9@-5 7r10@-3 7@-1", 21, 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir, now := Dir{Root: t.TempDir()}, time.Now()
-				names := []string{newStored(prefix, 9, now).name + ".tmp", newStored("b-1f-", 9, now).name}
+				names := []string{newStored(prefix, 9, 1, now).name + ".tmp", newStored("b-1f-", 9, 1, now).name}
 				for _, b := range parse(t, now, tt.backups) {
 					names = append(names, b.name)
 				}
@@ -68,7 +74,7 @@ func TestDueAndAge(t *testing.T) {
 
 func TestSurplus(t *testing.T) {
 	now := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC)
-	made := newStored(prefix, 9, now)
+	made := newStored(prefix, 9, 20, now)
 	for _, tt := range []struct {
 		name, others  string
 		keep          int
@@ -84,6 +90,8 @@ func TestSurplus(t *testing.T) {
 		{"the clock was set back", "5@1 6@2 7@3 8@-1", 3, "5@1 6@2", ""},
 		{"the clock was behind once", "7@-2 8@-90000", 2, "7@-2", ""},
 		{"the cluster has lost changes", "8@-1 500@-2", 1, "8@-1", "500@-2"},
+		{"only v3 has changed, and the clock was behind", "9r5@-2 9r6@-90000", 2, "9r5@-2", ""},
+		{"the cluster has lost changes of v3", "9r5@-1 9r500@-2", 1, "9r5@-1", "9r500@-2"},
 	} {
 		remove, ahead := surplus(append(parse(t, now, tt.others), made), made, tt.keep)
 		if !slices.Equal(remove, parse(t, now, tt.remove)) || !slices.Equal(ahead, parse(t, now, tt.ahead)) {
@@ -93,7 +101,7 @@ func TestSurplus(t *testing.T) {
 }
 
 func TestNewestBackupsMarksTheFuture(t *testing.T) {
-	names := []string{"a-1-7-20990101T000000Z.wbk", "a-1-8-20260101T000000Z.wbk", "b-1-9-20260102T000000Z.wbk", "notes.txt"}
+	names := []string{"a-1-7-20990101T000000Z.wbk", "a-1-8-20260101T000000Z.wbk", "b-1-9-20260102T000000Z-r12.wbk", "notes.txt"}
 	want := []string{"/" + names[2], "/" + names[1], "/" + names[0] + " (dated in the future)"}
 	got := newestBackups(names, time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC), func(name string) string { return "/" + name })
 	if !slices.Equal(got, want) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -14,9 +13,9 @@ import (
 
 // BackupInfo describes a backup that has been read.
 type BackupInfo struct {
-	ClusterID string // hexadecimal
-	Index     uint64
-	Nodes     int
+	backup.Info
+	Nodes          int
+	V3Keys, Leases int // verified and counted, but not visited
 }
 
 // ReadBackup calls visit for each node of a backup. The checksum is verified at
@@ -32,7 +31,10 @@ func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 		return BackupInfo{}, err
 	}
 	defer in.Close()
-	info := BackupInfo{ClusterID: strconv.FormatUint(in.Info().ClusterID, 16), Index: in.Info().Index}
+	if err := in.ReadFlat(nil, nil); err != nil {
+		return BackupInfo{}, err
+	}
+	info := BackupInfo{Info: in.Info(), V3Keys: int(in.FlatKeys()), Leases: int(in.Leases())}
 	for {
 		saved, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -51,10 +53,10 @@ func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 }
 
 // ParseBackup returns the nodes of a backup that are at and below root.
-func ParseBackup(in io.Reader, root string) (*Tree, error) {
+func ParseBackup(in io.Reader, root string) (*Tree, BackupInfo, error) {
 	var nodes Builder
 	var invalid string
-	_, err := ReadBackup(in, func(n Node) {
+	info, err := ReadBackup(in, func(n Node) {
 		if Within(n.Key, root) {
 			if nodes.Add(n); !utf8.ValidString(n.Key) {
 				invalid = n.Key
@@ -64,5 +66,5 @@ func ParseBackup(in io.Reader, root string) (*Tree, error) {
 	if err == nil && invalid != "" { // a listing would show it under another name
 		err = fmt.Errorf("the key %q is not UTF-8; name a DIR without it, or use 'witan restore'", invalid)
 	}
-	return nodes.Tree(root), err
+	return nodes.Tree(root), info, err
 }

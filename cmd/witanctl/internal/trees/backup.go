@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,9 +28,9 @@ func backupCommand(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup [FILE]",
 		Short: "Download and verify a backup of the cluster",
-		Long: `Download a backup of the whole cluster at one index. The file gets its name only
-when it is complete and its checksum is right; "-" is standard output. By default
-it is named after the cluster and the index.
+		Long: `Download a backup of the whole cluster, with the keys of both APIs. The file gets
+its name only when it is complete and its checksum is right; "-" is standard
+output. By default it is named after the cluster, the index and the v3 revision.
 
 Unlike etcdctl's, this backup is made by a running member. The flags --data-dir,
 --wal-dir, --backup-wal-dir and --with-v3 are accepted with a warning.`,
@@ -84,12 +85,29 @@ func saveBackup(ctx context.Context, app *cli.App, c *client.Client, dir, file s
 	if err != nil {
 		return err
 	}
-	file = cmp.Or(file, filepath.Join(dir, fmt.Sprintf("witan-%s-%d.wbk", info.ClusterID, info.Index)))
+	file = cmp.Or(file, filepath.Join(dir, info.FileName()))
 	if err := temp.Commit(file); err != nil {
 		return err
 	}
-	return app.Result(map[string]any{"file": file, "clusterID": info.ClusterID, "index": info.Index, "nodes": info.Nodes},
-		"Saved %s at index %d to %s", cli.Count(info.Nodes, "node"), info.Index, file)
+	result := map[string]any{"file": file, "clusterID": strconv.FormatUint(info.ClusterID, 16), "index": info.Index, "nodes": info.Nodes}
+	saved := fmt.Sprintf("%s at index %d", cli.Count(info.Nodes, "node"), info.Index)
+	if info.FlatUsed() {
+		result["revision"], result["v3Keys"], result["leases"] = info.Revision, info.V3Keys, info.Leases
+		saved += fmt.Sprintf(", and %s at revision %d,", describeV3(&info), info.Revision)
+	}
+	return app.Result(result, "Saved %s to %s", saved, file)
+}
+
+func describeV3(info *treefile.BackupInfo) string {
+	return cli.Count(info.V3Keys, "v3 key") + " and " + cli.Count(info.Leases, "lease")
+}
+
+// arrivals is a writer that only reports each write.
+type arrivals func()
+
+func (a arrivals) Write(p []byte) (int, error) {
+	a()
+	return len(p), nil
 }
 
 // download copies a backup to out and verifies it on the way.
@@ -112,9 +130,9 @@ func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer
 	defer stalled.Stop()
 	progress, nodes := app.Progress(), 0
 	defer progress.Clear()
+	out = io.MultiWriter(out, arrivals(func() { stalled.Reset(stallTimeout) }))
 	return treefile.ReadBackup(io.TeeReader(resp.Body, out), func(treefile.Node) {
 		nodes++
-		stalled.Reset(stallTimeout)
 		progress.Updatef("%d nodes", nodes)
 	})
 }
@@ -126,8 +144,9 @@ func restoreCommand(app *cli.App) *cobra.Command {
 		Short: "Write keys from a backup into the running cluster",
 		Long: `Write the keys of a backup, or only those at and below DIR, into the running
 cluster, in the same way as load. They get new indexes, and watchers see them.
-Users and roles are not restored. To make a new cluster from a backup, with its
-indexes and users, run "witan restore" on each member.`,
+Users, roles, and the keys and leases of v3 are not restored. To make a new
+cluster from a backup, with all of that and its indexes, run "witan restore" on
+each member.`,
 		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
@@ -135,9 +154,16 @@ indexes and users, run "witan restore" on each member.`,
 				return cli.Usagef("DIR is empty; give / for all keys")
 			}
 			root := treefile.Clean(cli.Arg(args, 1, "/"))
-			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (*treefile.Tree, error) { return treefile.ParseBackup(in, root) })
+			var info treefile.BackupInfo
+			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (tree *treefile.Tree, err error) {
+				tree, info, err = treefile.ParseBackup(in, root)
+				return tree, err
+			})
 			if err != nil {
 				return err
+			}
+			if info.HasFlat {
+				app.Warnf("the backup also has %s, which only 'witan restore' restores.", describeV3(&info))
 			}
 			if wanted.Len() == 0 {
 				return fmt.Errorf("%s has nothing at %s", args[0], root)
