@@ -185,5 +185,6 @@ func (c *Config) Offline() offline.Config {
 	return offline.Config{
 		DataDir: c.DataDir, EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, Logger: c.Logger,
 		Name: c.Name, Token: c.Token, Groups: c.Groups, InitialCluster: c.InitialCluster, PeerURLs: c.AdvertisePeerURLs,
+		MaxClusterVersion: c.MaxClusterVersion,
 	}
 }

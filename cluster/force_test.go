@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/flat"
 )
 
 // One of three members continues alone, with its ids, keys and history.
@@ -139,6 +140,8 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 	for _, key := range []string{"/a", "/b", "/c", "/d"} {
 		mustPut(t, c.Nodes[0], key, "v")
 	}
+	revision := fillSpace(t, spaceOf(t, c.Nodes[0]))
+	flatKeys := spaceKeys(t, spaceOf(t, c.Nodes[0]), 0)
 	c.Stop(1)
 	c.Stop(0)
 	dir := c.Config(0).DataDir
@@ -157,13 +160,22 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 	if err := json.Unmarshal(next, &seed); err != nil {
 		t.Fatal(err)
 	}
-	next = []byte(strings.Replace(string(next), `"started": true`, `"started": false`, 1))
+	next = []byte(strings.ReplaceAll(string(next), `"started": true`, `"started": false`))
 	next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // no longer valid
 
 	for name, left := range map[string]func(){
 		"decided": func() {},
 		"one store is done": func() {
 			st, err := store.Open(store.Options{Dir: filepath.Join(dir, "group-0"), Groups: 2})
+			if err == nil {
+				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		},
+		"the flat store is done": func() {
+			st, err := flat.Open(store.Options{Dir: filepath.Join(dir, "group-flat")})
 			if err == nil {
 				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
 			}
@@ -188,6 +200,7 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 				for _, key := range []string{"/a", "/b", "/c", "/d"} {
 					mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(key), Quorum: true})
 				}
+				checkContinues(t, c.Nodes[0], flatKeys, revision) // the revision jumps once
 			})
 		}
 	}

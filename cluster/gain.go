@@ -145,13 +145,3 @@ func (n *Node) currentGroups(ctx context.Context) ([]*group, error) {
 	}
 	return groups, replica.ReadIndexAll(ctx, replicas)
 }
-
-// checkOnlyTreeHasData returns an error if an added group holds data. A backup has room only for the
-// tree and the users, and must not pass for complete.
-func (n *Node) checkOnlyTreeHasData(ctx context.Context) error {
-	groups, err := n.currentGroups(ctx)
-	if i := slices.IndexFunc(groups, func(g *group) bool { return g.machine != nil && !g.machine.Empty() }); err == nil && i >= 0 {
-		err = fmt.Errorf("group %s holds data, which a backup cannot contain", groups[i].Name())
-	}
-	return err
-}

@@ -47,7 +47,11 @@ func (s *Survivor) describe() string {
 		names = append(names, topKeys(st)...)
 	}
 	slices.Sort(names)
-	return fmt.Sprintf("%s: member %s, founding %s, index of each group %d, first keys %q", s.Dir, s.Self.Name, founding, s.Indexes, names[:min(len(names), shownKeys)])
+	text := fmt.Sprintf("%s: member %s, founding %s, index of each group %d, first keys %q", s.Dir, s.Self.Name, founding, s.Indexes, names[:min(len(names), shownKeys)])
+	if s.Revision > 1 {
+		text += fmt.Sprintf(", %d v3 keys at revision %d", s.FlatKeys, s.Revision)
+	}
+	return text
 }
 
 // topKeys returns the first few keys right below the root, as far as they can be read.

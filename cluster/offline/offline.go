@@ -37,6 +37,8 @@ type Config struct {
 	InitialCluster []bootstrap.Peer // the type is cluster.Peer
 	Token          string
 	Groups         int // 0 means as many as the backup's cluster had
+	// MaxClusterVersion is the newest cluster version with which it may begin; 0 means any.
+	MaxClusterVersion int
 }
 
 // stores describes the stores of the member id.

@@ -17,7 +17,8 @@ import (
 )
 
 // A recovery makes one survivor the only member of its cluster (docs/internals/v2-contract.md §5.7). The member keeps its
-// id, the cluster id, all keys, their indexes and the history. There are three steps:
+// id, the cluster id, all keys, their indexes and the tree's history. The revision of the flat key
+// space jumps (flat.Store.StartLineage). There are three steps:
 //
 //  1. Apply the entries that the member knows to be committed.
 //  2. Write the new identity beside the old one. This is the point of no return.

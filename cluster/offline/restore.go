@@ -20,6 +20,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/internal/dirglob"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -40,11 +41,15 @@ type Restored struct {
 	MemberID   uint64
 	Groups     int
 	FirstIndex uint64 // the first change gets a higher index
+
+	// Of the v3 API. FirstRevision is 0 if the cluster begins without it, and gains it when its version rises.
+	FlatKeys, Leases uint64
+	FirstRevision    int64
 }
 
 // Restore creates the data directory of one founder of a new cluster from the backup in r. The
-// cluster's indexes start at least bump above the backup's. All members of c.InitialCluster must be
-// restored from the same backup with the same settings.
+// cluster's indexes and revisions start at least bump above the backup's. All members of
+// c.InitialCluster must be restored from the same backup with the same settings.
 //
 // c.DataDir must be missing, empty, or that of a member which has only waited for its cluster. After
 // an error it holds no data. After a crash it holds a marker file, and no member starts from it.
@@ -58,10 +63,10 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if c.Groups == 0 {
 		c.Groups = info.Groups
 	}
-	if info.Index > maxFirstIndex || bump > maxFirstIndex || info.Index+bump > maxFirstIndex {
-		return Restored{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", info.Index, bump)
+	first, err := c.planStart(&info, bump)
+	if err != nil {
+		return Restored{}, err
 	}
-	first := info.Index + max(bump, uint64(2*len(c.InitialCluster)+1))
 	if err := c.validateRestore(); err != nil {
 		return Restored{}, err
 	}
@@ -84,7 +89,10 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if err != nil {
 		return Restored{}, err
 	}
-	id.FirstIndex, id.Lineage = first, lineage
+	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
+	if first.revision > 0 {
+		inheritFlat(id)
+	}
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
 	}
@@ -95,8 +103,33 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 		return Restored{}, fmt.Errorf("cluster: restore: %w", err)
 	}
 	return Restored{
-		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: first,
+		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: first.index,
+		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FirstRevision: int64(first.revision),
 	}, nil
+}
+
+// start is where the numbers of a restored cluster begin.
+type start struct {
+	index    uint64
+	revision uint64 // 0 if it begins at cluster version 1, without the flat key space
+}
+
+// planStart returns the start of a cluster that is restored from a backup. It has the flat key space from
+// its founding if the backup's cluster had one, unless it is held at version 1.
+func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
+	revision := uint64(info.Revision)
+	if newest := max(info.Index, revision); newest > maxFirstIndex || bump > maxFirstIndex || newest+bump > maxFirstIndex {
+		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, bump)
+	}
+	bump = max(bump, uint64(2*len(c.InitialCluster)+1))
+	switch held := c.MaxClusterVersion == formats.ClusterInitial; {
+	case held && info.HasFlat:
+		return start{}, fmt.Errorf("cluster: restore: the backup has keys or leases of the v3 API, which need cluster version %d; remove --max-cluster-version",
+			formats.ClusterGroups)
+	case held || revision == 0: // the flat key space that it gains begins at the first index
+		return start{index: max(info.Index, revision) + bump}, nil
+	}
+	return start{info.Index + bump, revision + bump}, nil
 }
 
 func (c *Config) bootstrap() *bootstrap.Config {
@@ -171,21 +204,35 @@ func removeSync(dir, name string) error {
 // cancelCheckNodes is the number of nodes between two checks for cancellation.
 const cancelCheckNodes = 1024
 
-// loadStores distributes the nodes of a backup over new stores, and returns their lineage.
-func loadStores(ctx context.Context, c *Config, in *backup.Reader, first uint64) (lineage string, err error) {
-	var loaders []*store.BulkLoader // the unfinished ones
+// loader is a store that is being filled. See store.BulkLoader.
+type loader interface {
+	Finish(lineage string) error
+	Abort() error
+}
+
+// loadStores distributes the content of a backup over new stores, and returns their lineage.
+func loadStores(ctx context.Context, c *Config, in *backup.Reader, first start) (lineage string, err error) {
+	var loaders []loader // the unfinished ones
 	defer func() {
 		for _, l := range loaders {
 			err = errors.Join(err, l.Abort())
 		}
 	}()
-	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first})
+	stores := c.stores(&datadir.Identity{Groups: c.Groups, FirstIndex: first.index})
+	if first.revision > 0 {
+		l, err := loadFlat(ctx, stores, in, first.revision)
+		if err != nil {
+			return "", err
+		}
+		loaders = append(loaders, l)
+	}
+	var trees []*store.BulkLoader
 	for g := range c.Groups {
 		l, err := store.NewBulkLoader(stores.Options(catalog.Key(g)))
 		if err != nil {
 			return "", fmt.Errorf("cluster: restore: group %d: %w", g, err)
 		}
-		loaders = append(loaders, l)
+		loaders, trees = append(loaders, l), append(trees, l)
 	}
 	for {
 		if in.Nodes()%cancelCheckNodes == 0 && ctx.Err() != nil {
@@ -198,7 +245,7 @@ func loadStores(ctx context.Context, c *Config, in *backup.Reader, first uint64)
 		if err != nil {
 			return "", err
 		}
-		if err := loaders[keyspace.GroupOf(store.ParseKey(n.Key), c.Groups)].Add(&n); err != nil {
+		if err := trees[keyspace.GroupOf(store.ParseKey(n.Key), c.Groups)].Add(&n); err != nil {
 			return "", fmt.Errorf("cluster: restore: %w", err)
 		}
 	}
@@ -215,8 +262,11 @@ func loadStores(ctx context.Context, c *Config, in *backup.Reader, first uint64)
 
 // lineageOf hashes the backup's checksum and the settings of a restore. Members that were restored
 // differently get different lineages, and so belong to different clusters.
-func lineageOf(c *Config, checksum string, first uint64) string {
-	text := []string{checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first, 10), c.Token}
+func lineageOf(c *Config, checksum string, first start) string {
+	text := []string{checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first.index, 10), c.Token}
+	if first.revision > 0 {
+		text = append(text, strconv.FormatUint(first.revision, 10))
+	}
 	var members []string
 	for _, p := range c.InitialCluster {
 		members = append(members, p.Name+"="+strings.Join(slices.Sorted(slices.Values(p.URLs)), ","))

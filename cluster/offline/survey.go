@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
 	"github.com/witan-kv/witan/cluster/internal/membership"
@@ -26,6 +27,8 @@ type Survivor struct {
 	Self      membership.Member
 	Members   []membership.Member // from its member table, including Self
 	Indexes   []uint64            // the frontier of each key group, with all committed entries applied
+	// The flat key space of the v3 API, likewise. Revision is 0 if the directory has none.
+	Revision, FlatKeys, Leases int64
 
 	// Missing are the changes that another of the directories has and this one lacks.
 	Missing Changes
@@ -46,15 +49,15 @@ type Survivor struct {
 type Changes struct {
 	Count    uint64
 	Estimate bool     // the history does not reach back far enough; Count is an upper bound
-	Keys     []string // the first few different keys
+	Keys     []string // the first few different keys; those of the v3 API begin with "v3:"
 }
 
 const shownKeys = 10
 
-func (c *Changes) add(k store.Key) {
+func (c *Changes) add(key string) {
 	c.Count++
-	if len(c.Keys) < shownKeys && !slices.Contains(c.Keys, k.String()) {
-		c.Keys = append(c.Keys, k.String())
+	if len(c.Keys) < shownKeys && !slices.Contains(c.Keys, key) {
+		c.Keys = append(c.Keys, key)
 	}
 }
 
@@ -119,6 +122,10 @@ func (s *Survivor) load(ctx context.Context, c Config) error {
 	for _, st := range s.open.stores {
 		s.Indexes = append(s.Indexes, st.Frontier())
 	}
+	if _, st := s.open.flat(); st != nil {
+		stats := st.Stats()
+		s.Revision, s.FlatKeys, s.Leases = stats.Revision, stats.Keys, stats.Leases
+	}
 	return nil
 }
 
@@ -141,6 +148,9 @@ func (s *Survivor) compare(all []*Survivor) error {
 			return fmt.Errorf("group %d: %w", g, err)
 		}
 	}
+	if err := s.compareFlat(all); err != nil {
+		return fmt.Errorf("group %s: %w", catalog.FlatKind, err)
+	}
 	return nil
 }
 
@@ -161,7 +171,7 @@ func (s *Survivor) findMissing(group int, best *Survivor) error {
 			return err
 		}
 		for _, e := range events {
-			s.Missing.add(e.Node.Key)
+			s.Missing.add(e.Node.Key.String())
 		}
 		q.From = next
 	}
@@ -195,7 +205,7 @@ func (c *Changes) addCommand(cmd *store.Command) {
 			c.addCommand(&cmd.Batch[i])
 		}
 	default:
-		c.add(cmd.Key)
+		c.add(cmd.Key.String())
 	}
 }
 

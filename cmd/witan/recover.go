@@ -81,7 +81,7 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 			continue
 		}
 		describeSurvivor(stdout, s)
-		if best == nil || s.Missing.Count < best.Missing.Count || s.Missing.Count == best.Missing.Count && best.MetaBehind {
+		if best == nil || s.Missing.Count < best.Missing.Count || s.Missing.Count == best.Missing.Count && lag(s) < lag(best) {
 			best = s
 		}
 	}
@@ -90,6 +90,15 @@ func planRecovery(ctx context.Context, cfg offline.Config, dirs []string, stdout
 	}
 	adviseRecovery(stdout, best, all)
 	return nil
+}
+
+// lag ranks directories that lack equally many changes of keys. Members and users count for more than leases.
+func lag(s *offline.Survivor) int {
+	n := min(len(s.AddedBehind), 1)
+	if s.MetaBehind {
+		n += 2
+	}
+	return n
 }
 
 func describeSurvivor(w io.Writer, s *offline.Survivor) {
@@ -101,6 +110,9 @@ func describeSurvivor(w io.Writer, s *offline.Survivor) {
 		fmt.Fprintf(w, "  founding: %x\n", s.Founding)
 	}
 	fmt.Fprintf(w, "  index of each group: %d\n", s.Indexes)
+	if s.Revision > 1 || s.Leases > 0 {
+		fmt.Fprintf(w, "  v3 keys: %d, leases: %d; revision %d\n", s.FlatKeys, s.Leases, s.Revision)
+	}
 	fmt.Fprintf(w, "  changes that only the other directories have: %s\n", describeChanges(s.Missing))
 	fmt.Fprintf(w, "  writes in its log that are not known to be committed: %s\n", describeChanges(s.Undecided))
 	if s.MetaBehind {

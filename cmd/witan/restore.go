@@ -21,16 +21,18 @@ const restoreHelp = `witan restore makes the data directory of a member of a new
 usage: witan restore --from FILE [--index-bump N] [--name=value …]
 
   --from                         the backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input
-  --index-bump                   how far above the backup's index the new one begins (default 1000000000)
+  --index-bump                   how far above the backup's index and revision the new ones begin (default 1000000000)
 
 The other settings are those the member will be started with, by flags, variables
 or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
---initial-advertise-peer-urls and --groups (default as in the backup) count here.
+--initial-advertise-peer-urls, --max-cluster-version and --groups (default as in
+the backup) count here.
 Run it for every member of --initial-cluster with the same file and the same
 settings, then start all of them.
 
 The old cluster may have gone on after the backup was made, and clients may have
-seen higher indexes than it holds; --index-bump keeps the new ones apart.
+seen higher indexes and revisions than it holds; --index-bump keeps the new ones
+apart.
 `
 
 // runRestore is `witan restore`.
@@ -81,6 +83,10 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Conf
 		return err
 	}
 	fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
+	if r.Backup.FlatUsed() && r.FirstRevision > 0 {
+		fmt.Fprintf(stdout, "v3 keys restored: %d, leases: %d, as of revision %d; new revisions are above %d, older ones count as compacted\n",
+			r.FlatKeys, r.Leases, r.Backup.Revision, r.FirstRevision)
+	}
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
 	if len(cfg.InitialCluster) > 1 {
 		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(&cfg))

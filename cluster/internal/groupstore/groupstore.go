@@ -5,6 +5,7 @@ package groupstore
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -49,9 +50,15 @@ func (c *Config) Options(group catalog.Entry) store.Options {
 	if group.Kind == catalog.TreeKind {
 		o.MemoryBytes /= int64(c.Identity.Groups)
 		o.Group, o.Groups, o.FirstIndex = group.Number(), c.Identity.Groups, c.Identity.FirstIndex
+	} else if id := c.Identity; id.Lineage != "" && !slices.Contains(id.Inherited, group.Kind) {
+		o.FirstIndex = max(id.FirstIndex, firstGainedIndex)
 	}
 	return o
 }
+
+// firstGainedIndex is the least index at which a group begins that a restored or recovered cluster gains.
+// The old cluster may have gained it too, after the backup, and its clients remember the indexes.
+const firstGainedIndex = 1_000_000_000
 
 // Existing returns the Options with which a store is created only before its replica's first start.
 // Later, a missing store is store.ErrDamaged.
