@@ -42,13 +42,18 @@ func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 // serveGateway starts a gateway in front of one member, and returns its address.
 func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	t.Helper()
+	return serveGatewayWith(t, gateway.Config{BodyGrace: grace}, "http://"+member)
+}
+
+// serveGatewayWith starts a gateway in front of the members with these client URLs, and returns its address.
+func serveGatewayWith(t *testing.T, c gateway.Config, urls ...string) string {
+	t.Helper()
 	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `[{"peerURLs":["http://%s"],"clientURLs":["http://%s"]}]`, r.Host, member)
+		fmt.Fprintf(w, `[{"peerURLs":["http://%s"],"clientURLs":["%s"]}]`, r.Host, strings.Join(urls, `","`))
 	}))
 	t.Cleanup(peer.Close)
-	g := gateway.Open(gateway.Config{
-		Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour, BodyGrace: grace,
-	})
+	c.Logger, c.Refresh, c.FailureWait = zerolog.Nop(), time.Hour, time.Hour
+	g := gateway.Open(c)
 	g.Follow([]string{peer.URL})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

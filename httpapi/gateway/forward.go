@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // errNoEndpoints means that no member is known yet.
@@ -18,7 +21,7 @@ var errNoEndpoints = errors.New("proxy: zero endpoints currently available")
 // unreachableError means that every member was tried and none responded.
 type unreachableError struct {
 	tried   int
-	refusal error // the last one over a certificate, or nil
+	refusal error // the last one over a certificate, or of a gRPC call, or nil
 }
 
 func (e *unreachableError) Error() string {
@@ -51,11 +54,11 @@ type forwarder struct {
 	log       zerolog.Logger
 }
 
-// RoundTrip implements http.RoundTripper. A request with a body must have GetBody, because it may
-// be sent several times. The body of a watch resumes at another member if its member fails.
+// RoundTrip implements http.RoundTripper. A request with a body of known length must have GetBody,
+// because it may be sent several times. The body of a v2 watch resumes at another member if its member fails.
 func (f *forwarder) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, member, err := f.send(req, f.endpoints.candidates())
-	if err == nil && isOpenWatch(req, resp) {
+	if err == nil && isOpenWatch(req, resp) && !route.Of(req).V3 {
 		resp.Body = newWatchBody(f, req, resp, member)
 	}
 	return resp, err
@@ -73,12 +76,15 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 	var refusal *http.Response // the last one
 	var from url.URL
 	unreachable := &unreachableError{tried: len(candidates)}
+	once := req.ContentLength < 0 // its body is not kept
 	for _, member := range candidates {
 		resp, sent, err := f.attempt(req, member)
 		if err == nil && declined(resp) {
 			f.markFailed(member, errDeclined)
 			closeResponse(refusal)
-			refusal, from = resp, member
+			if refusal, from = resp, member; once {
+				break
+			}
 			continue
 		}
 		if err != nil && req.Context().Err() == nil { // a canceled request is not the member's failure
@@ -86,7 +92,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 			if advised := certificateError(err); advised != nil {
 				unreachable.refusal, sent = advised, false
 			}
-			if !sent || isSafeMethod(req.Method) {
+			if !sent || isRepeatable(req) && !once {
 				continue
 			}
 			err = &unknownOutcomeError{member: member.String(), err: err}
@@ -124,11 +130,6 @@ func (f *forwarder) markFailed(member url.URL, err error) {
 	f.onFailure()
 }
 
-// isSafeMethod reports whether a method has no side effects, so that it can be retried.
-func isSafeMethod(method string) bool {
-	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
-}
-
 // attempt sends the request to one member. sent is false if the member certainly did
 // not receive it.
 func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Response, sent bool, err error) {
@@ -140,7 +141,7 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		WroteHeaders: func() { head.Store(true) },
 	}
 	ctx, end := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), trace))
-	e := &exchange{member: member, cancel: end, movable: isSafeMethod(req.Method)}
+	e := &exchange{member: member, cancel: end, movable: isRepeatable(req)}
 	f.inflight.add(e)
 	out := req.WithContext(ctx)
 	target := *req.URL
@@ -155,6 +156,10 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 	if resp, err = f.transport.RoundTrip(out); err != nil {
 		f.inflight.remove(e)
 		return nil, head.Load(), err
+	}
+	if socket, ok := resp.Body.(io.ReadWriteCloser); ok && resp.StatusCode == http.StatusSwitchingProtocols {
+		context.AfterFunc(ctx, func() { _ = socket.Close(); f.inflight.remove(e) }) // ctx ends with the handler at the latest
+		return resp, true, nil
 	}
 	if !isOpenWatch(req, resp) {
 		f.inflight.pin(e)

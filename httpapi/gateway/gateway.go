@@ -8,14 +8,17 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
+	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 )
@@ -31,7 +34,7 @@ type Config struct {
 	// not stored. See SavedPeers.
 	File string
 
-	// A read-only gateway forwards only GET and HEAD.
+	// A read-only gateway forwards only GET, HEAD, and the calls of the v3 API that change nothing.
 	ReadOnly bool
 
 	// CORS lists the origins whose browsers may read responses; "*" means all. If it is empty, the
@@ -74,6 +77,10 @@ type Gateway struct {
 	log          zerolog.Logger
 	name         string // identifies this gateway in the Via header
 	http         *http.Server
+	grpc         *grpcserver.Server
+	limiter      *admission.Limiter
+	forwarder    *forwarder
+	channels     *channels
 	proxy        *httputil.ReverseProxy
 	bodies       httpserver.Receiver
 	endpoints    *endpointList
@@ -119,6 +126,12 @@ func Open(c Config) *Gateway {
 	}
 	g.client = &http.Client{Transport: g.transport}
 	g.registerMetrics()
+	g.limiter = admission.New(c.Admission, func() int { return 0 }) // a gateway parks no watches
+	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
+	g.channels = &channels{config: &g.config, conns: map[url.URL]*grpc.ClientConn{}}
+	g.grpc = grpcserver.New(grpcserver.Config{
+		Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+	})
 	g.members = newMemberPoller(g)
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
@@ -150,24 +163,31 @@ func (g *Gateway) Checks() http.Handler { return httpserver.Checks(g.http.Handle
 // Serve accepts connections from l, and closes l when it returns. It returns nil after Close, and
 // otherwise the error of l. It may be called for several listeners.
 func (g *Gateway) Serve(l net.Listener) error {
-	if err := g.http.Serve(httpserver.CountLengths(l)); !errors.Is(err, http.ErrServerClosed) {
+	if err := g.http.Serve(g.grpc.Split(l)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
 }
 
 // Drain moves clients to other gateways before Close. See httpserver.Drainer.
-func (g *Gateway) Drain(delay time.Duration) { g.drainer.Drain(delay) }
+func (g *Gateway) Drain(delay time.Duration) {
+	g.grpc.Drain(delay)
+	g.drainer.Drain(delay)
+}
 
 // Close stops accepting connections, ends all watches and waits for the other requests. If ctx ends
 // first, it aborts them and returns ctx's error.
 func (g *Gateway) Close(ctx context.Context) error {
 	g.endWatches()
+	calls := make(chan error, 1)
+	go func() { calls <- g.grpc.Close(ctx) }()
 	err := g.http.Shutdown(ctx)
 	g.cancelRequests()
 	if err != nil {
 		err = errors.Join(err, g.http.Close())
 	}
+	err = errors.Join(err, <-calls)
+	g.channels.close()
 	g.work.Wait()
 	g.transport.CloseIdleConnections()
 	g.members.client.CloseIdleConnections()

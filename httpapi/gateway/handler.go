@@ -5,53 +5,46 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/observe"
-	"github.com/witan-kv/witan/httpapi/v3compat"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // handler returns the root handler. It serves the gateway's own routes and forwards all others.
 func (g *Gateway) handler() http.Handler {
 	own := g.ownRoutes()
-	limiter := admission.New(g.config.Admission, func() int { return 0 }) // a gateway parks no watches
-	limited := func(h http.Handler) http.Handler {
-		h = limiter.Concurrency(h)
-		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if limiter.AllowRate(w, r, "") { // only members can verify a user
-				h.ServeHTTP(w, r)
-			}
-		})
-	}
-	hosts := httpserver.Hosts(g.config.Hosts)
-	forward := limited(http.HandlerFunc(g.forward))
-	http1 := hosts.Allow(g.admit(g.bodies.Receive(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	limited := g.limiter.Concurrency(http.HandlerFunc(g.forward))
+	serve := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var writes *refusal.Error
+		if g.config.ReadOnly {
+			writes = checkReadOnly(r)
+		}
 		switch {
 		case len(g.config.CORS) > 0 && r.Method == http.MethodOptions:
 			w.WriteHeader(http.StatusOK)
 		case own[r.URL.Path] != nil:
 			own[r.URL.Path].ServeHTTP(w, r)
-		case g.config.ReadOnly && r.Method != http.MethodGet && r.Method != http.MethodHead:
-			reply.Refuse(w, r, refusal.Newf(refusal.Unimplemented, "this gateway is for reading only (--proxy readonly): send a %s to a member", r.Method))
-		default:
-			forward.ServeHTTP(w, r)
-		}
-	}))))
-	http2 := g.admit(limited(v3compat.Wrap(hosts.Allow(http.HandlerFunc(g.forward)))))
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if route.Of(r).Protocol == route.HTTP1 {
-			http1.ServeHTTP(w, r)
-		} else {
-			http2.ServeHTTP(w, r)
+		case writes != nil:
+			reply.Refuse(w, r, writes)
+		case g.limiter.AllowRate(w, r, ""): // only members can verify a user
+			limited.ServeHTTP(w, r)
 		}
 	})
+	whole := g.bodies.Receive(serve)
+	streams := clientconn.FullDuplex(serve, whole)
+	return httpserver.Hosts(g.config.Hosts).Allow(g.admit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if route.Of(r).Streams {
+			streams.ServeHTTP(w, r)
+		} else {
+			whole.ServeHTTP(w, r)
+		}
+	})))
 }
 
 // ownRoutes returns the handlers of the rows of route.Table that a gateway does not forward.
@@ -80,11 +73,10 @@ func (g *Gateway) admit(next http.Handler) http.Handler {
 }
 
 // forward passes a request to the members. Its body is already in memory, so it can be sent again
-// and a slow client does not occupy a member.
+// and a slow client does not occupy a member. Only the requests of a JSON stream are passed on as they come.
 func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
-	if slices.ContainsFunc(r.Header["Via"], func(via string) bool { return strings.Contains(via, g.name) }) {
-		reply.Refuse(w, r, refusal.New(refusal.Loop, "proxy: this request has come back to where it was: "+
-			"a member tells the gateway's address as its own; correct its --advertise-client-urls"))
+	if g.isLoop(r.Header["Via"]) {
+		reply.Refuse(w, r, errLoop)
 		return
 	}
 	if httpserver.IsWatch(r) {
@@ -95,12 +87,23 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	ctx, done := g.upstreamContext(r)
 	defer done()
 	out := r.WithContext(ctx)
-	body := httpserver.RetainBody(r) // the transport may still read it when the member has answered
-	out.ContentLength, out.TransferEncoding = int64(len(body)), nil
-	if len(body) > 0 {
-		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+	streams := route.Of(r).Streams
+	if streams && r.ContentLength < 0 {
+		out.Body = io.NopCloser(r.Body) // a member that cannot be reached must leave it to the next
+	} else {
+		body := httpserver.RetainBody(r) // the transport may still read it when the member has answered
+		out.ContentLength, out.TransferEncoding = int64(len(body)), nil
+		if len(body) > 0 {
+			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		}
 	}
-	g.proxy.ServeHTTP(clientWriter{w, g.config.Limits.WriteTimeout}, out)
+	w = clientWriter{w, g.config.Limits.WriteTimeout}
+	if streams {
+		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share()}
+		defer lines.close()
+		w = lines
+	}
+	g.proxy.ServeHTTP(w, out)
 }
 
 // upstreamContext returns the context for forwarding r. It does not end with r's

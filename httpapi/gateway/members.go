@@ -31,6 +31,7 @@ type memberPoller struct {
 	refresh    time.Duration
 	file       string        // "" = none
 	pollWanted chan struct{} // triggers an early poll
+	ready      func()        // called when members are known
 
 	// Owned by run.
 	peers   []string
@@ -48,6 +49,7 @@ func newMemberPoller(g *Gateway) *memberPoller {
 		refresh:    g.config.Refresh,
 		file:       g.config.File,
 		pollWanted: make(chan struct{}, 1),
+		ready:      g.grpc.Ready,
 		partial:    true,
 	}
 }
@@ -163,6 +165,9 @@ func collectURLs(peer string, members []member) (memberURLs, error) {
 // update makes the client URLs the endpoints, and saves the peer URLs.
 func (p *memberPoller) update(l memberURLs) {
 	changed := p.endpoints.update(l.clients)
+	if !p.endpoints.empty() {
+		p.ready()
+	}
 	endpoints := urlStrings(p.endpoints.candidates())
 	switch {
 	case !p.found: // other projects' test suites wait for this message (docs/internals/v2-contract.md §5.9)

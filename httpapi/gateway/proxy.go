@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -22,7 +23,7 @@ import (
 func (g *Gateway) newProxy() *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite:        g.rewrite,
-		Transport:      &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log},
+		Transport:      g.forwarder,
 		ModifyResponse: g.modifyResponse,
 		ErrorHandler:   g.handleError,
 		ErrorLog:       httpserver.ErrorLog(g.log, zerolog.DebugLevel),
@@ -45,13 +46,18 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
 	}
 	h.Add("Via", "1.1 "+g.name)                           // stops members from taking the gateway's certificate for the client's
-	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) { // the members' --cors need not list the origin
+	// The members' --cors need not list the origin. The v3 API takes no credentials, so "*" covers its posts.
+	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) || slices.Contains(g.config.CORS, "*") && route.Of(p.In).V3 {
 		h.Del("Origin")
 		h.Del("Sec-Fetch-Site")
 	}
-	// Members use no upgrades and no trailers, and the body has already arrived. Members also
-	// ignore idempotency keys, which would make net/http retry a write.
-	for _, name := range []string{"Connection", "Te", "Upgrade", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {
+	if !route.Of(p.In).Streams || !strings.EqualFold(h.Get("Upgrade"), "websocket") {
+		h.Del("Connection")
+		h.Del("Upgrade")
+	}
+	// Members use no trailers, and the gateway has asked for the body. Members also ignore idempotency
+	// keys, which would make net/http retry a write.
+	for _, name := range []string{"Te", "Expect", "Idempotency-Key", "X-Idempotency-Key"} {
 		h.Del(name)
 	}
 }

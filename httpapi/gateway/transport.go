@@ -21,14 +21,18 @@ const (
 	maxIdle = 256
 )
 
-// newTransport returns a transport for connections to members. It does not ask for compression and
-// ignores HTTP_PROXY.
-func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
-	dialer := &net.Dialer{
-		Timeout: c.DialTimeout,
+func newDialer(timeout time.Duration) *net.Dialer {
+	return &net.Dialer{
+		Timeout: timeout,
 		// A watch can be idle for hours. TCP keep-alive detects a dead member within 30 s.
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3},
 	}
+}
+
+// newTransport returns a transport for connections to members. It does not ask for compression and
+// ignores HTTP_PROXY.
+func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
+	dialer := newDialer(c.DialTimeout)
 	timed := func(conn net.Conn, err error) (net.Conn, error) {
 		if err != nil || c.ReadTimeout == 0 && c.WriteTimeout == 0 {
 			return conn, err

@@ -16,13 +16,22 @@ import (
 // Client runs the handshake on an outgoing TCP connection to host, a name or an
 // address without a port. It closes conn if that fails.
 func (c *Credentials) Client(ctx context.Context, conn net.Conn, host string) (net.Conn, error) {
+	return c.client(ctx, conn, host, nil)
+}
+
+// ClientHTTP2 is Client for a connection that will carry HTTP/2.
+func (c *Credentials) ClientHTTP2(ctx context.Context, conn net.Conn, host string) (net.Conn, error) {
+	return c.client(ctx, conn, host, []string{"h2"})
+}
+
+func (c *Credentials) client(ctx context.Context, conn net.Conn, host string, protocols []string) (net.Conn, error) {
 	s, err := newSocket(conn)
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	m := c.current.Load()
 	config := c.clientConfig(m)
-	config.ServerName = host
+	config.ServerName, config.NextProtos = host, protocols
 	ctx, cancel := context.WithTimeout(ctx, c.config.HandshakeTimeout)
 	defer cancel()
 	secure, err := c.handshake(ctx, tls.Client(s, config), s, m.explainAtClient)

@@ -65,7 +65,9 @@ func (s *Server) admit(c *Call) (err error) {
 		defer s.config.Limiter.LeaveCall(c.Route, c.conn.host)
 	}
 	if c.conn.unsent.overdrawn() {
-		return errNoMemory
+		if err := s.queue(c.AwaitMemory); err != nil {
+			return err
+		}
 	}
 	if c.Route.Starting == route.Served {
 		return s.checks.Serve(c)

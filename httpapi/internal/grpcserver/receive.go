@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/encoding"
 	_ "google.golang.org/grpc/encoding/gzip" // etcd accepts it
@@ -27,6 +28,12 @@ const (
 
 	// smallRequest is the longest message that does not count in the budget.
 	smallRequest = 16 << 10
+
+	// partBytes is about the memory of a decoded compare or operation, which may be two bytes on the wire.
+	partBytes = 128
+
+	// minQueue is how many calls may wait for memory, however small the budget is.
+	minQueue = 64
 )
 
 var (
@@ -53,6 +60,9 @@ func (c *Call) RecvMsg(m any) error {
 	defer data.Free()
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
+	if _, txn := m.(*pb.TxnRequest); txn && whole.Len() > smallRequest && !share.Take(partBytes*ScanTxn(whole.ReadOnlyData()).Parts) {
+		return errNoMemory
+	}
 	if err := proto.Unmarshal(whole.ReadOnlyData(), m.(proto.Message)); err != nil {
 		return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", err)
 	}
@@ -110,28 +120,32 @@ func (c *Call) explainRead(err error, mayEnd bool) error {
 	return status.Convert(err).Err()
 }
 
-// reserve takes the memory for a request of size bytes, which exists twice while it is decoded.
-//
-// A client does not repeat a write that was refused, so a request waits for its memory; flow control
-// holds the client back meanwhile. It has sent a window's worth by then, so the waiters are limited too.
+// reserve takes the memory for a request of size bytes, which exists twice while it is decoded. A client does
+// not repeat a write that was refused, so a request waits for its memory. Flow control holds the client back.
 func (c *Call) reserve(share *budget.Share, size int) error {
 	if share.Take(2 * size) {
 		return nil
 	}
 	s := c.conn.server
-	// The last quarter of the budget is for responses that have begun.
-	quarter := int(s.config.Memory.Limit() / 4)
+	return s.queue(func() error {
+		ctx, cancel := context.WithTimeout(c.ctx, s.config.Limits.WriteTimeout)
+		defer cancel()
+		quarter := int(s.config.Memory.Limit() / 4) // stays free for responses that have begun
+		if share.Wait(ctx, 2*size+quarter) != nil {
+			return errNoMemory
+		}
+		share.Return(quarter)
+		return nil
+	})
+}
+
+// queue lets a call wait for memory. Its client may have sent a window's worth already, so only so many can.
+func (s *Server) queue(wait func() error) error {
 	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > int64(quarter/streamWindow) {
+	if s.waiting.Add(1) > max(s.config.Memory.Limit()/4/streamWindow, minQueue) {
 		return errNoMemory
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, s.config.Limits.WriteTimeout)
-	defer cancel()
-	if share.Wait(ctx, 2*size+quarter) != nil {
-		return errNoMemory
-	}
-	share.Return(quarter)
-	return nil
+	return wait()
 }
 
 // decompress returns the plain form of a message, of at most limit bytes.

@@ -36,9 +36,9 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 // returns.
 func (c *Call) SendMsg(m any) error {
 	// The chain has looked before the first message of a call.
-	if unsent := &c.conn.unsent; c.sent.Load() > 0 && unsent.overdrawn() {
-		if err := await(c.ctx, func() bool { return !unsent.overdrawn() }); err != nil {
-			return status.FromContextError(err).Err()
+	if c.sent.Load() > 0 {
+		if err := c.AwaitMemory(); err != nil {
+			return err
 		}
 	}
 	data, err := c.encode(m)
@@ -49,6 +49,15 @@ func (c *Call) SendMsg(m any) error {
 	c.sent.Add(int64(len(c.prefix) + data.Len()))
 	c.out.Data = mem.BufferSlice{data} // grpc-go keeps the slice until it is written
 	return c.ServerStream.SendMsg(&c.out)
+}
+
+// AwaitMemory waits while the budget is exhausted and the client has much to read already. That ends
+// soon: a connection that stays stalled is closed.
+func (c *Call) AwaitMemory() error {
+	if unsent := &c.conn.unsent; unsent.overdrawn() {
+		return status.FromContextError(await(c.ctx, func() bool { return !unsent.overdrawn() })).Err()
+	}
+	return nil
 }
 
 // encode returns the wire form of m.
