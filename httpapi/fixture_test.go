@@ -94,6 +94,10 @@ func run(tb testing.TB, s *httpapi.Server) (address string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
+	return runOn(tb, s, l)
+}
+
+func runOn(tb testing.TB, s *httpapi.Server, l net.Listener) (address string) {
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
 	tb.Cleanup(func() {

@@ -45,7 +45,7 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	if client, _, err := net.SplitHostPort(p.In.RemoteAddr); err == nil {
 		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
 	}
-	h.Add("Via", "1.1 "+g.name)                           // stops members from taking the gateway's certificate for the client's
+	h.Add("Via", "1.1 "+g.name) // stops members from taking the gateway's certificate for the client's
 	// The members' --cors need not list the origin. The v3 API takes no credentials, so "*" covers its posts.
 	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) || slices.Contains(g.config.CORS, "*") && route.Of(p.In).V3 {
 		h.Del("Origin")

@@ -1,0 +1,207 @@
+package httpapi_test
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/net/websocket"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/tlsconn"
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/freeport"
+)
+
+func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
+	seen := make(chan string, 1)
+	s := httpapi.NewServer(&faultyNode{Node: node, put: func(ctx context.Context, _ *pb.PutRequest) error {
+		md, _ := metadata.FromIncomingContext(ctx)
+		_, limited := ctx.Deadline()
+		seen <- fmt.Sprint(md["token"], md["x-forwarded-for"], len(md["via"]), limited)
+		return grpc.SetTrailer(ctx, metadata.Pairs("last", "word"))
+	}}, httpapi.Config{})
+	c := dialGRPC(t, serveGateway(t, run(t, s), 0))
+	c.ctx = metadata.AppendToOutgoingContext(c.ctx, "token", "abc")
+	if r, err := healthpb.NewHealthClient(c).Check(c.ctx, &healthpb.HealthCheckRequest{}); r.GetStatus() != healthpb.HealthCheckResponse_SERVING {
+		t.Errorf("health: %v, %v", r, err)
+	}
+	open := c.watch(c.ctx)
+	var trailer metadata.MD
+	expectStatus(t, "put", c.put(300<<10, grpc.Trailer(&trailer), grpc.UseCompressor("gzip")), "OK")
+	if got := fmt.Sprint(<-seen, trailer["last"]); got != "[abc] [127.0.0.1] 1 true[word]" {
+		t.Errorf("metadata, deadline and trailer: %s", got)
+	}
+	if r, err := open.Recv(); err != nil || len(r.Events[0].Kv.Value) != 300<<10 {
+		t.Errorf("the event: %v", err)
+	}
+	expectStatus(t, "a refusal", errOf(c.Range(c.ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
+
+	renewals, err := pb.NewLeaseClient(c).LeaseKeepAlive(c.ctx)
+	expectStatus(t, "a stream that is half closed", errors.Join(err, renewals.Send(&pb.LeaseKeepAliveRequest{ID: 1}), renewals.CloseSend()), "OK")
+	expectStatus(t, "its response", errOf(renewals.Recv()), "OK")
+	if _, err := renewals.Recv(); !errors.Is(err, io.EOF) {
+		t.Errorf("its end: %v", err)
+	}
+	expectStatus(t, "closing the member", s.Close(c.ctx), "OK")
+	expectStatus(t, "the watch", errOf(open.Recv()), "Unavailable etcdserver: server stopped")
+	expectStatus(t, "get", c.get(), "Unavailable proxy: unable to get response from 1 endpoint(s)")
+}
+
+// A call passes members that are down or starting. One that has reached a member moves only if it is a read.
+func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
+	good, starting := "http://"+serve(t, node, httpapi.Config{}), "http://"+run(t, httpapi.NewStartingServer(httpapi.Config{}))
+	down := "http://" + freeport.Address(t)
+	for range 4 { // the order of the members is random
+		expectStatus(t, "put", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, down, starting, good)).put(1), "OK")
+	}
+	expectStatus(t, "put", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, down, starting)).put(1), "Unavailable the member has not started yet")
+
+	var calls atomic.Int64
+	crashing := func() string {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &http.Server{Protocols: new(http.Protocols)}
+		s.Protocols.SetUnencryptedHTTP2(true)
+		s.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { calls.Add(1); _ = s.Close() })
+		go func() { _ = s.Serve(l) }()
+		t.Cleanup(func() { _ = s.Close() })
+		return "http://" + l.Addr().String()
+	}
+	c := dialGRPC(t, serveGatewayWith(t, gateway.Config{}, crashing(), crashing()))
+	expectStatus(t, "put", c.put(1), "Unavailable proxy: no answer came from")
+	if n := calls.Swap(0); n != 1 {
+		t.Errorf("a put reached %d members", n)
+	}
+	c = dialGRPC(t, serveGatewayWith(t, gateway.Config{}, crashing(), crashing()))
+	expectStatus(t, "get", c.get(), "Unavailable proxy: unable to get response from 2 endpoint(s)")
+	if n := calls.Load(); n != 2 {
+		t.Errorf("a get reached %d members", n)
+	}
+}
+
+func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
+	const refused = "Unimplemented this gateway is for reading only"
+	address := serveGatewayWith(t, gateway.Config{ReadOnly: true}, "http://"+serve(t, node, httpapi.Config{}))
+	c := dialGRPC(t, address)
+	nested := func(op *pb.RequestOp) error {
+		inner := &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Failure: []*pb.RequestOp{op}}}
+		return errOf(c.Txn(c.ctx, &pb.TxnRequest{Compare: []*pb.Compare{{Key: c.key()}}, Success: []*pb.RequestOp{{Request: inner}}}))
+	}
+	c.watch(c.ctx)
+	expectStatus(t, "get", c.get(), "OK")
+	expectStatus(t, "put", c.put(1), refused)
+	expectStatus(t, "an inner range", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.key()}}}), "OK")
+	expectStatus(t, "an inner put", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: c.key()}}}), refused)
+	expectStatus(t, "alarm list", errOf(pb.NewMaintenanceClient(c).Alarm(c.ctx, &pb.AlarmRequest{})), "OK")
+	expectStatus(t, "alarm disarm", errOf(pb.NewMaintenanceClient(c).Alarm(c.ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE})), refused)
+	for line, want := range map[string]int{
+		`POST /v3/kv/range {"key":"YQ=="}`:                                                                 http.StatusOK,
+		`POST /v3beta/kv/put {"key":"YQ=="}`:                                                               http.StatusNotImplemented,
+		`POST /v3/kv/txn {"success":[{"request_range":{"key":"YQ=="}}]}`:                                   http.StatusOK,
+		`POST /v3/kv/txn {"failure":[{"requestTxn":{"success":[{"requestDeleteRange":{"key":"YQ=="}}]}}]}`: http.StatusNotImplemented,
+		`POST /v3/maintenance/alarm `:                                                                      http.StatusOK,
+		`POST /v3/maintenance/alarm {"action":1}`:                                                          http.StatusNotImplemented,
+		`GET /v3/lease/keepalive `:                                                                         http.StatusNotImplemented,
+		`PUT /v3/keys/a x`:                                                                                 http.StatusNotImplemented,
+	} {
+		parts := strings.SplitN(line, " ", 3)
+		if resp, body := request(t, address, parts[0], parts[1], parts[2]); resp.StatusCode != want || strings.Contains(body, "reading only") == (want == http.StatusOK) {
+			t.Errorf("%s: %s %s", line, resp.Status, body)
+		}
+	}
+}
+
+func testGatewayForwardsJSONStreams(t *testing.T, node *cluster.Node) {
+	const key, create = "/v3/keys//json/../gateway", `{"create_request":{"key":"L2pzb24vLi4vZ2F0ZXdheQ=="}}`
+	address := serveGateway(t, serve(t, node, httpapi.Config{}), 0)
+	socket, err := websocket.Dial("ws://"+address+"/v3/watch", "", "http://"+address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	conn := dialHTTP2(t, address, fmt.Sprintf("POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(create), create))
+	chunks := bufio.NewReader(conn)
+	for line := ""; line != "\r\n"; {
+		if line, err = chunks.ReadString('\n'); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// expect reads a message from both streams. Over HTTP it must be exactly one chunk.
+	expect := func(text string) {
+		t.Helper()
+		line, _ := chunks.ReadString('\n')
+		size, _ := strconv.ParseInt(strings.TrimSpace(line), 16, 32)
+		chunk := make([]byte, size+2)
+		if _, err := io.ReadFull(chunks, chunk); err != nil || !strings.Contains(string(chunk), text) || !strings.HasSuffix(string(chunk), "}\n\r\n") {
+			t.Fatalf("want a whole message with %s, got %.200q, %v", text, chunk, err)
+		}
+		var message string
+		if err := websocket.Message.Receive(socket, &message); err != nil || !strings.Contains(message, text) {
+			t.Fatalf("WebSocket: want %s, got %.200q, %v", text, message, err)
+		}
+	}
+	send := func(message string) {
+		fmt.Fprintf(conn, "%x\r\n%s\r\n", len(message), message)
+		fmt.Fprint(socket, message)
+	}
+	fmt.Fprint(socket, create)
+	expect(`"created":true`)
+	request(t, address, "PUT", key, strings.Repeat("v", 100<<10))
+	expect(`"events"`)
+	send(`{"cancel_request":{}}`)
+	expect(`"canceled":true`)
+}
+
+// A gateway speaks TLS with a certificate to a member that needs one. A revoked one ends open streams.
+func testGRPCOverTLS(t *testing.T, node *cluster.Node) {
+	ca := tlstest.NewCA(t)
+	own, client := ca.Issue("member"), ca.Issue("client")
+	crl := ca.Revoke()
+	load := func(c tlsconn.Config) *tlsconn.Credentials {
+		loaded, err := tlsconn.Load(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return loaded
+	}
+	port := load(tlsconn.Config{CertFile: own.File, KeyFile: own.KeyFile, CAFile: ca.File, CRLFile: crl, Listens: true})
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := runOn(t, httpapi.NewServer(node, httpapi.Config{}), port.Listen(l, false))
+
+	outgoing := load(tlsconn.Config{CertFile: own.File, KeyFile: own.KeyFile, CAFile: ca.File})
+	expectStatus(t, "through a gateway", dialGRPC(t, serveGatewayWith(t, gateway.Config{ClientTLS: outgoing}, "https://"+address)).put(1), "OK")
+	expectStatus(t, "through one without the CA", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, "https://"+address)).put(1), "Unavailable proxy: unable")
+
+	c := dialGRPC(t, address, grpc.WithTransportCredentials(credentials.NewTLS(ca.ClientConfig(client))))
+	open := c.watch(c.ctx)
+	expectStatus(t, "put", c.put(100<<10), "OK")
+	expectStatus(t, "its event", errOf(open.Recv()), "OK")
+	if err := os.Rename(ca.Revoke(client), crl); err != nil {
+		t.Fatal(err)
+	}
+	port.Reload(time.Now(), true)
+	expectStatus(t, "the watch of a revoked client", errOf(open.Recv()), "Unavailable")
+}

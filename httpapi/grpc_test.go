@@ -1,0 +1,289 @@
+package httpapi_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v3api"
+)
+
+// TestGRPC runs the tests of gRPC on the client port. They share one member, and each has servers and keys
+// of its own.
+func TestGRPC(t *testing.T) {
+	t.Parallel()
+	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+	for name, test := range map[string]func(*testing.T, *cluster.Node){
+		"rows": testEveryMethodHasARow, "errors": testErrorsOfAMember, "hasleader": testHasLeader, "no space": testNoFlatSpace,
+		"start and stop": testStartAndStop, "split": testSplit, "users": testUsersOfV3, "no JSON": testNoJSONAPI,
+
+		"size": testRequestSize, "in flight": testCallsInFlight, "time": testTimeLimits, "pings": testIdlePings,
+		"large requests": testLargeRequestsQueue, "unread": testUnreadResponses, "records": testCallsAreRecorded,
+
+		"gateway": testGatewayForwardsCalls, "gateway fails over": testGatewayFailsOver, "gateway reads": testReadOnlyGateway,
+		"gateway with JSON": testGatewayForwardsJSONStreams, "TLS": testGRPCOverTLS,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, node)
+		})
+	}
+}
+
+// rowChecker is a grpc.ServiceRegistrar that compares methods with their rows.
+type rowChecker struct {
+	t    *testing.T
+	seen map[*route.Route]bool
+}
+
+func (c rowChecker) RegisterService(desc *grpc.ServiceDesc, _ any) {
+	all := desc.Streams
+	for _, m := range desc.Methods {
+		all = append(all[:len(all):len(all)], grpc.StreamDesc{StreamName: m.MethodName})
+	}
+	for _, m := range all {
+		name := "/" + desc.ServiceName + "/" + m.StreamName
+		rt := route.OfCall(name)
+		if c.seen[rt] = true; rt.Pattern != name {
+			c.t.Errorf("route.Table has no row for %s", name)
+		} else if rt.Streams != m.ClientStreams || rt.StreamsResponses != (m.ServerStreams && !m.ClientStreams) {
+			c.t.Errorf("the row of %s has the wrong streams", name)
+		}
+	}
+}
+
+func testEveryMethodHasARow(t *testing.T, node *cluster.Node) {
+	c := rowChecker{t, map[*route.Route]bool{}}
+	v3api.New(node, v3api.Config{Closing: t.Context()}).Register(c)
+	healthpb.RegisterHealthServer(c, healthpb.UnimplementedHealthServer{})
+	for _, rt := range route.Table {
+		if rt.Protocol == route.GRPC && rt.Pattern != "" && !c.seen[rt] || rt.Call != "" && !c.seen[route.OfCall(rt.Call)] {
+			t.Errorf("no method is registered for %s", rt.Pattern)
+		}
+	}
+}
+
+func testErrorsOfAMember(t *testing.T, node *cluster.Node) {
+	causes := map[string]error{
+		"Unavailable etcdserver: request timed out":                           cluster.ErrTimeout,
+		"Unavailable etcdserver: request timed out, possibly due to previous": cluster.ErrTimeoutLeader,
+		"Unavailable etcdserver: server stopped":                              cluster.ErrStopped,
+		"ResourceExhausted etcdserver: mvcc: database space exceeded":         cluster.ErrReadOnly,
+		"Unavailable this server holds as much":                               budget.ErrExhausted,
+		"DeadlineExceeded context deadline exceeded":                          context.DeadlineExceeded,
+		"NotFound as it is":                                  status.Error(codes.NotFound, "as it is"),
+		"Internal while putting: the disk":                   errors.New("the disk"),
+		"Internal an error of the server; its log says more": nil,
+	}
+	c := dialGRPC(t, serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
+		if cause := causes[string(r.Key)]; cause != nil {
+			return fmt.Errorf("while putting: %w", cause)
+		}
+		panic("a bug")
+	}}, httpapi.Config{}))
+	for want := range causes {
+		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte(want)})), want)
+	}
+	expectStatus(t, "a call after those", c.get(), "OK")
+	expectStatus(t, "an unknown method", c.Invoke(c.ctx, "/a.B/C", &pb.PutRequest{}, &pb.PutResponse{}), `Unimplemented unknown method "a.B/C"`)
+	expectStatus(t, "another message", c.Invoke(c.ctx, pb.KV_Txn_FullMethodName, &pb.PutRequest{Key: []byte{0xff}}, &pb.PutResponse{}),
+		"Internal grpc: error unmarshalling request")
+}
+
+func testHasLeader(t *testing.T, node *cluster.Node) {
+	const noLeader = "Unavailable etcdserver: no leader"
+	n := &faultyNode{Node: node}
+	address := serve(t, n, httpapi.Config{ElectionTimeout: time.Millisecond})
+	c := dialGRPC(t, address)
+	picky := metadata.AppendToOutgoingContext(c.ctx, "hasleader", "true")
+	ends, stays := c.watch(picky), c.watch(c.ctx)
+
+	n.leaderless.Store(true)
+	expectStatus(t, "an open watch", errOf(ends.Recv()), noLeader)
+	expectStatus(t, "a call", errOf(c.Range(picky, &pb.RangeRequest{Key: c.key(), Serializable: true})), noLeader)
+	refused, err := pb.NewWatchClient(c).Watch(picky)
+	expectStatus(t, "opening a stream", err, "OK")
+	expectStatus(t, "a new stream", errOf(refused.Recv()), noLeader)
+	resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader", "true")
+	if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "etcdserver: no leader") {
+		t.Errorf("JSON: %s %s", resp.Status, body)
+	}
+	expectStatus(t, "a call without hasleader", c.put(1), "OK")
+	expectStatus(t, "a watch without hasleader", errOf(stays.Recv()), "OK")
+}
+
+// expectOnlyChecks checks that c is answered the calls with which operators check a cluster, and no others.
+func expectOnlyChecks(c *grpcClient, refusal string) {
+	t, maintenance := c.t, pb.NewMaintenanceClient(c)
+	t.Helper()
+	expectStatus(t, "member list", errOf(pb.NewClusterClient(c).MemberList(c.ctx, &pb.MemberListRequest{})), "OK")
+	expectStatus(t, "status", errOf(maintenance.Status(c.ctx, &pb.StatusRequest{})), "OK")
+	expectStatus(t, "alarm list", errOf(maintenance.Alarm(c.ctx, &pb.AlarmRequest{})), "OK")
+	if r, err := c.Range(c.ctx, &pb.RangeRequest{Key: []byte("health")}); err != nil || len(r.Kvs) > 0 || r.Count > 0 {
+		t.Errorf("the key health: %v, %v", r, err)
+	}
+	expectStatus(t, "a range from health", errOf(c.Range(c.ctx, &pb.RangeRequest{Key: []byte("health"), RangeEnd: []byte{0}})), refusal)
+	expectStatus(t, "raising an alarm", errOf(maintenance.Alarm(c.ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})), refusal)
+	expectStatus(t, "get", c.get(), refusal)
+	expectStatus(t, "put", c.put(1), refusal)
+}
+
+func testNoFlatSpace(t *testing.T, node *cluster.Node) {
+	n := &faultyNode{Node: node, noSpace: status.Error(codes.Unavailable, "not yet")}
+	expectOnlyChecks(dialGRPC(t, serve(t, n, httpapi.Config{})), "Unavailable not yet")
+}
+
+func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
+	t.Parallel()
+	const locked = "PermissionDenied auth is enabled in the v2 API"
+	address := serve(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{})
+	c := dialGRPC(t, address)
+	v2 := func(method, target, body string) {
+		t.Helper()
+		resp, text := request(t, address, method, target, body, "Content-Type", "application/json", "Authorization", "Basic cm9vdDpwdw==")
+		if resp.StatusCode >= http.StatusBadRequest {
+			t.Fatalf("%s %s: %s %s", method, target, resp.Status, text)
+		}
+	}
+	expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte("health"), Value: []byte("secret")})), "OK")
+	open := c.watch(c.ctx)
+	v2("PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`)
+	v2("PUT", "/v2/auth/enable", "")
+
+	expectStatus(t, "an open watch", errOf(open.Recv()), locked)
+	expectOnlyChecks(c, locked)
+	for _, rt := range route.Table {
+		if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName {
+			continue
+		}
+		expectStatus(t, rt.Pattern, c.Invoke(c.ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
+	}
+	for _, r := range [][3]string{{"POST", "/v3/kv/range", `{"key":"YQ=="}`}, {"POST", "/v3/watch", "{}"}, {"GET", "/v3/keys/a"},
+		{"GET", "/v3/keys/?prefix=true"}, {"GET", "/v3/keys/a?wait=true"}, {"PUT", "/v3/keys/a?ttl=5", "x"}, {"DELETE", "/v3/keys/a"}} {
+		if resp, body := request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusForbidden || !strings.Contains(body, "auth is enabled") {
+			t.Errorf("%s: %s %s", r, resp.Status, body)
+		}
+	}
+	if _, body := request(t, address, "GET", "/v3/keys/health", ""); strings.Contains(body, "secret") {
+		t.Errorf("the key health is shown: %s", body)
+	}
+	v2("DELETE", "/v2/auth/enable", "")
+	expectStatus(t, "put after auth is disabled", c.put(1), "OK")
+}
+
+func testUsersOfV3(t *testing.T, node *cluster.Node) {
+	c := dialGRPC(t, serve(t, node, httpapi.Config{}))
+	auth := pb.NewAuthClient(c)
+	expectStatus(t, "login", errOf(auth.Authenticate(c.ctx, &pb.AuthenticateRequest{Name: "a"})), "FailedPrecondition etcdserver: authentication is not enabled")
+	expectStatus(t, "user add", errOf(auth.UserAdd(c.ctx, &pb.AuthUserAddRequest{Name: "a"})), "Unimplemented the v3 API has no users")
+	if r, err := auth.AuthStatus(c.ctx, &pb.AuthStatusRequest{}); err != nil || r.Enabled || r.Header.MemberId == 0 {
+		t.Errorf("auth status: %v, %v", r, err)
+	}
+}
+
+func testNoJSONAPI(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{NoJSONAPI: true})
+	expectStatus(t, "put", dialGRPC(t, address).put(1), "OK")
+	if resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`); resp.StatusCode != http.StatusNotFound {
+		t.Errorf("%s %s", resp.Status, body)
+	}
+}
+
+// One connection sees a member start, drain and close.
+func testStartAndStop(t *testing.T, node *cluster.Node) {
+	s := httpapi.NewStartingServer(httpapi.Config{})
+	s.Waiting("it waits for a test")
+	address := run(t, s)
+	c := dialGRPC(t, address)
+	health, err := healthpb.NewHealthClient(c).Watch(c.ctx, &healthpb.HealthCheckRequest{})
+	expectStatus(t, "watching the health", err, "OK")
+	expectHealth := func(want healthpb.HealthCheckResponse_ServingStatus) {
+		t.Helper()
+		if r, err := health.Recv(); r.GetStatus() != want {
+			t.Fatalf("health: %v, %v; want %v", r, err, want)
+		}
+	}
+	expectHealth(healthpb.HealthCheckResponse_NOT_SERVING)
+	expectStatus(t, "get", c.get(), "Unavailable the member has not started yet: it waits for a test")
+
+	s.Start(node)
+	expectHealth(healthpb.HealthCheckResponse_SERVING)
+	open := c.watch(c.ctx)
+	unread := dialGRPC(t, address)
+	unread.watch(unread.ctx)
+	for range 3 {
+		expectStatus(t, "put", c.put(200<<10), "OK")
+		expectStatus(t, "its event", errOf(open.Recv()), "OK")
+	}
+
+	s.Drain(0)
+	expectHealth(healthpb.HealthCheckResponse_NOT_SERVING)
+	if !c.WaitForStateChange(c.ctx, connectivity.Ready) {
+		t.Error("the client was not told to go away")
+	}
+	if err := s.Close(c.ctx); err != nil {
+		t.Errorf("closing with open streams: %v", err)
+	}
+	expectStatus(t, "the watch", errOf(open.Recv()), "Unavailable etcdserver: server stopped")
+}
+
+// trickle is a connection that sends its first bytes one by one.
+type trickle struct {
+	net.Conn
+	sent int
+}
+
+func (c *trickle) Write(p []byte) (n int, err error) {
+	for ; c.sent < 30 && n < len(p) && err == nil; c.sent, n = c.sent+1, n+1 {
+		_, err = c.Conn.Write(p[n : n+1])
+	}
+	rest, err := c.Conn.Write(p[n:])
+	return n + rest, err
+}
+
+func dialTrickle(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	return &trickle{Conn: conn}, err
+}
+
+// Each protocol finds its server, however the first bytes are cut.
+func testSplit(t *testing.T, node *cluster.Node) {
+	member := serve(t, node, httpapi.Config{})
+	for _, address := range []string{member, serveGateway(t, member, 0)} {
+		expectStatus(t, "gRPC", dialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).put(1), "OK")
+		for http2, want := range map[bool]string{false: `"key":"/split"`, true: "with curl, use --http1.1"} {
+			transport := &http.Transport{Protocols: new(http.Protocols), DisableKeepAlives: true}
+			transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return dialTrickle(ctx, address) }
+			transport.Protocols.SetHTTP1(!http2)
+			transport.Protocols.SetUnencryptedHTTP2(http2)
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+address+"/v2/keys/split", nil)
+			resp, err := transport.RoundTrip(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body, err := io.ReadAll(resp.Body)
+			if !strings.Contains(string(body), want) || http2 != (resp.StatusCode == http.StatusHTTPVersionNotSupported) {
+				t.Errorf("%s: %s %s, %v", resp.Proto, resp.Status, body, err)
+			}
+		}
+	}
+}
