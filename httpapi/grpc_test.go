@@ -123,7 +123,7 @@ func testHasLeader(t *testing.T, node *cluster.Node) {
 	refused, err := pb.NewWatchClient(c).Watch(picky)
 	expectStatus(t, "opening a stream", err, "OK")
 	expectStatus(t, "a new stream", errOf(refused.Recv()), noLeader)
-	resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader", "true")
+	resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader: true")
 	if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "etcdserver: no leader") {
 		t.Errorf("JSON: %s %s", resp.Status, body)
 	}
@@ -159,7 +159,7 @@ func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	c := dialGRPC(t, address)
 	v2 := func(method, target, body string) {
 		t.Helper()
-		resp, text := request(t, address, method, target, body, "Content-Type", "application/json", "Authorization", "Basic cm9vdDpwdw==")
+		resp, text := request(t, address, method, target, body, "Content-Type: application/json", "Authorization: Basic cm9vdDpwdw==")
 		if resp.StatusCode >= http.StatusBadRequest {
 			t.Fatalf("%s %s: %s %s", method, target, resp.Status, text)
 		}

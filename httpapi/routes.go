@@ -92,9 +92,6 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodGet || method == http.MethodHead {
 		need = rt.Read
 	}
-	if rt.Protocol != route.HTTP1 { // for package v3compat, which shows only what is public
-		need = route.Public
-	}
 	if !rt.Allows(method) {
 		h = httpserver.Allow(strings.Split(rt.Methods, ",")...)(h)
 	}

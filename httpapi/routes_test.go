@@ -95,24 +95,24 @@ func expectCall(t *testing.T, address, method, want string) {
 	}
 }
 
+// A Backend without a flat key space answers as package v3compat does, also behind a gateway.
 func TestCallsAreCounted(t *testing.T) {
 	t.Parallel()
 	for _, d := range memberAndGateway(t, 0) {
+		expectCall(t, d.address, kvPut, "12 this server speaks the v2 API")
 		expectCall(t, d.address, memberList, "0 ")
 		expectCall(t, d.address, alarms, "0 ")
-		expectCall(t, d.address, kvPut, "12 this server speaks the v2 API")
-		expectMetric(t, d.address, `witan_http_requests_total{code="200",method="POST",route="grpc"} 3`)
+		succeeded := map[string]string{"member": "3", "gateway": "2"}[d.name] // net/http sees no codes
+		expectMetric(t, d.address, `witan_http_requests_total{code="200",method="POST",route="grpc"} `+succeeded)
 	}
 }
 
-// A call is refused in gRPC's shape, and counts once against a limit.
+// Such a Backend's calls are refused in gRPC's shape, and count once against a limit.
 func TestCallsAreRefused(t *testing.T) {
 	t.Parallel()
-	s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 1}})
+	s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 2}})
 	address := run(t, s)
 	expectCall(t, address, memberList, "14 the member has not started yet")
-	expectCall(t, address, alarms, "14 GET /health: 503")
-	expectCall(t, address, kvPut, "12 ")
 
 	s.Start(newMember(t))
 	expectCall(t, address, "/etcdserverpb.Maintenance/Status", "0 ") // it reads four routes

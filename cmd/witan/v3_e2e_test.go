@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,22 +22,23 @@ func TestE2EEtcdctlV3(t *testing.T) {
 	gateway := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "a="+peer).url
 	eventually(t, "the gateway knows the member", func() bool { return len(endpointsOf(t, gateway)) == 1 })
 	id := idOf(t, client, "a")
-	const hint = "…\n…Unimplemented…set ETCDCTL_API=2, or use witanctl"
 	for _, endpoint := range []string{client, gateway} {
-		for command, want := range map[string]string{
-			"member list":         id + ", started, a, " + peer + ", " + client + ", false",
-			"endpoint status":     endpoint + ", " + id + ", 2.3.8, …B, true, false, …",
-			"endpoint health":     endpoint + " is healthy: …",
-			"put a b":             hint,
-			"get a":               hint,
-			"get health --prefix": hint,
-			"member remove " + id: hint,
+		for _, step := range [][2]string{
+			{"member list", id + ", started, a, " + peer + ", " + client + ", false"},
+			{"endpoint status", endpoint + ", " + id + ", 3.7.…, …B, true, false, …"},
+			{"endpoint health", endpoint + " is healthy: …"},
+			{"put a b", "OK"},
+			{"--user me:pw get a", "a\nb"},
+			{"del a", "1"},
+			{"lease grant 60", "lease … granted with TTL(60s)"},
+			{"lock mine true", ""},
 		} {
-			cmd := exec.CommandContext(t.Context(), "etcdctl", strings.Fields(command)...)
+			cmd := exec.CommandContext(t.Context(), "etcdctl", strings.Fields(step[0])...)
 			cmd.Env = append(os.Environ(), "ETCDCTL_API=3", "ETCDCTL_ENDPOINTS="+endpoint, "ETCDCTL_COMMAND_TIMEOUT=1m", "ETCDCTL_DIAL_TIMEOUT=1m")
 			out, err := cmd.CombinedOutput()
-			if !matchesLines(want, strings.TrimSpace(string(out))) || (err != nil) != (want == hint) {
-				t.Errorf("etcdctl %s: %v\n got %s\nwant %s", command, err, out, want)
+			lines := slices.DeleteFunc(strings.Split(string(out), "\n"), func(line string) bool { return strings.HasPrefix(line, `{"level"`) })
+			if err != nil || !matchesLines(step[1], strings.TrimSpace(strings.Join(lines, "\n"))) {
+				t.Errorf("etcdctl %s: %v\n got %s\nwant %s", step[0], err, out, step[1])
 			}
 		}
 	}

@@ -60,7 +60,11 @@ func Of(r *http.Request) *Route {
 		}
 		return keys
 	case strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"):
-		return OfCall(r.URL.Path)
+		// net/http gets calls only for package v3compat, to which all others are hints and health checks.
+		if rt := OfCall(r.URL.Path); rt.Write == Public && rt.Starting == Refused {
+			return rt
+		}
+		return otherCall
 	}
 	return otherHTTP2
 }
