@@ -163,3 +163,14 @@ func TestHealth(t *testing.T) {
 	g.checkHealth(t.Context(), nil) // without a healthy member the order stays
 	expectOrder(t, g.endpoints, parse(dead), parse(unhealthy.URL))
 }
+
+// The alarm NOSPACE is the whole cluster's, and says nothing against one member.
+func TestHealthOverlooksAlarm(t *testing.T) {
+	member := startBackend(t, func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"health":"false","reason":"ALARM NOSPACE"}`, http.StatusServiceUnavailable)
+	})
+	g, _ := startGateway(t, Config{}, member.URL)
+	if err := g.probe(t.Context(), parse(member.URL)); err != nil {
+		t.Error(err)
+	}
+}

@@ -7,7 +7,7 @@ import (
 )
 
 // TestEtcdFlags sets every flag of etcd 2.3 to 3.6 to its default, as a flag, as a variable and in
-// a file, and expects no warning. With another value, an ignored flag causes exactly one.
+// a file, and expects no warning. With another value, an ignored flag causes exactly one, with a reason.
 func TestEtcdFlags(t *testing.T) {
 	list, err := os.ReadFile("testdata/etcd-flags.txt")
 	if err != nil {
@@ -48,7 +48,7 @@ func TestEtcdFlags(t *testing.T) {
 			continue
 		}
 		for _, in := range [][2][]string{{{"--" + name + "=77"}, nil}, {nil, {variable + "=77"}}} {
-			if _, warnings := parse(t, in[0], in[1]); len(warnings) != 1 || !strings.HasPrefix(strings.ToLower(warnings[0]), "flag --"+strings.ToLower(name)+" is accepted but has no effect") {
+			if _, warnings := parse(t, in[0], in[1]); len(warnings) != 1 || !strings.HasPrefix(strings.ToLower(warnings[0]), "flag --"+strings.ToLower(name)+" is accepted but has no effect: ") {
 				t.Errorf("%s %q: warnings %q", release, in, warnings)
 			}
 		}
@@ -65,5 +65,23 @@ func TestTyposAreNotIgnored(t *testing.T) {
 		if err == nil || !strings.HasSuffix(err.Error(), "did you mean "+want+"?") {
 			t.Errorf("--%s: %v", name, err)
 		}
+	}
+}
+
+// Every flag that kubeadm gives its static pod, in any of its releases, works or has a reason not to.
+func TestKubeadmFlags(t *testing.T) {
+	args := strings.Fields(`--advertise-client-urls=https://10.0.0.1:2379 --cert-file=s.crt --client-cert-auth=true --data-dir=/var/lib/etcd
+		--experimental-initial-corrupt-check=true --feature-gates=InitialCorruptCheck=true
+		--experimental-watch-progress-notify-interval=5s --watch-progress-notify-interval=5s
+		--initial-advertise-peer-urls=https://10.0.0.1:2380 --initial-cluster=node=https://10.0.0.1:2380 --key-file=s.key
+		--listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379 --listen-metrics-urls=http://127.0.0.1:2381
+		--listen-peer-urls=https://10.0.0.1:2380 --name=node --peer-cert-file=p.crt --peer-client-cert-auth=true --peer-key-file=p.key
+		--peer-trusted-ca-file=ca.crt --snapshot-count=10000 --trusted-ca-file=ca.crt`)
+	c, warnings := parse(t, args, nil)
+	if err := c.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "has no effect: ") || !strings.Contains(warnings[1], "has no effect: ") {
+		t.Errorf("warnings: %q", warnings)
 	}
 }

@@ -171,3 +171,15 @@ func TestURLsOfEveryFamily(t *testing.T) {
 		t.Errorf("got %v, %v", peers, err)
 	}
 }
+
+func TestEtcdVersion(t *testing.T) {
+	for given, want := range map[string]string{
+		"2.3.8": "2.3.8", "3.7": "3.7.0", "3.5.21": "3.5.21",
+		"3": "", "v3.7.4": "", "3.7.4-witan": "", "3.07.0": "", "4.0.0": "", "3.7.4.1": "",
+	} {
+		c, _ := parse(t, []string{"--etcd-version=" + given}, nil)
+		if err := c.Validate(); (err == nil) != (want != "") || err == nil && c.EtcdVersion != want {
+			t.Errorf("%s: got %q, %v", given, c.EtcdVersion, err)
+		}
+	}
+}
