@@ -61,6 +61,12 @@ func (n *Node) mainReplica() *replica.Replica {
 	return groups[0].Replica
 }
 
+// balancedReplicas returns the groups whose leaders are spread over the members. The flat group is none of
+// them: v3's clients see its leader, and expect it to move only when they ask or a member fails.
+func (n *Node) balancedReplicas() []*replica.Replica {
+	return slices.DeleteFunc(n.groups.replicas(), func(r *replica.Replica) bool { return r.Kind == catalog.FlatKind })
+}
+
 // resting reports whether this member declines the groups that a balancer would give it. That ends early
 // when it leads the main group again.
 func (n *Node) resting() bool {

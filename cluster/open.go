@@ -159,7 +159,7 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { monitor.Run(ctx) })
 	n.wg.Go(func() { membership.LogChanges(ctx, n.meta, n.life, n.log) })
 	balancer := leadership.Balancer{
-		Groups: n.groups.replicas, Members: n.meta, Directory: n.peers,
+		Groups: n.balancedReplicas, Members: n.meta, Directory: n.peers,
 		Transport: n.transport, Dialer: n.cfg.dialer(), ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })

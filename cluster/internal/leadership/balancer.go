@@ -20,7 +20,7 @@ const (
 	minUptime = 10
 )
 
-// Balancer spreads the leaders of the groups with a store evenly. Each member runs one, and gives one group
+// Balancer spreads the leaders of the given groups evenly. Each member runs one, and gives one group
 // away when it leads at least two more than another member. All fields are required.
 type Balancer struct {
 	Groups          func() []*replica.Replica
