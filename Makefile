@@ -12,7 +12,7 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PROFILE := cmd/witan/load.pgo
 
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
-GENERATED := openapi/client/api/api.gen.go docs/api.md docs/cli.md docs/configuration.md
+GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go docs/api.md docs/cli.md docs/configuration.md
 
 # The last release.
 RELEASE := $(shell awk '/^[0-9a-f]/ { last = $$1 } END { print last }' scripts/releases.txt 2>/dev/null)

@@ -4,7 +4,7 @@ info:
   version: 2.3.8
   description: |
     A replicated key-value store for configuration, service discovery, locks and leader election. This is etcd's v2 API
-    with witan's additions.
+    with witan's additions, and its v3 API over HTTP. The two have separate keys. What follows is about v2.
 
     **Keys** form a tree. A key is the rest of the path after `/v2/keys`, in which `%2F` means `/`. A write creates the
     directories above its key.
@@ -47,6 +47,8 @@ security:
 tags:
   - name: keys
     description: Read, write and watch the tree.
+  - name: flat keys
+    description: The keys of the v3 API, with plain values. An unknown or contradictory parameter is status 400.
   - name: members
     description: The members of the cluster. They can be changed while it runs.
   - name: auth
@@ -59,8 +61,12 @@ tags:
     description: This document, and pages to read and try it.
   - name: v3
     description: |
-      etcd's v3 API is not served. Its clients get an error that says so, over JSON and over gRPC. Only `etcdctl member list`,
-      `endpoint status` and `endpoint health` also work with `ETCDCTL_API=3`.
+      etcd's v3 API as JSON; gRPC is served on the same port. A request is a POST of any media type, and an empty body is `{}`.
+      Bytes are in base64, 64-bit numbers are strings, and a response leaves out fields that are zero or empty. A request may also have bare
+      numbers and names in camel case. Headers `Grpc-Metadata-NAME` are the call's metadata, and `Grpc-Timeout` is its deadline.
+
+      A stream responds with a line `{"result":…}` for each message, and after a failure with a last line `{"error":…}`.
+      Its body may hold several requests, also while responses arrive. A GET may upgrade it to a WebSocket.
 
 paths:
   /v2/keys/{key}:
@@ -1109,46 +1115,503 @@ paths:
       summary: The headers that a GET would have
       responses: *plainHead
 
+  /v3/keys/{key}:
+    summary: A key of the flat key space
+    parameters:
+      - name: key
+        in: path
+        required: true
+        description: Below `/v3/keys`, the key or the prefix byte for byte; a first slash is part of it.
+        schema: { type: string }
+        example: message
+    put:
+      tags: [flat keys]
+      operationId: putFlatKey
+      summary: Set a key to the body
+      x-curl: |
+        $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d blue
+        {"key":"app/color","createRevision":2,"modRevision":2,"version":1}
+        $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d green -H 'If-Match: "2"'
+        {"key":"app/color","createRevision":2,"modRevision":3,"version":2}
+      description: The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
+      parameters:
+        - name: ttl
+          in: query
+          description: Below `/v3/keys`, put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
+          schema: { type: string }
+        - name: lease
+          in: query
+          description: Put the key on the lease that has this id, in decimal.
+          schema: { type: string }
+        - $ref: '#/components/parameters/flatIfMatch'
+        - $ref: '#/components/parameters/flatIfNoneMatch'
+      requestBody:
+        content:
+          text/plain: { schema: { type: string }, example: Hello world }
+          application/octet-stream: { schema: { type: string, format: binary } }
+      responses:
+        '200': { $ref: '#/components/responses/FlatPut' }
+        '201': { $ref: '#/components/responses/FlatPut' }
+        '412': { $ref: '#/components/responses/FlatConflict' }
+        default: { $ref: '#/components/responses/V3Error' }
+    get:
+      tags: [flat keys]
+      operationId: getFlatKey
+      summary: Read a value, list a prefix, or wait for changes
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v3/keys/app/color
+        green
+        $ curl 'http://127.0.0.1:2379/v3/keys/app/?prefix=true'
+        {"revision":3,"kvs":[{"key":"app/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
+        $ curl 'http://127.0.0.1:2379/v3/keys/app/?prefix=true&wait=true&revision=3'
+        {"revision":3,"events":[{"type":"put","key":"app/color","value":"green","createRevision":2,"modRevision":3,"version":2}]}
+      description: |
+        The response is the value and nothing else. With `prefix` it is a page of keys in byte order; follow `Link` until there is none.
+        All pages show one revision.
+
+        With `wait` the response has the next changes, and never a part of a revision. Follow `Link` to miss and repeat nothing.
+        With `Accept: text/event-stream` they come as server-sent events named `put` and `delete`. A revision that is no longer in
+        the history is status 410, or the event `compacted`.
+      parameters: &flatReadParameters
+        - $ref: '#/components/parameters/flatPrefix'
+        - name: revision
+          in: query
+          description: Read the keys as they were at this revision. With `wait`, the first revision to report.
+          schema: { type: integer, format: int64, minimum: 1 }
+        - name: serializable
+          in: query
+          description: Read this member's copy, which needs no quorum and may be behind.
+          schema: { type: boolean }
+        - name: limit
+          in: query
+          description: Below `/v3/keys`, the most keys in a page (1,000); it also ends after 4 MiB.
+          schema: { type: integer, minimum: 1, maximum: 10000 }
+        - name: after
+          in: query
+          description: Below `/v3/keys`, the page begins after this key.
+          schema: { type: string }
+        - name: keysOnly
+          in: query
+          description: Below `/v3/keys`, leave out the values of a page or of events.
+          schema: { type: boolean }
+        - name: count
+          in: query
+          description: Below `/v3/keys`, return only the number of keys that have the prefix.
+          schema: { type: boolean }
+        - name: wait
+          in: query
+          description: Below `/v3/keys`, wait for changes of the key or the prefix.
+          schema: { type: boolean }
+        - name: timeout
+          in: query
+          description: Below `/v3/keys`, end a wait after this time, with status 204.
+          schema: { type: string }
+        - name: heartbeat
+          in: query
+          description: Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
+          schema: { type: string }
+        - name: Last-Event-ID
+          in: header
+          description: Below `/v3/keys` it is a revision, and takes precedence over `revision`.
+          schema: { type: integer, format: int64, minimum: 0 }
+        - $ref: '#/components/parameters/flatIfMatch'
+        - $ref: '#/components/parameters/flatIfNoneMatch'
+      responses: &flatReadResponses
+        '200': { $ref: '#/components/responses/FlatRead' }
+        '204': { $ref: '#/components/responses/FlatNothing' }
+        '304': { $ref: '#/components/responses/FlatNothing' }
+        '404': { $ref: '#/components/responses/V3Error' }
+        '410': { $ref: '#/components/responses/V3Error' }
+        '412': { $ref: '#/components/responses/FlatConflict' }
+        default: { $ref: '#/components/responses/V3Error' }
+    head: { tags: [flat keys], operationId: headFlatKey, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
+    delete:
+      tags: [flat keys]
+      operationId: deleteFlatKey
+      summary: Delete a key, or all keys that have a prefix
+      x-curl: |
+        $ curl -X DELETE 'http://127.0.0.1:2379/v3/keys/app/?prefix=true'
+        {"revision":4,"deleted":1}
+      parameters:
+        - $ref: '#/components/parameters/flatPrefix'
+        - $ref: '#/components/parameters/flatIfMatch'
+      responses: &flatDeleteResponses
+        '200': { $ref: '#/components/responses/FlatDeleted' }
+        '404': { $ref: '#/components/responses/V3Error' }
+        '412': { $ref: '#/components/responses/FlatConflict' }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/keys:
+    summary: The empty prefix
+    get:
+      tags: [flat keys]
+      operationId: getFlatKeys
+      summary: List all keys, or wait for any change
+      description: It needs `prefix=true`.
+      parameters: *flatReadParameters
+      responses: *flatReadResponses
+    head: { tags: [flat keys], operationId: headFlatKeys, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
+    delete:
+      tags: [flat keys]
+      operationId: deleteFlatKeys
+      summary: Delete all keys
+      parameters:
+        - $ref: '#/components/parameters/flatPrefix'
+        - name: all
+          in: query
+          description: Confirms a DELETE of the empty prefix, which an unset shell variable would otherwise cause.
+          schema: { type: boolean }
+      responses: *flatDeleteResponses
+
+  /v3/kv/range:
+    post:
+      tags: [v3]
+      operationId: v3Range
+      summary: Read a key or a range of keys
+      x-grpc: /etcdserverpb.KV/Range
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3RangeRequest' }, example: { key: Zm9v } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3RangeResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/put:
+    post:
+      tags: [v3]
+      operationId: v3Put
+      summary: Set a key
+      x-grpc: /etcdserverpb.KV/Put
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3PutRequest' }, example: { key: Zm9v, value: YmFy } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3PutResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/deleterange:
+    post:
+      tags: [v3]
+      operationId: v3DeleteRange
+      summary: Delete a key or a range of keys
+      x-grpc: /etcdserverpb.KV/DeleteRange
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3DeleteRangeRequest' }, example: { key: Zm9v } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3DeleteRangeResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/txn:
+    post:
+      tags: [v3]
+      operationId: v3Txn
+      summary: Compare, then read and write, as one revision
+      x-grpc: /etcdserverpb.KV/Txn
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnRequest' }, example: { compare: [{ key: Zm9v, target: VALUE, value: YmFy }], success: [{ request_put: { key: Zm9v, value: YmF6 } }] } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3TxnResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/compaction:
+    post:
+      tags: [v3]
+      operationId: v3Compact
+      summary: Drop the history before a revision
+      x-grpc: /etcdserverpb.KV/Compact
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CompactionRequest' }, example: { revision: '1' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3CompactionResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/watch:
+    post:
+      tags: [v3]
+      operationId: v3Watch
+      summary: Follow changes of keys
+      x-grpc: /etcdserverpb.Watch/Watch
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3WatchRequest' }, example: { create_request: { key: Zm9v } } } } }
+      responses:
+        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3WatchResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        default: { $ref: '#/components/responses/V3StreamError' }
+  /v3/lease/grant:
+    post:
+      tags: [v3]
+      operationId: v3LeaseGrant
+      summary: Make a lease
+      x-grpc: /etcdserverpb.Lease/LeaseGrant
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseGrantRequest' }, example: { TTL: '60' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseGrantResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/lease/revoke:
+    post:
+      tags: [v3]
+      operationId: v3LeaseRevoke
+      summary: End a lease and delete its keys
+      x-grpc: /etcdserverpb.Lease/LeaseRevoke
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/lease/revoke:
+    post:
+      tags: [v3]
+      operationId: v3KVLeaseRevoke
+      summary: End a lease and delete its keys
+      x-grpc: /etcdserverpb.Lease/LeaseRevoke
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeRequest' }, example: { ID: '1' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseRevokeResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/lease/keepalive:
+    post:
+      tags: [v3]
+      operationId: v3LeaseKeepAlive
+      summary: Renew leases
+      x-grpc: /etcdserverpb.Lease/LeaseKeepAlive
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseKeepAliveRequest' }, example: { ID: '1' } } } }
+      responses:
+        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaseKeepAliveResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        default: { $ref: '#/components/responses/V3StreamError' }
+  /v3/lease/timetolive:
+    post:
+      tags: [v3]
+      operationId: v3LeaseTimeToLive
+      summary: Show the time and the keys of a lease
+      x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/lease/timetolive:
+    post:
+      tags: [v3]
+      operationId: v3KVLeaseTimeToLive
+      summary: Show the time and the keys of a lease
+      x-grpc: /etcdserverpb.Lease/LeaseTimeToLive
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveRequest' }, example: { ID: '1' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseTimeToLiveResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/lease/leases:
+    post:
+      tags: [v3]
+      operationId: v3LeaseLeases
+      summary: List the leases
+      x-grpc: /etcdserverpb.Lease/LeaseLeases
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseLeasesRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseLeasesResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/kv/lease/leases:
+    post:
+      tags: [v3]
+      operationId: v3KVLeaseLeases
+      summary: List the leases
+      x-grpc: /etcdserverpb.Lease/LeaseLeases
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseLeasesRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseLeasesResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/lock/lock:
+    post:
+      tags: [v3]
+      operationId: v3Lock
+      summary: Wait for a lock, and take it
+      x-grpc: /v3lockpb.Lock/Lock
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LockRequest' }, example: { name: am9i } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LockResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/lock/unlock:
+    post:
+      tags: [v3]
+      operationId: v3Unlock
+      summary: Release a lock
+      x-grpc: /v3lockpb.Lock/Unlock
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3UnlockResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/election/campaign:
+    post:
+      tags: [v3]
+      operationId: v3Campaign
+      summary: Wait until the caller leads an election
+      x-grpc: /v3electionpb.Election/Campaign
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3CampaignResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/election/proclaim:
+    post:
+      tags: [v3]
+      operationId: v3Proclaim
+      summary: Change the value of the leader
+      x-grpc: /v3electionpb.Election/Proclaim
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ProclaimResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/election/leader:
+    post:
+      tags: [v3]
+      operationId: v3Leader
+      summary: Show the leader of an election
+      x-grpc: /v3electionpb.Election/Leader
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/election/observe:
+    post:
+      tags: [v3]
+      operationId: v3Observe
+      summary: Follow the leaders of an election
+      x-grpc: /v3electionpb.Election/Observe
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' } } } }
+      responses:
+        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        default: { $ref: '#/components/responses/V3StreamError' }
+  /v3/election/resign:
+    post:
+      tags: [v3]
+      operationId: v3Resign
+      summary: Give up the lead
+      x-grpc: /v3electionpb.Election/Resign
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3ResignResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/cluster/member/list:
+    post:
+      tags: [v3]
+      operationId: v3MemberList
+      summary: List the members
+      x-grpc: /etcdserverpb.Cluster/MemberList
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberListRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberListResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/cluster/member/add:
+    post:
+      tags: [v3]
+      operationId: v3MemberAdd
+      summary: Add a member or a learner
+      x-grpc: /etcdserverpb.Cluster/MemberAdd
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberAddResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/cluster/member/update:
+    post:
+      tags: [v3]
+      operationId: v3MemberUpdate
+      summary: Change the peer URLs of a member
+      x-grpc: /etcdserverpb.Cluster/MemberUpdate
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberUpdateRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberUpdateResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/cluster/member/promote:
+    post:
+      tags: [v3]
+      operationId: v3MemberPromote
+      summary: Give a learner a vote
+      x-grpc: /etcdserverpb.Cluster/MemberPromote
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberPromoteResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/cluster/member/remove:
+    post:
+      tags: [v3]
+      operationId: v3MemberRemove
+      summary: Remove a member
+      x-grpc: /etcdserverpb.Cluster/MemberRemove
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberRemoveRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MemberRemoveResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/status:
+    post:
+      tags: [v3]
+      operationId: v3Status
+      summary: Describe this member's replica
+      x-grpc: /etcdserverpb.Maintenance/Status
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3StatusRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3StatusResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/alarm:
+    post:
+      tags: [v3]
+      operationId: v3Alarm
+      summary: List, raise or clear alarms
+      x-grpc: /etcdserverpb.Maintenance/Alarm
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AlarmRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AlarmResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/defragment:
+    post:
+      tags: [v3]
+      operationId: v3Defragment
+      summary: Give unused disk space back now
+      x-grpc: /etcdserverpb.Maintenance/Defragment
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3DefragmentRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3DefragmentResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/hash:
+    post:
+      tags: [v3]
+      operationId: v3Hash
+      summary: Hash this member's store
+      x-grpc: /etcdserverpb.Maintenance/Hash
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3HashRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3HashResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/hashkv:
+    post:
+      tags: [v3]
+      operationId: v3HashKV
+      summary: Hash the keys at a revision, to compare members
+      x-grpc: /etcdserverpb.Maintenance/HashKV
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/transfer-leadership:
+    post:
+      tags: [v3]
+      operationId: v3MoveLeader
+      summary: Make another member the leader
+      x-grpc: /etcdserverpb.Maintenance/MoveLeader
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
   /v3/{call}:
     parameters: &v3Parameters
-      - { name: call, in: path, required: true, description: Any call., schema: { type: string }, example: kv/range }
+      - { name: call, in: path, required: true, description: 'The rest of a path of the JSON API, such as `kv/range`.', schema: { type: string }, example: kv/range }
     post:
       tags: [v3]
       operationId: postV3
-      summary: Refused, with a hint
-      x-curl: |
-        $ curl http://127.0.0.1:2379/v3/kv/range -d '{"key":"YQ=="}'
-        {"code":12,"error":"this server speaks the v2 API: set ETCDCTL_API=2, or use witanctl","message":"this server speaks the v2 API: set ETCDCTL_API=2, or use witanctl"}
+      summary: Any other path
+      description: Those of users, snapshots and downgrades answer 501, and unknown ones 404.
       responses: &v3Responses
-        '501':
-          description: The hint, in the error format of etcd's v3 gateway.
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  code: { type: integer, description: '12, which is Unimplemented in gRPC.' }
-                  error: { type: string }
-                  message: { type: string }
-    get: { tags: [v3], operationId: getV3, summary: 'Refused, with a hint', responses: *v3Responses }
+        '501': { $ref: '#/components/responses/V3Error' }
+        default: { $ref: '#/components/responses/V3Error' }
+    get: { tags: [v3], operationId: getV3, summary: Any other path, responses: *v3Responses }
     head: { tags: [v3], operationId: headV3, summary: The status alone, responses: *plainHead }
   /v3beta/{call}:
     parameters: *v3Parameters
     post:
       tags: [v3]
       operationId: postV3beta
-      summary: Refused, with a hint
-      responses: *v3Responses
-    get: { tags: [v3], operationId: getV3beta, summary: 'Refused, with a hint', responses: *v3Responses }
+      summary: The same as below /v3, for older clients
+      requestBody: &v3AnyRequest { content: { application/json: { schema: { type: object } } } }
+      responses: &v3AnyResponses
+        '200': { description: The response., content: { application/json: { schema: { type: object } } } }
+        '501': { $ref: '#/components/responses/V3Error' }
+        default: { $ref: '#/components/responses/V3Error' }
+    get: { tags: [v3], operationId: getV3beta, summary: 'The same as below /v3, for older clients', responses: *v3Responses }
     head: { tags: [v3], operationId: headV3beta, summary: The status alone, responses: *plainHead }
   /v3alpha/{call}:
     parameters: *v3Parameters
-    post:
-      tags: [v3]
-      operationId: postV3alpha
-      summary: Refused, with a hint
-      responses: *v3Responses
-    get: { tags: [v3], operationId: getV3alpha, summary: 'Refused, with a hint', responses: *v3Responses }
+    post: { tags: [v3], operationId: postV3alpha, summary: 'The same as below /v3, for older clients', requestBody: *v3AnyRequest, responses: *v3AnyResponses }
+    get: { tags: [v3], operationId: getV3alpha, summary: 'The same as below /v3, for older clients', responses: *v3Responses }
     head: { tags: [v3], operationId: headV3alpha, summary: The status alone, responses: *plainHead }
 
   /version:
@@ -1542,6 +2005,21 @@ components:
       description: |
         The highest index that this client has seen at any member. Its write then gets a higher one, also with several groups. Not in etcd.
       schema: { type: integer, format: int64, minimum: 0 }
+    flatPrefix:
+      name: prefix
+      in: query
+      description: Below `/v3/keys`, `true` means all keys that begin with the key in the path.
+      schema: { type: boolean }
+    flatIfMatch:
+      name: If-Match
+      in: header
+      description: Below `/v3/keys`, the status is 412 unless the key has this `ETag`, or with `*` exists.
+      schema: { type: string }
+    flatIfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
+      schema: { type: string }
 
   headers:
     X-Etcd-Cluster-Id:
@@ -1557,7 +2035,7 @@ components:
       description: The raft term, for diagnosis only.
       schema: { type: integer, format: int64 }
     ETag:
-      description: The `modifiedIndex` of the key, in quotes. Directories have none.
+      description: The `modifiedIndex` of the key, or below `/v3/keys` its `modRevision`, in quotes. Directories have none.
       schema: { type: string }
     Link:
       description: The next page, if there is one, with `rel="next"`. It is only a query, so resolve it against the URL of the request.
@@ -1565,6 +2043,24 @@ components:
     X-Witan-After:
       description: If there is a next page, its `after`, percent-encoded where a query needs that.
       schema: { type: string }
+    X-Witan-Revision:
+      description: The revision of the flat key space that the response shows. Wait from the next one to miss nothing.
+      schema: { type: integer, format: int64 }
+    X-Witan-Create-Revision:
+      description: The revision that created the key.
+      schema: { type: integer, format: int64 }
+    X-Witan-Mod-Revision:
+      description: The revision of the last change of the key.
+      schema: { type: integer, format: int64 }
+    X-Witan-Version:
+      description: The number of puts since the key was created.
+      schema: { type: integer, format: int64 }
+    X-Witan-Lease:
+      description: The id of the key's lease in decimal, if it has one.
+      schema: { type: string }
+    X-Witan-TTL:
+      description: The seconds that the lease has left. Not with `serializable` or `revision`.
+      schema: { type: integer, format: int64 }
 
   requestBodies:
     Change:
@@ -1742,6 +2238,86 @@ components:
               cause: { type: string }
               index: { type: integer, format: int64 }
           example: { message: 'No such member: 5282b16e923af92f' }
+    FlatPut:
+      description: The key as it is now, without its value. The status is 201 if it is new.
+      headers:
+        ETag: { $ref: '#/components/headers/ETag' }
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
+        X-Witan-Mod-Revision: { $ref: '#/components/headers/X-Witan-Mod-Revision' }
+        X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
+        X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
+        X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/FlatKey' }
+    FlatRead:
+      description: The value; it is `application/json` only if it is JSON and the request accepts that and no `text/plain`. With `prefix` or `wait`, JSON or events.
+      headers:
+        ETag: { $ref: '#/components/headers/ETag' }
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
+        X-Witan-Mod-Revision: { $ref: '#/components/headers/X-Witan-Mod-Revision' }
+        X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
+        X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
+        X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+        Link: { $ref: '#/components/headers/Link' }
+        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/FlatResult' }
+        text/plain: { schema: { type: string } }
+        application/octet-stream: { schema: { type: string, format: binary } }
+        text/event-stream: { schema: { type: string } }
+    FlatNothing:
+      description: Nothing has changed.
+      headers:
+        ETag: { $ref: '#/components/headers/ETag' }
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
+        X-Witan-Mod-Revision: { $ref: '#/components/headers/X-Witan-Mod-Revision' }
+        X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
+        X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
+        X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+        Link: { $ref: '#/components/headers/Link' }
+    FlatDeleted:
+      description: The number of keys that were deleted.
+      headers:
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/FlatResult' }
+    FlatConflict:
+      description: A condition has failed. The headers show the key as it is.
+      headers:
+        ETag: { $ref: '#/components/headers/ETag' }
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        X-Witan-Create-Revision: { $ref: '#/components/headers/X-Witan-Create-Revision' }
+        X-Witan-Mod-Revision: { $ref: '#/components/headers/X-Witan-Mod-Revision' }
+        X-Witan-Version: { $ref: '#/components/headers/X-Witan-Version' }
+        X-Witan-Lease: { $ref: '#/components/headers/X-Witan-Lease' }
+        X-Witan-TTL: { $ref: '#/components/headers/X-Witan-TTL' }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/V3Error' }
+    V3Error:
+      description: An error of the v3 API.
+      headers:
+        X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
+        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/V3Error' }
+    V3StreamError:
+      description: An error before the first response of a stream.
+      headers:
+        Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+      content:
+        application/json:
+          schema:
+            anyOf:
+              - $ref: '#/components/schemas/V3Error'
+              - { type: object, properties: { error: { $ref: '#/components/schemas/V3StreamError' } } }
 
   schemas:
     Probe:
@@ -2036,3 +2612,510 @@ components:
         id: { type: string }
         name: { type: string }
         reason: { type: string, description: '`older-binary`, `held`, `unreachable` or `starting`. More may be added.' }
+    FlatKey:
+      type: object
+      description: A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
+      required: [modRevision]
+      properties:
+        type: { type: string, enum: [put, delete], description: Only in an event. A delete has only the key and `modRevision`. }
+        key: { type: string }
+        keyBase64: { type: string, format: byte }
+        value: { type: string }
+        valueBase64: { type: string, format: byte }
+        createRevision: { type: integer, format: int64 }
+        modRevision: { type: integer, format: int64 }
+        version: { type: integer, format: int64 }
+        lease: { type: string }
+        ttl: { type: integer, format: int64, description: 'Only after a PUT with `ttl`: the seconds that were granted.' }
+    FlatResult:
+      type: object
+      required: [revision]
+      properties:
+        revision: { type: integer, format: int64 }
+        kvs: { type: array, items: { $ref: '#/components/schemas/FlatKey' } }
+        events: { type: array, items: { $ref: '#/components/schemas/FlatKey' } }
+        count: { type: integer, format: int64 }
+        deleted: { type: integer, format: int64 }
+        next: { type: string, description: 'The query of the next page, as in `Link`.' }
+    V3Error:
+      type: object
+      properties:
+        error: { type: string }
+        message: { type: string, description: The same as `error`. }
+        code: { type: integer, description: The status code of gRPC. }
+    V3StreamError:
+      type: object
+      description: It ends a stream. `grpc_code` is the same as `code`.
+      properties:
+        grpc_code: { type: integer }
+        http_code: { type: integer }
+        message: { type: string }
+        http_status: { type: string }
+        code: { type: integer }
+
+    # The messages of etcd's v3 API. A test compares each with the descriptor that x-proto names.
+    V3RangeRequest:
+      type: object
+      x-proto: etcdserverpb.RangeRequest
+      properties:
+        key: { type: string, format: byte }
+        range_end: { type: string, format: byte }
+        limit: { type: string, format: int64 }
+        revision: { type: string, format: int64 }
+        sort_order: { type: string, enum: [NONE, ASCEND, DESCEND] }
+        sort_target: { type: string, enum: [KEY, VERSION, CREATE, MOD, VALUE] }
+        serializable: { type: boolean }
+        keys_only: { type: boolean }
+        count_only: { type: boolean }
+        min_mod_revision: { type: string, format: int64 }
+        max_mod_revision: { type: string, format: int64 }
+        min_create_revision: { type: string, format: int64 }
+        max_create_revision: { type: string, format: int64 }
+    V3RangeResponse:
+      type: object
+      x-proto: etcdserverpb.RangeResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        kvs: { type: array, items: { $ref: '#/components/schemas/V3KeyValue' } }
+        more: { type: boolean }
+        count: { type: string, format: int64 }
+    V3ResponseHeader:
+      type: object
+      x-proto: etcdserverpb.ResponseHeader
+      properties:
+        cluster_id: { type: string, format: uint64 }
+        member_id: { type: string, format: uint64 }
+        revision: { type: string, format: int64 }
+        raft_term: { type: string, format: uint64 }
+    V3KeyValue:
+      type: object
+      x-proto: mvccpb.KeyValue
+      properties:
+        key: { type: string, format: byte }
+        create_revision: { type: string, format: int64 }
+        mod_revision: { type: string, format: int64 }
+        version: { type: string, format: int64 }
+        value: { type: string, format: byte }
+        lease: { type: string, format: int64 }
+    V3PutRequest:
+      type: object
+      x-proto: etcdserverpb.PutRequest
+      properties:
+        key: { type: string, format: byte }
+        value: { type: string, format: byte }
+        lease: { type: string, format: int64 }
+        prev_kv: { type: boolean }
+        ignore_value: { type: boolean }
+        ignore_lease: { type: boolean }
+    V3PutResponse:
+      type: object
+      x-proto: etcdserverpb.PutResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        prev_kv: { $ref: '#/components/schemas/V3KeyValue' }
+    V3DeleteRangeRequest:
+      type: object
+      x-proto: etcdserverpb.DeleteRangeRequest
+      properties:
+        key: { type: string, format: byte }
+        range_end: { type: string, format: byte }
+        prev_kv: { type: boolean }
+    V3DeleteRangeResponse:
+      type: object
+      x-proto: etcdserverpb.DeleteRangeResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        deleted: { type: string, format: int64 }
+        prev_kvs: { type: array, items: { $ref: '#/components/schemas/V3KeyValue' } }
+    V3TxnRequest:
+      type: object
+      x-proto: etcdserverpb.TxnRequest
+      properties:
+        compare: { type: array, items: { $ref: '#/components/schemas/V3Compare' } }
+        success: { type: array, items: { $ref: '#/components/schemas/V3RequestOp' } }
+        failure: { type: array, items: { $ref: '#/components/schemas/V3RequestOp' } }
+    V3Compare:
+      type: object
+      x-proto: etcdserverpb.Compare
+      properties:
+        result: { type: string, enum: [EQUAL, GREATER, LESS, NOT_EQUAL] }
+        target: { type: string, enum: [VERSION, CREATE, MOD, VALUE, LEASE] }
+        key: { type: string, format: byte }
+        version: { type: string, format: int64 }
+        create_revision: { type: string, format: int64 }
+        mod_revision: { type: string, format: int64 }
+        value: { type: string, format: byte }
+        lease: { type: string, format: int64 }
+        range_end: { type: string, format: byte }
+    V3RequestOp:
+      type: object
+      x-proto: etcdserverpb.RequestOp
+      properties:
+        request_range: { $ref: '#/components/schemas/V3RangeRequest' }
+        request_put: { $ref: '#/components/schemas/V3PutRequest' }
+        request_delete_range: { $ref: '#/components/schemas/V3DeleteRangeRequest' }
+        request_txn: { $ref: '#/components/schemas/V3TxnRequest' }
+    V3TxnResponse:
+      type: object
+      x-proto: etcdserverpb.TxnResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        succeeded: { type: boolean }
+        responses: { type: array, items: { $ref: '#/components/schemas/V3ResponseOp' } }
+    V3ResponseOp:
+      type: object
+      x-proto: etcdserverpb.ResponseOp
+      properties:
+        response_range: { $ref: '#/components/schemas/V3RangeResponse' }
+        response_put: { $ref: '#/components/schemas/V3PutResponse' }
+        response_delete_range: { $ref: '#/components/schemas/V3DeleteRangeResponse' }
+        response_txn: { $ref: '#/components/schemas/V3TxnResponse' }
+    V3CompactionRequest:
+      type: object
+      x-proto: etcdserverpb.CompactionRequest
+      properties:
+        revision: { type: string, format: int64 }
+        physical: { type: boolean }
+    V3CompactionResponse:
+      type: object
+      x-proto: etcdserverpb.CompactionResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3WatchRequest:
+      type: object
+      x-proto: etcdserverpb.WatchRequest
+      properties:
+        create_request: { $ref: '#/components/schemas/V3WatchCreateRequest' }
+        cancel_request: { $ref: '#/components/schemas/V3WatchCancelRequest' }
+        progress_request: { $ref: '#/components/schemas/V3WatchProgressRequest' }
+    V3WatchCreateRequest:
+      type: object
+      x-proto: etcdserverpb.WatchCreateRequest
+      properties:
+        key: { type: string, format: byte }
+        range_end: { type: string, format: byte }
+        start_revision: { type: string, format: int64 }
+        progress_notify: { type: boolean }
+        filters: { type: array, items: { type: string, enum: [NOPUT, NODELETE] } }
+        prev_kv: { type: boolean }
+        watch_id: { type: string, format: int64 }
+        fragment: { type: boolean }
+    V3WatchCancelRequest:
+      type: object
+      x-proto: etcdserverpb.WatchCancelRequest
+      properties:
+        watch_id: { type: string, format: int64 }
+    V3WatchProgressRequest:
+      type: object
+      x-proto: etcdserverpb.WatchProgressRequest
+    V3WatchResponse:
+      type: object
+      x-proto: etcdserverpb.WatchResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        watch_id: { type: string, format: int64 }
+        created: { type: boolean }
+        canceled: { type: boolean }
+        compact_revision: { type: string, format: int64 }
+        cancel_reason: { type: string }
+        fragment: { type: boolean }
+        events: { type: array, items: { $ref: '#/components/schemas/V3Event' } }
+    V3Event:
+      type: object
+      x-proto: mvccpb.Event
+      properties:
+        type: { type: string, enum: [PUT, DELETE] }
+        kv: { $ref: '#/components/schemas/V3KeyValue' }
+        prev_kv: { $ref: '#/components/schemas/V3KeyValue' }
+    V3LeaseGrantRequest:
+      type: object
+      x-proto: etcdserverpb.LeaseGrantRequest
+      properties:
+        TTL: { type: string, format: int64 }
+        ID: { type: string, format: int64 }
+    V3LeaseGrantResponse:
+      type: object
+      x-proto: etcdserverpb.LeaseGrantResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        ID: { type: string, format: int64 }
+        TTL: { type: string, format: int64 }
+        error: { type: string }
+    V3LeaseRevokeRequest:
+      type: object
+      x-proto: etcdserverpb.LeaseRevokeRequest
+      properties:
+        ID: { type: string, format: int64 }
+    V3LeaseRevokeResponse:
+      type: object
+      x-proto: etcdserverpb.LeaseRevokeResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3LeaseKeepAliveRequest:
+      type: object
+      x-proto: etcdserverpb.LeaseKeepAliveRequest
+      properties:
+        ID: { type: string, format: int64 }
+    V3LeaseKeepAliveResponse:
+      type: object
+      x-proto: etcdserverpb.LeaseKeepAliveResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        ID: { type: string, format: int64 }
+        TTL: { type: string, format: int64 }
+    V3LeaseTimeToLiveRequest:
+      type: object
+      x-proto: etcdserverpb.LeaseTimeToLiveRequest
+      properties:
+        ID: { type: string, format: int64 }
+        keys: { type: boolean }
+    V3LeaseTimeToLiveResponse:
+      type: object
+      x-proto: etcdserverpb.LeaseTimeToLiveResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        ID: { type: string, format: int64 }
+        TTL: { type: string, format: int64 }
+        grantedTTL: { type: string, format: int64 }
+        keys: { type: array, items: { type: string, format: byte } }
+    V3LeaseLeasesRequest:
+      type: object
+      x-proto: etcdserverpb.LeaseLeasesRequest
+    V3LeaseLeasesResponse:
+      type: object
+      x-proto: etcdserverpb.LeaseLeasesResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        leases: { type: array, items: { $ref: '#/components/schemas/V3LeaseStatus' } }
+    V3LeaseStatus:
+      type: object
+      x-proto: etcdserverpb.LeaseStatus
+      properties:
+        ID: { type: string, format: int64 }
+    V3LockRequest:
+      type: object
+      x-proto: v3lockpb.LockRequest
+      properties:
+        name: { type: string, format: byte }
+        lease: { type: string, format: int64 }
+    V3LockResponse:
+      type: object
+      x-proto: v3lockpb.LockResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        key: { type: string, format: byte }
+    V3UnlockRequest:
+      type: object
+      x-proto: v3lockpb.UnlockRequest
+      properties:
+        key: { type: string, format: byte }
+    V3UnlockResponse:
+      type: object
+      x-proto: v3lockpb.UnlockResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3CampaignRequest:
+      type: object
+      x-proto: v3electionpb.CampaignRequest
+      properties:
+        name: { type: string, format: byte }
+        lease: { type: string, format: int64 }
+        value: { type: string, format: byte }
+    V3CampaignResponse:
+      type: object
+      x-proto: v3electionpb.CampaignResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        leader: { $ref: '#/components/schemas/V3LeaderKey' }
+    V3LeaderKey:
+      type: object
+      x-proto: v3electionpb.LeaderKey
+      properties:
+        name: { type: string, format: byte }
+        key: { type: string, format: byte }
+        rev: { type: string, format: int64 }
+        lease: { type: string, format: int64 }
+    V3ProclaimRequest:
+      type: object
+      x-proto: v3electionpb.ProclaimRequest
+      properties:
+        leader: { $ref: '#/components/schemas/V3LeaderKey' }
+        value: { type: string, format: byte }
+    V3ProclaimResponse:
+      type: object
+      x-proto: v3electionpb.ProclaimResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3LeaderRequest:
+      type: object
+      x-proto: v3electionpb.LeaderRequest
+      properties:
+        name: { type: string, format: byte }
+    V3LeaderResponse:
+      type: object
+      x-proto: v3electionpb.LeaderResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        kv: { $ref: '#/components/schemas/V3KeyValue' }
+    V3ResignRequest:
+      type: object
+      x-proto: v3electionpb.ResignRequest
+      properties:
+        leader: { $ref: '#/components/schemas/V3LeaderKey' }
+    V3ResignResponse:
+      type: object
+      x-proto: v3electionpb.ResignResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3MemberListRequest:
+      type: object
+      x-proto: etcdserverpb.MemberListRequest
+      properties:
+        linearizable: { type: boolean }
+    V3MemberListResponse:
+      type: object
+      x-proto: etcdserverpb.MemberListResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        members: { type: array, items: { $ref: '#/components/schemas/V3Member' } }
+    V3Member:
+      type: object
+      x-proto: etcdserverpb.Member
+      properties:
+        ID: { type: string, format: uint64 }
+        name: { type: string }
+        peerURLs: { type: array, items: { type: string } }
+        clientURLs: { type: array, items: { type: string } }
+        isLearner: { type: boolean }
+    V3MemberAddRequest:
+      type: object
+      x-proto: etcdserverpb.MemberAddRequest
+      properties:
+        peerURLs: { type: array, items: { type: string } }
+        isLearner: { type: boolean }
+    V3MemberAddResponse:
+      type: object
+      x-proto: etcdserverpb.MemberAddResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        member: { $ref: '#/components/schemas/V3Member' }
+        members: { type: array, items: { $ref: '#/components/schemas/V3Member' } }
+    V3MemberUpdateRequest:
+      type: object
+      x-proto: etcdserverpb.MemberUpdateRequest
+      properties:
+        ID: { type: string, format: uint64 }
+        peerURLs: { type: array, items: { type: string } }
+    V3MemberUpdateResponse:
+      type: object
+      x-proto: etcdserverpb.MemberUpdateResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        members: { type: array, items: { $ref: '#/components/schemas/V3Member' } }
+    V3MemberPromoteRequest:
+      type: object
+      x-proto: etcdserverpb.MemberPromoteRequest
+      properties:
+        ID: { type: string, format: uint64 }
+    V3MemberPromoteResponse:
+      type: object
+      x-proto: etcdserverpb.MemberPromoteResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        members: { type: array, items: { $ref: '#/components/schemas/V3Member' } }
+    V3MemberRemoveRequest:
+      type: object
+      x-proto: etcdserverpb.MemberRemoveRequest
+      properties:
+        ID: { type: string, format: uint64 }
+    V3MemberRemoveResponse:
+      type: object
+      x-proto: etcdserverpb.MemberRemoveResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        members: { type: array, items: { $ref: '#/components/schemas/V3Member' } }
+    V3StatusRequest:
+      type: object
+      x-proto: etcdserverpb.StatusRequest
+    V3StatusResponse:
+      type: object
+      x-proto: etcdserverpb.StatusResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        version: { type: string }
+        dbSize: { type: string, format: int64 }
+        leader: { type: string, format: uint64 }
+        raftIndex: { type: string, format: uint64 }
+        raftTerm: { type: string, format: uint64 }
+        raftAppliedIndex: { type: string, format: uint64 }
+        errors: { type: array, items: { type: string } }
+        dbSizeInUse: { type: string, format: int64 }
+        isLearner: { type: boolean }
+        storageVersion: { type: string }
+        dbSizeQuota: { type: string, format: int64 }
+        downgradeInfo: { $ref: '#/components/schemas/V3DowngradeInfo' }
+    V3DowngradeInfo:
+      type: object
+      x-proto: etcdserverpb.DowngradeInfo
+      properties:
+        enabled: { type: boolean }
+        targetVersion: { type: string }
+    V3AlarmRequest:
+      type: object
+      x-proto: etcdserverpb.AlarmRequest
+      properties:
+        action: { type: string, enum: [GET, ACTIVATE, DEACTIVATE] }
+        memberID: { type: string, format: uint64 }
+        alarm: { type: string, enum: [NONE, NOSPACE, CORRUPT] }
+    V3AlarmResponse:
+      type: object
+      x-proto: etcdserverpb.AlarmResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        alarms: { type: array, items: { $ref: '#/components/schemas/V3AlarmMember' } }
+    V3AlarmMember:
+      type: object
+      x-proto: etcdserverpb.AlarmMember
+      properties:
+        memberID: { type: string, format: uint64 }
+        alarm: { type: string, enum: [NONE, NOSPACE, CORRUPT] }
+    V3DefragmentRequest:
+      type: object
+      x-proto: etcdserverpb.DefragmentRequest
+    V3DefragmentResponse:
+      type: object
+      x-proto: etcdserverpb.DefragmentResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3HashRequest:
+      type: object
+      x-proto: etcdserverpb.HashRequest
+    V3HashResponse:
+      type: object
+      x-proto: etcdserverpb.HashResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        hash: { type: integer, format: int64 }
+    V3HashKVRequest:
+      type: object
+      x-proto: etcdserverpb.HashKVRequest
+      properties:
+        revision: { type: string, format: int64 }
+    V3HashKVResponse:
+      type: object
+      x-proto: etcdserverpb.HashKVResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        hash: { type: integer, format: int64 }
+        compact_revision: { type: string, format: int64 }
+        hash_revision: { type: string, format: int64 }
+    V3MoveLeaderRequest:
+      type: object
+      x-proto: etcdserverpb.MoveLeaderRequest
+      properties:
+        targetID: { type: string, format: uint64 }
+    V3MoveLeaderResponse:
+      type: object
+      x-proto: etcdserverpb.MoveLeaderResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }

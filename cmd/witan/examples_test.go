@@ -18,6 +18,9 @@ func TestReadme(t *testing.T) { runCurlPage(t, "../../README.md", 2) }
 // TestAPIPage does the same for the examples of the OpenAPI document.
 func TestAPIPage(t *testing.T) { runCurlPage(t, "../../docs/api.md", 15) }
 
+// TestV3Page does the same for the page about the v3 API.
+func TestV3Page(t *testing.T) { runCurlPage(t, "../../docs/v3.md", 15) }
+
 func runCurlPage(t *testing.T, page string, atLeast int) {
 	t.Parallel()
 	const shown, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"

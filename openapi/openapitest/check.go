@@ -81,7 +81,7 @@ func check(req Request, resp Response) error {
 			return err
 		}
 	}
-	if err := checkHead(r.Method, route.Operation, resp); err != nil {
+	if err := checkHead(r, route.Operation, resp); err != nil {
 		return err
 	}
 	return openapi3filter.ValidateResponse(context.Background(), &openapi3filter.ResponseValidationInput{
@@ -97,14 +97,18 @@ func refusedByNetHTTP(resp Response) bool {
 }
 
 // checkHead requires that the operation names the status and the headers of
-// the answer. "default" only covers what any route can answer.
-func checkHead(method string, op *openapi3.Operation, resp Response) error {
-	if method == http.MethodHead {
+// the answer. "default" only covers what any route can answer, and below /v3
+// the statuses of gRPC's codes.
+func checkHead(r *http.Request, op *openapi3.Operation, resp Response) error {
+	if r.Method == http.MethodHead {
 		return nil // described by its GET
 	}
 	described := op.Responses.Status(resp.Status)
 	if described == nil {
 		anyRoute := []int{400, 401, 403, 408, 413, 415, 421, 429, 500, 503}
+		if strings.HasPrefix(r.URL.Path, "/v3/") {
+			anyRoute = append(anyRoute, 404, 409, 499, 501, 502, 504, 507)
+		}
 		if op.Responses.Default() != nil && slices.Contains(anyRoute, resp.Status) {
 			return nil
 		}
@@ -130,11 +134,18 @@ func isAPIHeader(name string) bool {
 
 // isRaw reports whether a body is a value, which may be anything. As a response it is
 // application/json, and yet no event, only for a request that accepts nothing else.
-func isRaw(r *http.Request) bool { return r.URL.Query().Get("raw") == "true" }
+func isRaw(r *http.Request) bool {
+	query := r.URL.Query()
+	if strings.HasPrefix(r.URL.Path, flatKeys) {
+		return r.Method != http.MethodDelete && !query.Has("prefix") && !query.Has("wait")
+	}
+	return query.Get("raw") == "true"
+}
 
-// bodyIsParsed reports whether the server reads fields from the body of r.
+// bodyIsParsed reports whether the server reads fields from the body of r, in the one form that the
+// document has. A call of v3 takes other spellings too.
 func bodyIsParsed(r *http.Request, op *openapi3.Operation) bool {
-	return op.RequestBody != nil && !isRaw(r) && op.RequestBody.Value.Content[r.Header.Get("Content-Type")] != nil
+	return op.RequestBody != nil && op.Extensions["x-grpc"] == nil && !isRaw(r) && op.RequestBody.Value.Content[r.Header.Get("Content-Type")] != nil
 }
 
 // normalized returns the request as the server understands it. ok is false if

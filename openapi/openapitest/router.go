@@ -14,6 +14,8 @@ import (
 	"github.com/witan-kv/witan/openapi"
 )
 
+const flatKeys = "/v3/keys"
+
 // loadRouter returns a router from requests to operations. It uses a copy of the document whose
 // responses allow no unknown fields.
 var loadRouter = sync.OnceValues(func() (routers.Router, error) {
@@ -21,7 +23,7 @@ var loadRouter = sync.OnceValues(func() (routers.Router, error) {
 		openapi3filter.RegisterBodyDecoder(opaque, openapi3filter.FileBodyDecoder)
 	}
 	// OpenAPI allows no slash in a path parameter, but keys have them.
-	text := strings.NewReplacer("/{key}:", "/{key:.*}:", "/{call}:", "/{call:.*}:").Replace(openapi.YAML())
+	text := strings.ReplaceAll(openapi.YAML(), "/{key}:", "/{key:.*}:")
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(text))
 	if err != nil {
 		return nil, err
@@ -55,6 +57,9 @@ func forbidUnknownFields(ref *openapi3.SchemaRef) {
 
 // cleanPath cleans a path as the server does: ".." never leads out of a key.
 func cleanPath(p string) string {
+	if key, ok := strings.CutPrefix(p, flatKeys+"/"); ok && key != "" {
+		return flatKeys + "/key" // it may be any bytes
+	}
 	for _, prefix := range []string{"/v2/keys/", "/v2/history/"} {
 		if key, ok := strings.CutPrefix(p, prefix); ok {
 			return path.Join(prefix, path.Clean("/"+key))
@@ -63,6 +68,11 @@ func cleanPath(p string) string {
 	clean := path.Clean("/" + p)
 	if strings.HasSuffix(p, "/") && (clean == "/docs" || clean == "/v2/members/leader") { // only there the slash matters
 		clean += "/"
+	}
+	for _, old := range []string{"/v3beta/", "/v3alpha/"} {
+		if call, ok := strings.CutPrefix(clean, old); ok {
+			return "/v3/" + call
+		}
 	}
 	return clean
 }

@@ -42,7 +42,7 @@ func render(source string) (string, error) {
 	for _, tag := range doc.Tags {
 		p.paragraph("## " + strings.ToUpper(tag.Name[:1]) + tag.Name[1:])
 		p.paragraph(tag.Description)
-		for _, op := range foldAliases(byTag[tag.Name]) {
+		for _, op := range foldAliases(p.calls(byTag[tag.Name])) {
 			p.operation(op)
 		}
 		all = append(all, byTag[tag.Name]...)
@@ -58,10 +58,14 @@ func render(source string) (string, error) {
 	p.paragraph("## Schemas")
 	for _, name := range sortedKeys(doc.Components.Schemas) {
 		schema := doc.Components.Schemas[name].Value
+		if isMessage(schema) {
+			continue
+		}
 		p.paragraph("### " + name)
 		p.paragraph(schema.Description)
 		p.list(fieldItems(fields("", schema)))
 	}
+	p.messages(doc.Components.Schemas)
 	return strings.TrimSpace(p.String()) + "\n", nil
 }
 

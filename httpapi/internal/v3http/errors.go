@@ -2,7 +2,6 @@ package v3http
 
 import (
 	"errors"
-	"net/http"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -11,26 +10,6 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/refusal"
 )
-
-// statusCanceled is nginx's status for a request whose client has left.
-const statusCanceled = 499
-
-// statuses has the HTTP status for each code of gRPC, as etcd 3.7 gives it. Any other code is 500.
-var statuses = map[codes.Code]int{
-	codes.Canceled:           statusCanceled,
-	codes.InvalidArgument:    http.StatusBadRequest,
-	codes.DeadlineExceeded:   http.StatusGatewayTimeout,
-	codes.NotFound:           http.StatusNotFound,
-	codes.AlreadyExists:      http.StatusConflict,
-	codes.PermissionDenied:   http.StatusForbidden,
-	codes.ResourceExhausted:  http.StatusTooManyRequests,
-	codes.FailedPrecondition: http.StatusBadRequest,
-	codes.Aborted:            http.StatusConflict,
-	codes.OutOfRange:         http.StatusBadRequest,
-	codes.Unimplemented:      http.StatusNotImplemented,
-	codes.Unavailable:        http.StatusServiceUnavailable,
-	codes.Unauthenticated:    http.StatusUnauthorized,
-}
 
 // ErrorOf returns what the client is told of a gRPC status, a *reply.V3Error or a context's error.
 func ErrorOf(err error) *reply.V3Error {
@@ -44,11 +23,7 @@ func ErrorOf(err error) *reply.V3Error {
 	if !ok {
 		s = status.FromContextError(err)
 	}
-	e := &reply.V3Error{Status: statuses[s.Code()], Code: int(s.Code()), Text: s.Message()}
-	if e.Status == 0 {
-		e.Status = http.StatusInternalServerError
-	}
-	return e
+	return &reply.V3Error{Status: reply.HTTPStatusOf(s.Code()), Code: int(s.Code()), Text: s.Message()}
 }
 
 // Invalid returns the error for a request that is wrong.

@@ -8,8 +8,12 @@ compatibility:
   always-prefix-enum-values: true
 output-options:
   name-normalizer: ToCamelCaseWithInitialisms
-  exclude-tags: [documentation, v3]
+  # A new operation would be a new method of ClientInterface, so the keys of v3 have the package v3keys.
+  exclude-tags: [documentation, flat keys, v3]
   # Its answer would make every user of the client import a YAML parser.
   exclude-operation-ids: [getDocument]
   overlay:
     path: overlay.yaml
+  # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.
+  exclude-schemas: [V3Compare, V3DeleteRangeRequest, V3DeleteRangeResponse, V3KeyValue, V3PutRequest, V3PutResponse, V3RangeRequest, V3RangeResponse,
+    V3RequestOp, V3ResponseHeader, V3ResponseOp, V3TxnRequest, V3TxnResponse]
