@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-chi/chi/v5"
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster/auth"
@@ -144,7 +145,6 @@ var accessRows = map[string]accessRow{
 	"/v2/machines": {}, "/v2/stats/store": {}, "/v2/stats/self": {}, "/v2/stats/leader": {}, "/v2/stats/groups": {},
 	"/version": {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
 	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
-	"/v3/*": {}, "/v3beta/*": {}, "/v3alpha/*": {},
 }
 
 // TestAccessTable sends every method to every route as every kind of caller.
@@ -157,7 +157,9 @@ func TestAccessTable(t *testing.T) {
 	enableAuth(t, m)
 	users := m.users.Load()
 	server := httpapi.NewServer(m, httpapi.Config{CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost})
-	routes := server.Routes().Routes()
+	routes := slices.DeleteFunc(server.Routes().Routes(), func(r chi.Route) bool {
+		return strings.HasPrefix(r.Pattern, "/v3/") // TestV3OverHTTPIsLockedByAuth
+	})
 	if len(routes) != len(accessRows) {
 		t.Errorf("%d routes and %d rows", len(routes), len(accessRows))
 	}
@@ -195,7 +197,7 @@ func checkAccess(t *testing.T, row accessRow, method string, send func(headers .
 		if !served {
 			ok = slices.Contains([]int{http.StatusUnauthorized, http.StatusMethodNotAllowed}, status)
 		}
-		if !ok && (status != http.StatusNotImplemented || need != rankAnybody) { // the response to v3 clients
+		if !ok {
 			t.Errorf("%s %s as %s: %d", method, row.target, name, status)
 		}
 	}

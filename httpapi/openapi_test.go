@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
@@ -24,10 +25,7 @@ func checkDocumented(req openapitest.Request, resp *http.Response, body []byte) 
 }
 
 func TestDocumentIsValid(t *testing.T) {
-	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	doc := loadDocument(t)
 	if err := doc.Validate(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -40,10 +38,7 @@ func TestDocumentIsValid(t *testing.T) {
 // TestDocumentHasEveryRoute walks the routes of the server and the operations of
 // the document. A method is there if it is not answered with 405.
 func TestDocumentHasEveryRoute(t *testing.T) {
-	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	doc := loadDocument(t)
 	m := newMember(t)
 	m.fail(errors.New("nothing is to be done"))
 	server := httpapi.NewServer(m, httpapi.Config{Pprof: true})
@@ -56,12 +51,15 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/debug/pprof/*":   {"/debug/pprof/{profile}"},
 		"/v2/auth/users/*": {"/v2/auth/users/{name}"},
 		"/v2/auth/roles/*": {"/v2/auth/roles/{name}"},
+
+		"/v3/keys": {"/v3/keys", "/v3/keys/{key}"},
+		"/v3/*":    {"/v3/{call}", "/v3beta/{call}", "/v3alpha/{call}"},
 	}
 	var served []string
-	err = chi.Walk(server.Routes(), func(_, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
-		paths := patterns[route]
-		if paths == nil {
-			paths = []string{strings.Replace(route, "*", "{call}", 1)}
+	err := chi.Walk(server.Routes(), func(_, pattern string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
+		paths := patterns[pattern]
+		if paths == nil && !isUnimplemented(route.Named(pattern)) {
+			paths = []string{pattern}
 		}
 		for _, path := range paths {
 			if doc.Paths.Value(path) == nil {
@@ -82,6 +80,9 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		}
 		target := strings.NewReplacer("{key}", "a", "{id}", "1").Replace(path)
 		for _, method := range []string{"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"} {
+			if path == route.V3Keys && method == "PUT" || route.Named(path).Call != "" && (method == "GET" || method == "HEAD") {
+				continue // the handler refuses these, with a better reason than 405 or as etcd does
+			}
 			w := httptest.NewRecorder()
 			handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, target, nil))
 			if has, does := item.GetOperation(method) != nil, w.Code != http.StatusMethodNotAllowed; has != does && !openapitest.IsQuirk(method, path) {
@@ -92,10 +93,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 }
 
 func TestDocumentHasEveryParameter(t *testing.T) {
-	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	doc := loadDocument(t)
 	documented := map[string]bool{} // in the query or the form of an operation
 	for _, item := range doc.Paths.Map() {
 		for _, op := range item.Operations() {
@@ -132,10 +130,7 @@ func TestDocumentIsServed(t *testing.T) {
 
 // A page of an allowed origin can send and read every header that the document describes.
 func TestCORSCoversDocumentedHeaders(t *testing.T) {
-	doc, err := openapi3.NewLoader().LoadFromData([]byte(openapi.YAML()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	doc := loadDocument(t)
 	h := http.Header{}
 	httpserver.CORS{"*"}.Allow(h, &http.Request{})
 	missing := map[string]string{}

@@ -37,9 +37,10 @@ func descriptorOf[D protoreflect.Descriptor](t *testing.T, name string) D {
 	return d.(D)
 }
 
-// isUnimplemented reports whether the document leaves a path to /v3/{call}, because it answers only 501.
+// isUnimplemented reports whether the document leaves a path to /v3/{call}, because it is always refused.
 func isUnimplemented(rt *route.Route) bool {
-	return strings.HasPrefix(rt.Pattern, "/v3/auth/") || rt.Pattern == "/v3/maintenance/snapshot" || rt.Pattern == "/v3/maintenance/downgrade"
+	users := strings.HasPrefix(rt.Pattern, "/v3/auth/") && rt.Pattern != "/v3/auth/status"
+	return users || rt.Pattern == "/v3/maintenance/snapshot" || rt.Pattern == "/v3/maintenance/downgrade"
 }
 
 // The table has the paths of etcd's rpc.proto, and no others for its services.

@@ -98,6 +98,9 @@ func runScript(t *testing.T, file string, s *session) {
 		if err != nil {
 			t.Fatalf("%s: %s: %v", file, step[0], err)
 		}
+		if s.mask != nil {
+			answer = s.mask(answer)
+		}
 		out.WriteString(answer)
 	}
 	if *rewrite {
@@ -134,6 +137,7 @@ type session struct {
 	address string
 	conn    *conn
 	watches map[string]*openWatch
+	mask    func(answer string) string // nil, or replaces what differs from run to run
 }
 
 type openWatch struct {

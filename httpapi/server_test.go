@@ -188,7 +188,8 @@ func TestAccessLog(t *testing.T) {
 func TestCORS(t *testing.T) {
 	const (
 		methods = "POST, GET, OPTIONS, PUT, DELETE"
-		headers = "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent"
+		headers = "accept, content-type, authorization, if-match, if-none-match, last-event-id, x-etcd-index, x-request-id, traceparent, " +
+			"grpc-metadata-hasleader, grpc-timeout"
 	)
 	tests := []struct {
 		allowed      []string
@@ -332,7 +333,6 @@ func TestEveryRouteIsTested(t *testing.T) {
 	elsewhere := map[string]string{
 		"/v2/stats/groups": "TestGroupStats",
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
-		"/v3/*": "TestV3GetsAHint", "/v3alpha/*": "TestV3GetsAHint", "/v3beta/*": "TestV3GetsAHint",
 
 		"/openapi.yaml":     "TestDocumentIsServed",
 		"/openapi.json":     "TestDocumentIsServed",
@@ -354,6 +354,9 @@ func TestEveryRouteIsTested(t *testing.T) {
 	}
 	routes := httpapi.NewServer(newMember(t), httpapi.Config{})
 	for _, route := range routes.Routes().Routes() {
+		if strings.HasPrefix(route.Pattern, "/v3/") {
+			continue // TestV3Scripts, TestV3OverHTTP
+		}
 		if elsewhere[route.Pattern] == "" && !strings.Contains(asked.String(), "\nGET "+route.Pattern+"\n") {
 			t.Errorf("nobody asks for %s", route.Pattern)
 		}

@@ -53,10 +53,10 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Repor
 	s.calls.Store(&serve)
 	s.grpc.Ready()
 
-	handlers := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS}).Handlers()
+	handlers := v3rest.New(services, v3rest.Config{Memory: s.memory, CORS: c.CORS, Closing: s.closing}).Handlers()
 	if !c.NoJSONAPI {
 		maps.Copy(handlers, v3json.New(services, v3json.Config{
-			Memory: s.memory, CORS: c.CORS, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,
+			Memory: s.memory, CORS: c.CORS, Closing: s.closing, MaxMessageBytes: c.Limits.MaxRequestBytes + grpcserver.RequestSlack,
 		}).Handlers())
 	}
 	return handlers

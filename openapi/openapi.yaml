@@ -1582,6 +1582,16 @@ paths:
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/status:
+    post:
+      tags: [v3]
+      operationId: v3AuthStatus
+      summary: Say that v3 has no users
+      x-grpc: /etcdserverpb.Auth/AuthStatus
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthStatusRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthStatusResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
   /v3/{call}:
     parameters: &v3Parameters
       - { name: call, in: path, required: true, description: 'The rest of a path of the JSON API, such as `kv/range`.', schema: { type: string }, example: kv/range }
@@ -1589,7 +1599,7 @@ paths:
       tags: [v3]
       operationId: postV3
       summary: Any other path
-      description: Those of users, snapshots and downgrades answer 501, and unknown ones 404.
+      description: Those of users, snapshots and downgrades are refused, mostly with 501, and unknown ones with 404.
       responses: &v3Responses
         '501': { $ref: '#/components/responses/V3Error' }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3119,3 +3129,13 @@ components:
       x-proto: etcdserverpb.MoveLeaderResponse
       properties:
         header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthStatusRequest:
+      type: object
+      x-proto: etcdserverpb.AuthStatusRequest
+    V3AuthStatusResponse:
+      type: object
+      x-proto: etcdserverpb.AuthStatusResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        enabled: { type: boolean }
+        authRevision: { type: string, format: uint64 }

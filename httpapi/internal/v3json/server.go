@@ -10,6 +10,7 @@
 package v3json
 
 import (
+	"context"
 	"net/http"
 
 	"google.golang.org/grpc"
@@ -33,6 +34,9 @@ type Config struct {
 
 	// MaxMessageBytes is the longest request that gRPC receives, in its binary form.
 	MaxMessageBytes int
+
+	// Closing is canceled when the server begins to close. It ends streams, and calls that wait.
+	Closing context.Context
 }
 
 // Server has the handlers of the JSON paths. It is safe for concurrent use.
@@ -120,6 +124,7 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	}
 	defer cancel() // after the response is sent: it returns the response's memory to the budget
 	if waits {
+		defer context.AfterFunc(s.config.Closing, cancel)()
 		defer clientconn.OnDisconnect(r, cancel)()
 	} else {
 		defer clientconn.CancelOnDisconnect(r)()

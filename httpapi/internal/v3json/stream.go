@@ -108,6 +108,7 @@ func (s *Server) run(ctx context.Context, cancel context.CancelFunc, m *method, 
 	st.input = input{from: t, limit: s.maxText(), share: s.config.Memory.Share()}
 	st.requests = json.NewDecoder(&st.input)
 	defer st.close(cancel)
+	defer context.AfterFunc(s.config.Closing, cancel)()
 	info := &grpc.StreamServerInfo{FullMethod: m.name, IsClientStream: m.stream.ClientStreams, IsServerStream: true}
 	if err := s.services.Stream(m.service, st, info, m.stream.Handler); err != nil {
 		st.sendError(v3http.ErrorOf(err))

@@ -13,7 +13,8 @@ import (
 
 // read responds with the value of a key and nothing else.
 func (q *request) read() error {
-	found, err := q.callRange(&pb.RangeRequest{Key: q.key, Revision: q.revision, Serializable: q.serializable})
+	// The limit tells a read of the key "health" from etcdctl's probe, which may get an empty result in place of an error.
+	found, err := q.callRange(&pb.RangeRequest{Key: q.key, Limit: 1, Revision: q.revision, Serializable: q.serializable})
 	if err != nil {
 		return err
 	}

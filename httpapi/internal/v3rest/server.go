@@ -37,6 +37,9 @@ import (
 type Config struct {
 	Memory *budget.Budget  // for large responses
 	CORS   httpserver.CORS // the origins whose pages may make changes
+
+	// Closing is canceled when the server begins to close. It ends waits.
+	Closing context.Context
 }
 
 // Server has the handler of /v3/keys. It is safe for concurrent use.
@@ -104,6 +107,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	defer cancel()
 	q := &request{Server: s, params: p, w: w, r: r, ctx: ctx}
 	if p.op == opWait {
+		defer context.AfterFunc(s.config.Closing, cancel)()
 		defer clientconn.OnDisconnect(r, cancel)()
 		return q.wait()
 	}

@@ -1,0 +1,141 @@
+package httpapi_test
+
+import (
+	"encoding/base64"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+)
+
+// flatNode starts a member, and waits for its flat key space.
+func flatNode(t *testing.T) *cluster.Node {
+	t.Helper()
+	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
+		space, err := node.Flat()
+		return err == nil && space.Leader() != 0
+	})
+	return node
+}
+
+// expect sends a request, and fails unless the response has the status and its body the text.
+func expect(t *testing.T, address, line, body string, status int, text string, headers ...string) (http.Header, string) {
+	t.Helper()
+	method, target, _ := strings.Cut(line, " ")
+	resp, got := request(t, address, method, target, body, headers...)
+	if resp.StatusCode != status || !strings.Contains(got, text) {
+		t.Fatalf("%s: got %d %.300s, want %d with %s", line, resp.StatusCode, got, status, text)
+	}
+	return resp.Header, got
+}
+
+// TestV3Scripts is TestScripts for testdata/v3. The ids of the cluster and the member are masked, and so
+// is Content-Length where they count for it.
+func TestV3Scripts(t *testing.T) {
+	t.Parallel()
+	ids := regexp.MustCompile(`"(cluster_id|member_id|raft_term)":"\d+"`)
+	length := regexp.MustCompile(`Content-Length: \d+\n`)
+	mask := func(answer string) string {
+		if ids.MatchString(answer) {
+			answer = length.ReplaceAllString(answer, "")
+		}
+		return ids.ReplaceAllString(answer, `"$1":"N"`)
+	}
+	for name, config := range map[string]httpapi.Config{"rest": {}, "json": {CORS: []string{"https://page.example"}}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			runScript(t, "testdata/v3/"+name+".txt", &session{address: serve(t, flatNode(t), config), mask: mask})
+		})
+	}
+}
+
+// TestV3OverHTTP runs its parts on one member, each with a server and keys of its own.
+func TestV3OverHTTP(t *testing.T) {
+	t.Parallel()
+	node := flatNode(t)
+	for name, test := range map[string]func(*testing.T, *cluster.Node){
+		"every path reaches its method":      testEveryJSONPath,
+		"a stream is full duplex":            testDuplexStream,
+		"streams are watches":                testStreamsAreWatches,
+		"streams end when the server closes": testStreamsEndAtClose,
+		"a waiter that leaves":               testLockWaiterLeaves,
+		"a WebSocket":                        testWebSocket,
+		"large requests":                     testLargeJSON,
+		"a client that does not read":        testStalledStream,
+		"bad parameters":                     testBadRESTParameters,
+		"leases of keys":                     testRESTLeases,
+		"large pages":                        testLargePages,
+		"server-sent events":                 testRESTEventStream,
+		"the generated client":               testGeneratedV3Client,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, node) })
+	}
+}
+
+func b64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+
+func watchRequest(key string) string { return `{"create_request":{"key":"` + b64(key) + `"}}` }
+
+// An empty request gets a response that the document describes, or is refused by the method itself.
+func testEveryJSONPath(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{})
+	for _, rt := range route.Table {
+		if !rt.V3 || rt.Call == "" || rt.Waits == route.Always || strings.HasSuffix(rt.Call, "/Defragment") {
+			continue
+		}
+		resp, body := request(t, address, "POST", rt.Pattern, "")
+		if unimplemented := resp.StatusCode == http.StatusNotImplemented; unimplemented && !isUnimplemented(rt) || strings.Contains(body, `"Not Found"`) {
+			t.Errorf("%s: %s %s", rt.Pattern, resp.Status, body)
+		}
+	}
+}
+
+func testLargeJSON(t *testing.T, node *cluster.Node) {
+	if testing.Short() {
+		t.Skip("sends many megabytes")
+	}
+	server, address := serveWith(t, node, time.Hour)
+	put := func(size int) string {
+		return `{"key":"` + b64("large") + `","value":"` + b64(strings.Repeat("\xfe", size)) + `"}`
+	}
+	const fits = 3<<19 - 16
+	expect(t, address, "POST /v3/kv/put", put(fits), 200, "revision")
+	expect(t, address, "POST /v3/kv/range", put(0), 200, b64(strings.Repeat("\xfe", fits)))
+	expect(t, address, "GET /v3/keys/large", "", 200, strings.Repeat("\xfe", fits))
+	expect(t, address, "POST /v3/kv/put", put(3<<19), 400, "etcdserver: request is too large")
+	expect(t, address, "POST /v3/kv/put", put(2<<20), 429, "grpc: received message larger than max (2097164 vs. 2097152)")
+	expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 3<<19), 413, "--max-request-bytes")
+	expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 10<<20+1), 413, "--max-body-bytes")
+
+	s := openJSONStream(t, address, "/v3/lease/keepalive", `{"ID":1}`, true)
+	s.expect(`"ID":"1"`)
+	s.send(`{"endless":"` + strings.Repeat("v", 4<<20))
+	s.expect(`"grpc_code":8`)
+	eventually(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
+
+	defer server.HoldMemory()()
+	expect(t, address, "POST /v3/kv/range", put(0), 503, "holds as much")
+	expect(t, address, "GET /v3/keys/large", "", 503, "holds as much")
+}
+
+// While v2's auth is enabled, /v3 is no way around it, not even for root.
+func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
+	t.Parallel()
+	address := serve(t, flatNode(t), httpapi.Config{})
+	expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
+	expect(t, address, "PUT /v2/auth/enable", "", 200, "")
+	for _, line := range []string{
+		"GET /v3/keys/a", "GET /v3/keys/health", "GET /v3/keys?prefix=true", "GET /v3/keys/health?prefix=true", "GET /v3/keys/a?prefix=true&revision=1",
+		"GET /v3/keys/a?wait=true", "PUT /v3/keys/a", "PUT /v3/keys/a?ttl=5", "DELETE /v3/keys/a",
+		"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock", "POST /v3/cluster/member/remove",
+	} {
+		expect(t, address, line, "", 403, "auth is enabled", basic("root:pw"))
+	}
+}

@@ -1,0 +1,198 @@
+package httpapi_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/openapi/client/v3keys"
+)
+
+func testBadRESTParameters(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{})
+	for _, tt := range []struct{ line, header, want string }{
+		{"GET /v3/keys/", "", "the key is empty"},
+		{"PUT /v3/keys", "", "the key is empty"},
+		{"DELETE /v3/keys/?prefix=true", "", "add all=true"},
+		{"DELETE /v3/keys/a?prefix=true&all=true", "", "only for the empty prefix"},
+		{"DELETE /v3/keys/a?prefix=true&limit=1", "", `\"limit\" is only for a GET`},
+		{"DELETE /v3/keys/a?prefix=/a", "", "use true or false"},
+		{"DELETE /v3/keys/a?prefix=true", `If-Match: "1"`, "for one key"},
+		{"DELETE /v3/keys/a", "If-None-Match: *", "only on a PUT"},
+		{"PUT /v3/keys/a?prevExist=false", "", `unknown parameter \"prevExist\"`},
+		{"PUT /v3/keys/a?prefix=true", "", "only for a GET or DELETE"},
+		{"PUT /v3/keys/a?ttl=0", "", "positive duration"},
+		{"PUT /v3/keys/a?ttl=", "", "positive duration"},
+		{"PUT /v3/keys/a?ttl=9000000001", "", "too large lease TTL"},
+		{"PUT /v3/keys/a?ttl=5&ttl=6", "", "given twice"},
+		{"PUT /v3/keys/a?ttl=5&lease=6", "", "cannot be used with"},
+		{"PUT /v3/keys/a", `If-Match: "1", "2"`, "one ETag"},
+		{"PUT /v3/keys/a", `If-None-Match: "1"`, "can only be *"},
+		{"PUT /v3/keys/a", "If-Unmodified-Since: Sat, 01 Jan 2000 00:00:00 GMT", "cannot be checked"},
+		{"GET /v3/keys/a?ttl=5", "", "only for a PUT"},
+		{"GET /v3/keys/a?limit=5", "", "with prefix=true"},
+		{"GET /v3/keys/a?count=true", "", "with prefix=true"},
+		{"GET /v3/keys/a?prefix=true&limit=10001", "", "from 1 to 10000"},
+		{"GET /v3/keys/a?prefix=true&after=b", "", "begins with the prefix"},
+		{"GET /v3/keys/a?prefix=true&count=true&wait=true", "", "without wait"},
+		{"GET /v3/keys/a?revision=0", "", "from 1 to"},
+		{"GET /v3/keys/a?timeout=1s", "", "with wait=true"},
+		{"GET /v3/keys/a?wait=true&heartbeat=1s", "", "text/event-stream"},
+		{"GET /v3/keys/a?%zz", "", "cannot be read"},
+	} {
+		if tt.header == "" {
+			tt.header = "Accept: */*"
+		}
+		expect(t, address, tt.line, "", 400, tt.want, tt.header)
+	}
+	expect(t, address, "DELETE /v3/keys/a", "prefix=true", 400, "has no body")
+}
+
+// A write leaves no lease of its own behind, and never ends one that a client has made or uses.
+func testRESTLeases(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{})
+	leases := func() int {
+		_, body := expect(t, address, "POST /v3/lease/leases", "", 200, "")
+		return strings.Count(body, `"ID"`)
+	}
+	others := leases()
+	step := func(line string, status, want int, headers ...string) http.Header {
+		t.Helper()
+		h, _ := expect(t, address, line, "", status, "", headers...)
+		if got := leases() - others; got != want {
+			t.Fatalf("after %s: %d leases, want %d", line, got, want)
+		}
+		return h
+	}
+	if h := step("PUT /v3/keys/ttl?ttl=1h0.5s", 201, 1); h.Get("X-Witan-TTL") != "3601" {
+		t.Errorf("got %v", h)
+	}
+	lease := step("PUT /v3/keys/ttl?ttl=9000", 200, 1).Get("X-Witan-Lease")
+	step("PUT /v3/keys/ttl?ttl=9000", 412, 1, "If-None-Match: *")
+	h := step("GET /v3/keys/ttl", 200, 1)
+	if left, _ := strconv.Atoi(h.Get("X-Witan-TTL")); left < 8000 || left > 9000 || h.Get("X-Witan-Lease") != lease {
+		t.Errorf("got %v", h)
+	}
+	step("PUT /v3/keys/ttl/shared?lease="+lease, 201, 1)
+	step("PUT /v3/keys/ttl?ttl=9000", 200, 2)
+	step("PUT /v3/keys/ttl", 200, 1)
+	step("GET /v3/keys/ttl/shared", 200, 1)
+	step("PUT /v3/keys/ttl?ttl=9000", 200, 2)
+	step("DELETE /v3/keys/ttl", 200, 1)
+
+	step("PUT /v3/keys/ttl?lease="+grant(t, address), 201, 2)
+	step("DELETE /v3/keys/ttl", 200, 2)
+}
+
+// A page ends at its limit in bytes, and a long text is not damaged where it is sent in parts.
+func testLargePages(t *testing.T, node *cluster.Node) {
+	if testing.Short() {
+		t.Skip("sends many megabytes")
+	}
+	server := httpapi.NewServer(node, httpapi.Config{})
+	address := run(t, server)
+	value := strings.Repeat("€\x01a", 210_000)
+	for i := range 9 {
+		expect(t, address, fmt.Sprint("PUT /v3/keys/pages/", i), value, 201, "")
+	}
+	var sizes []int
+	for query := new("?prefix=true"); query != nil; {
+		_, body := expect(t, address, "GET /v3/keys/pages/"+*query, "", 200, "")
+		var page v3keys.FlatResult
+		if err := json.Unmarshal([]byte(body), &page); err != nil {
+			t.Fatal(err)
+		}
+		for _, kv := range *page.Kvs {
+			if *kv.Value != value {
+				t.Errorf("%s has another value", *kv.Key)
+			}
+		}
+		sizes, query = append(sizes, len(*page.Kvs)), page.Next
+	}
+	if fmt.Sprint(sizes) != "[4 4 1]" {
+		t.Errorf("the pages have %v keys", sizes)
+	}
+	eventually(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
+}
+
+// nextEvent returns the lines of the next server-sent event.
+func nextEvent(t *testing.T, r *bufio.Reader) (event string) {
+	t.Helper()
+	for !strings.HasSuffix(event, "\n\n") {
+		line, err := r.ReadString('\n')
+		if err != nil {
+			t.Fatalf("after %q: %v", event, err)
+		}
+		event += line
+	}
+	return strings.TrimSpace(event)
+}
+
+func testRESTEventStream(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{})
+	h, _ := expect(t, address, "PUT /v3/keys/sse/a", "1", 201, "")
+	first, _ := strconv.Atoi(h.Get("X-Witan-Revision"))
+	const target = "/v3/keys/sse/?prefix=true&wait=true"
+	live := openStream(t, address, target+"&heartbeat=1h", acceptEvents)
+	expect(t, address, "PUT /v3/keys/sse/b", "x\ny", 201, "")
+	expect(t, address, "DELETE /v3/keys/sse/?prefix=true", "", 200, `"deleted":2`)
+	resumed := openStream(t, address, target+"&heartbeat=1h&revision=1", acceptEvents, fmt.Sprint("Last-Event-ID: ", first))
+	numbers := strings.NewReplacer("R0", strconv.Itoa(first), "R1", strconv.Itoa(first+1), "R2", strconv.Itoa(first+2))
+	for _, r := range []*bufio.Reader{live, resumed} {
+		for _, want := range []string{
+			"retry: 1000\nid: R0",
+			"event: put\n" + `data: {"type":"put","key":"sse/b","value":"x\ny","createRevision":R1,"modRevision":R1,"version":1}` + "\nid: R1",
+			"event: delete\n" + `data: {"type":"delete","key":"sse/a","modRevision":R2}`,
+			"event: delete\n" + `data: {"type":"delete","key":"sse/b","modRevision":R2}` + "\nid: R2",
+		} {
+			if got, want := nextEvent(t, r), numbers.Replace(want); got != want {
+				t.Fatalf("got\n%s\nwant\n%s", got, want)
+			}
+		}
+	}
+
+	// The id of an idle stream follows the revision, so its client does not fall out of the history.
+	idle := openStream(t, address, target+"&heartbeat=1ms", acceptEvents)
+	expect(t, address, "PUT /v3/keys/elsewhere", "", 201, "")
+	eventually(t, "a heartbeat has the new revision", func() bool { return nextEvent(t, idle) == fmt.Sprint(": heartbeat\nid: ", first+3) })
+
+	expect(t, address, "POST /v3/kv/compaction", fmt.Sprintf(`{"revision":%d}`, first+3), 200, "")
+	late := openStream(t, address, target, acceptEvents, fmt.Sprint("Last-Event-ID: ", first))
+	if got, err := io.ReadAll(late); err != nil || !strings.Contains(string(got), "event: compacted\ndata: {\"error\":\"the history is compacted") {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func testGeneratedV3Client(t *testing.T, node *cluster.Node) {
+	transport := &http.Transport{}
+	t.Cleanup(transport.CloseIdleConnections)
+	address := serve(t, node, httpapi.Config{})
+	c, err := v3keys.NewClientWithResponses("http://"+address, v3keys.WithHTTPClient(&http.Client{Transport: transport}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const key = "/generated//../a b"
+	put, err := c.PutFlatKeyWithTextBodyWithResponse(t.Context(), key, &v3keys.PutFlatKeyParams{IfNoneMatch: new("*")}, "[1]")
+	if err != nil || put.JSON201 == nil || *put.JSON201.Key != key {
+		t.Fatalf("%+v, %v", put, err)
+	}
+	if got, err := c.GetFlatKeyWithResponse(t.Context(), key, nil); err != nil || string(got.Body) != "[1]" {
+		t.Errorf("%+v, %v", got, err)
+	}
+	// A value is JSON only to a client that takes nothing else.
+	if h, _ := expect(t, address, "GET /v3/keys/"+url.PathEscape(key), "", 200, "[1]", "Accept: application/json"); h.Get("Content-Type") != "application/json" {
+		t.Errorf("got %v", h)
+	}
+	page, err := c.GetFlatKeyWithResponse(t.Context(), "/generated/", &v3keys.GetFlatKeyParams{Prefix: new(true)})
+	if err != nil || page.JSON200 == nil || len(*page.JSON200.Kvs) != 1 {
+		t.Errorf("%+v, %v", page, err)
+	}
+}
