@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -144,4 +145,32 @@ func copyDelayed(to, from net.Conn, delay time.Duration) {
 		}
 		packets <- packet{buf[:n], time.Now().Add(delay)}
 	}
+}
+
+// Under constant quorum reads a leader always has one pending, and Dragonboat then sends no heartbeat to a
+// non-voter. A new member must catch up all the same.
+func TestJoinUnderConstantReads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes dozens of slow round trips")
+	}
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{Members: 2})
+	for i := range c.Nodes {
+		cfg := c.Config(i)
+		cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, time.Second
+		delayPeerPort(t, cfg, 100*time.Millisecond)
+	}
+	c.Restart(0, 1)
+	ctx, cancel := context.WithCancel(t.Context())
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	defer cancel()
+	for _, n := range c.Nodes {
+		reads.Go(func() {
+			for pace := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-pace {
+				reads.Go(func() { _ = n.Healthy(ctx) })
+			}
+		})
+	}
+	c.JoinLearner(0)
 }

@@ -163,6 +163,7 @@ func (n *Node) startBackground() {
 		Transport: n.transport, Dialer: n.cfg.dialer(), ElectionTimeout: n.cfg.ElectionTimeout, Log: n.log,
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })
+	n.wg.Go(func() { leadership.RemindNonVoters(ctx, n.replicas, n.meta, n.transport, n.cfg.ElectionTimeout/2) })
 	n.wg.Go(func() { n.authLease.Run(ctx, n.keys.EndDeniedWatches) })
 	n.wg.Go(func() {
 		if err := n.space.Run(ctx); err != nil {
