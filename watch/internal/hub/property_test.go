@@ -33,8 +33,8 @@ func TestAgainstModel(t *testing.T) {
 			}
 			w.Close()
 		}
-		if stats := m.Stats(); m.ranges.n != 0 || stats.Polls != 0 || stats.Streams != 0 {
-			t.Fatalf("%d watchers are left in the registry, and the hub counts %+v", m.ranges.n, stats)
+		if stats := m.Stats(); len(m.registry) != 0 || stats.Polls != 0 || stats.Streams != 0 {
+			t.Fatalf("%d watchers are left in the registry, and the hub counts %+v", len(m.registry), stats)
 		}
 	})
 }

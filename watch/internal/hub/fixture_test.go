@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The tests use a flat key space: events are values and not pointers, a transaction has many of
+// The tests use a toy key space: events are values and not pointers, a transaction has many of
 // them, and watchers select a range of keys.
 
 // change is a write to one key. Those of one transaction have the same revision.
@@ -51,50 +51,28 @@ func (flatRules) Access(s *span) Access {
 	return Access(s.access.Load())
 }
 
-// ranges is a Registry by key range. It cuts the key space at the bounds of all ranges, and lists
-// for each piece the watchers that cover it. So it finds an event's watchers by a binary search.
-type ranges struct {
-	starts   []string // of the pieces, ascending from ""
-	watchers [][]*flatWatcher
-	n        int
-}
+// list is a Registry that tries every watcher.
+type list []*flatWatcher
 
-func newRanges() *ranges { return &ranges{starts: []string{""}, watchers: [][]*flatWatcher{nil}} }
-
-// cut returns the number of the piece that starts at key, and makes it if needed.
-func (r *ranges) cut(key string) int {
-	i, found := slices.BinarySearch(r.starts, key)
-	if !found {
-		r.starts = slices.Insert(r.starts, i, key)
-		r.watchers = slices.Insert(r.watchers, i, slices.Clone(r.watchers[i-1]))
+func (l *list) Add(w *flatWatcher) {
+	if slices.Contains(*l, w) {
+		panic("a watcher was added twice")
 	}
-	return i
+	*l = append(*l, w)
 }
 
-func (r *ranges) Add(w *flatWatcher) {
-	r.n++
-	for i, end := r.cut(w.Filter().start), r.cut(w.Filter().end); i < end; i++ {
-		if slices.Contains(r.watchers[i], w) {
-			panic("a watcher was added twice")
+func (l *list) Remove(w *flatWatcher) {
+	i := slices.Index(*l, w) // Delete panics if w was not added
+	*l = slices.Delete(*l, i, i+1)
+}
+
+func (l *list) AppendMatching(dst []*flatWatcher, c change) []*flatWatcher {
+	for _, w := range *l {
+		if (flatRules{}).Matches(w.Filter(), c) {
+			dst = append(dst, w)
 		}
-		r.watchers[i] = append(r.watchers[i], w)
 	}
-}
-
-func (r *ranges) Remove(w *flatWatcher) {
-	r.n--
-	for i, end := r.cut(w.Filter().start), r.cut(w.Filter().end); i < end; i++ {
-		j := slices.Index(r.watchers[i], w) // Delete panics if w was not added
-		r.watchers[i] = slices.Delete(r.watchers[i], j, j+1)
-	}
-}
-
-func (r *ranges) AppendMatching(dst []*flatWatcher, c change) []*flatWatcher {
-	i, found := slices.BinarySearch(r.starts, c.key)
-	if !found {
-		i--
-	}
-	return append(dst, r.watchers[i]...)
+	return dst
 }
 
 // compactedError is the oldest revision that a history still has.
@@ -105,7 +83,7 @@ func (e compactedError) Error() string { return fmt.Sprint("compacted up to ", u
 // flat is a hub with its history, which is also its Source.
 type flat struct {
 	*flatHub
-	ranges *ranges
+	registry list
 
 	historyMu sync.Mutex
 	revs      [][]change // by revision
@@ -113,8 +91,8 @@ type flat struct {
 }
 
 func newFlat(tailBytes int) *flat {
-	f := &flat{ranges: newRanges(), revs: [][]change{nil}}
-	f.flatHub = New(Config[change, span]{Rules: flatRules{}, Registry: f.ranges, Source: f, TailBytes: tailBytes})
+	f := &flat{revs: [][]change{nil}}
+	f.flatHub = New(Config[change, span]{Rules: flatRules{}, Registry: &f.registry, Source: f, TailBytes: tailBytes})
 	return f
 }
 
