@@ -139,6 +139,11 @@ func (m *Source) collectWatchers(s samples) {
 		total.Notified += stats.Notified
 		total.Dropped += stats.Dropped
 	}
+	if space := m.Flat(); space != nil { // its open watches have a gauge of their own
+		stats := space.Hub.Stats()
+		total.Notified += stats.Notified
+		total.Dropped += stats.Dropped
+	}
 	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams} {
 		s.with("kind", kind).gauge("witan_watchers", "Open watches.", float64(count))
 	}
