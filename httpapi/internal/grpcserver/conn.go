@@ -31,6 +31,7 @@ type conn struct {
 
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
+	ack        delayedAck
 
 	mu        sync.Mutex // taken before writeMu
 	idleTimer *time.Timer
@@ -68,7 +69,7 @@ func (c *conn) Write(p []byte) (int, error) {
 		c.writeTimer = time.Now().Add(timeout + timeout/8)
 		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
 	}
-	n, err := c.Conn.Write(p)
+	n, err := c.writeLocked(p)
 	if err != nil {
 		_ = c.Conn.Close() // grpc-go waits for its reader to fail
 	}
