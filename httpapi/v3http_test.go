@@ -71,6 +71,7 @@ func TestV3OverHTTP(t *testing.T) {
 		"a client that does not read":        testStalledStream,
 		"bad parameters":                     testBadRESTParameters,
 		"leases of keys":                     testRESTLeases,
+		"audit":                              testRESTAudit,
 		"large pages":                        testLargePages,
 		"server-sent events":                 testRESTEventStream,
 		"the generated client":               testGeneratedV3Client,

@@ -2,17 +2,25 @@ package httpapi_test
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
+
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
@@ -90,6 +98,32 @@ func testRESTLeases(t *testing.T, node *cluster.Node) {
 
 	step("PUT /v3/keys/ttl?lease="+grant(t, address), 201, 2)
 	step("DELETE /v3/keys/ttl", 200, 2)
+}
+
+// The entry of a request shows its key and what was done to that, and not the work on its lease.
+func testRESTAudit(t *testing.T, node *cluster.Node) {
+	file := filepath.Join(t.TempDir(), "audit.log")
+	trail, err := audit.Open(file, zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	handler := httpapi.NewServer(node, httpapi.Config{Audit: trail}).Handler()
+	for _, line := range []string{"PUT ?ttl=9000", "PUT ?ttl=9000", "GET ", "DELETE ", "PUT ?bad=1"} {
+		method, query, _ := strings.Cut(line, " ")
+		direct(handler, method, "/v3/keys/audited"+query, "")
+	}
+	trail.Close()
+	text, err := os.ReadFile(file)
+	var got []string
+	for line := range bytes.Lines(text) {
+		var e struct{ Key, Call, Outcome string }
+		err = errors.Join(err, json.Unmarshal(line, &e))
+		got = append(got, e.Key+" "+strings.TrimPrefix(e.Call, "/etcdserverpb.KV/")+" "+e.Outcome)
+	}
+	want := []string{"audited Put ok", "audited Put ok", "audited Range ok", "audited DeleteRange ok", "audited  refused"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
 }
 
 // A page ends at its limit in bytes, and a long text is not damaged where it is sent in parts.

@@ -34,7 +34,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal", "members and gateways share it"},
 	{"httpapi/internal/v3api", "access failure reply route audit refusal cluster budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "v3api v3http rawvalue reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
+	{"httpapi/internal/v3rest", "v3api v3http access rawvalue reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},

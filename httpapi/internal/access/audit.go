@@ -35,6 +35,11 @@ func RecordOf(ctx context.Context) *Record {
 	return a
 }
 
+// WithoutRecord returns a context for a step of a request that must not replace what its Record says.
+func WithoutRecord(ctx context.Context) context.Context {
+	return context.WithValue(ctx, auditKey{}, nil)
+}
+
 // Audit returns a handler that records the requests to next, whether auth is enabled or not. For
 // route.Public, and without an audit log, it is next itself.
 func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
@@ -45,6 +50,8 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 		a := g.newRecord(w, r)
 		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
 			a.SetKey(store.ParseKey(key))
+		} else if key, ok := route.V3Key(r.URL.Path); ok {
+			a.SetRange([]byte(key), nil)
 		} else if key, ok := route.V3Key(r.URL.Path); ok {
 			a.SetRange([]byte(key), nil)
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/httpapi/internal/access"
 )
 
 // A PUT with a TTL makes a lease for its key. A key that is refreshed every second with a TTL of a day
@@ -28,13 +30,20 @@ const (
 // leaseMark returns the upper bits of the ids of a key's own leases. They make an id positive.
 func leaseMark(key []byte) int64 { return int64(xxhash.Sum64(key)>>(randomBits+1)) | 1 }
 
+// leaseContext is for the calls about a lease. A request has one audit entry, which shows the call about its key.
+func (q *request) leaseContext() context.Context { return access.WithoutRecord(q.ctx) }
+
+func (q *request) timeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+	return call(ctx, q.Server, pb.Lease_LeaseTimeToLive_FullMethodName, q.leases.LeaseTimeToLive, r)
+}
+
 // grantLease makes a lease for the request's key.
 func (q *request) grantLease() (*pb.LeaseGrantResponse, error) {
 	for {
 		var random [4]byte
 		_, _ = rand.Read(random[:]) // never fails
 		id := leaseMark(q.key)<<randomBits | int64(binary.BigEndian.Uint32(random[:])>>(32-randomBits))
-		lease, err := call(q.ctx, q.Server, pb.Lease_LeaseGrant_FullMethodName, q.leases.LeaseGrant, &pb.LeaseGrantRequest{ID: id, TTL: q.ttl})
+		lease, err := call(q.leaseContext(), q.Server, pb.Lease_LeaseGrant_FullMethodName, q.leases.LeaseGrant, &pb.LeaseGrantRequest{ID: id, TTL: q.ttl})
 		if !errors.Is(err, rpctypes.ErrGRPCLeaseExist) {
 			return lease, err
 		}
@@ -47,9 +56,9 @@ func (q *request) releaseLease(id int64) {
 	if id>>randomBits != leaseMark(q.key) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx), releaseTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.leaseContext()), releaseTimeout)
 	defer cancel()
-	lease, err := call(ctx, q.Server, pb.Lease_LeaseTimeToLive_FullMethodName, q.leases.LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
+	lease, err := q.timeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
 	if err == nil && lease.TTL >= 0 && len(lease.Keys) == 0 {
 		_, _ = call(ctx, q.Server, pb.Lease_LeaseRevoke_FullMethodName, q.leases.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id})
 	}

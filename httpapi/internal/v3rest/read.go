@@ -28,7 +28,7 @@ func (q *request) read() error {
 		return changed(kv)
 	}
 	if kv.Lease != 0 && q.revision == 0 && !q.serializable { // the time that is left needs a quorum
-		lease, err := call(q.ctx, q.Server, pb.Lease_LeaseTimeToLive_FullMethodName, q.leases.LeaseTimeToLive, &pb.LeaseTimeToLiveRequest{ID: kv.Lease})
+		lease, err := q.timeToLive(q.leaseContext(), &pb.LeaseTimeToLiveRequest{ID: kv.Lease})
 		if err != nil {
 			return err
 		}
