@@ -23,7 +23,7 @@ func New(h http.Handler, base context.Context, limits Limits, logger zerolog.Log
 func NewWithHTTP2(h http.Handler, base context.Context, limits Limits, logger zerolog.Logger) *http.Server { //nolint:revive // as for New
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
-	protocols.SetUnencryptedHTTP2(true) // only to answer gRPC clients, so with small buffers
+	protocols.SetUnencryptedHTTP2(true) // only for package v3compat, so with small buffers
 	return &http.Server{
 		Handler:   refuseAmbiguousLength(h),
 		Protocols: protocols,

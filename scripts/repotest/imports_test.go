@@ -44,7 +44,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
-	{"httpapi/gateway", "grpcserver clientconn admission httpserver observe tlsconn v3compat reply route durable tlserror refusal", "it sees members from outside"},
+	{"httpapi/gateway", "grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror refusal", "it sees members from outside"},
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver reply route refusal", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},

@@ -23,9 +23,12 @@ import (
 // A gateway then asks another member.
 const RetryAfter = "retry-after"
 
+// maxExempt is how many health checks may be in flight. Unlike a request of HTTP/1, one needs no connection of its own.
+const maxExempt = 1024
+
 // serve is grpc-go's handler of all methods. A call passes these steps:
 //
-//	metrics, log and span → panics → requests in flight → rate → memory → handler
+//	metrics, log and span → panics → rate → requests in flight → memory → handler
 func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	ctx := stream.Context()
 	w, ok := grpc.ServerTransportStreamFromContext(ctx).(wire)
@@ -58,7 +61,12 @@ func (s *Server) admit(c *Call) (err error) {
 	if c.Route.Waits != route.Never {
 		defer context.AfterFunc(s.closing, func() { c.Abort(rpctypes.ErrGRPCStopped) })()
 	}
-	if !c.Route.Exempt {
+	if c.Route.Exempt {
+		defer s.exempt.Add(-1)
+		if s.exempt.Add(1) > maxExempt {
+			return refusal.New(refusal.Unavailable, "too many health checks are in flight")
+		}
+	} else {
 		if e := s.config.Limiter.EnterCall(c.Route, c.conn.host); e != nil {
 			return e
 		}

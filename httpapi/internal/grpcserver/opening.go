@@ -40,7 +40,7 @@ func newOpening(c *conn, read []byte) *opening {
 	o.source = io.TeeReader(io.MultiReader(o.early, c.Conn), &o.pending)
 	o.framer = http2.NewFramer(c, o.source)
 	o.framer.SetMaxReadFrameSize(maxFrameBytes)
-	o.framer.MaxHeaderListSize = uint32(c.server.config.Limits.MaxHeaderBytes)
+	o.framer.MaxHeaderListSize = c.server.maxMetadata()
 	o.framer.ReadMetaHeaders = hpack.NewDecoder(headerTableSize, nil)
 	return o
 }

@@ -37,6 +37,10 @@ const (
 	readBuffer  = 16 << 10 // every connection keeps one
 	writeBuffer = 64 << 10 // from a pool, while a connection writes
 
+	// maxMetadataBytes limits the header of a call. It is held while the call is open, and one connection can
+	// open any number of calls.
+	maxMetadataBytes = 64 << 10
+
 	// workers is how many goroutines keep their grown stacks for the next call. Further calls get new ones.
 	workers = 128
 
@@ -70,6 +74,7 @@ type Server struct {
 	handoff *clientconn.Listener
 
 	calls   atomic.Int64 // that are being served
+	exempt  atomic.Int64 // those of them that the limiter does not count
 	waiting atomic.Int64 // requests that wait for memory
 
 	closing    context.Context // ends the calls that wait without a bound
@@ -104,12 +109,16 @@ func (s *Server) options() []grpc.ServerOption {
 		grpc.ReadBufferSize(readBuffer),
 		grpc.WriteBufferSize(writeBuffer),
 		grpc.MaxSendMsgSize(math.MaxInt32),
-		grpc.MaxHeaderListSize(uint32(limits.MaxHeaderBytes)),
+		grpc.MaxHeaderListSize(s.maxMetadata()),
 		grpc.MaxConcurrentStreams(limits.MaxConcurrentStreams),
 		grpc.ConnectionTimeout(limits.HeaderTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: limits.PingMinTime, PermitWithoutStream: true}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: limits.PingInterval, Timeout: limits.PingTimeout}),
 	}
+}
+
+func (s *Server) maxMetadata() uint32 {
+	return uint32(min(s.config.Limits.MaxHeaderBytes, maxMetadataBytes))
 }
 
 // Take serves nc, from which read has been read. After GoAway it closes nc.

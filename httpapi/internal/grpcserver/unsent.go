@@ -19,7 +19,7 @@ const (
 	stallCheck  = time.Second
 	minProgress = 8 << 10
 
-	// stallPatience is how long a connection may be stalled while the budget is exhausted.
+	// stallPatience is how long a connection may be stalled while half of the budget is used.
 	stallPatience = 2 * time.Second
 
 	// minBuffer is above the size up to which grpc-go does not return buffers to their pool.
@@ -86,13 +86,12 @@ func (u *unsent) add(n int) {
 	}
 }
 
-// overdrawn reports whether the connection must get no more responses for now.
+// overdrawn reports whether the connection must get no more responses for now: it has much to read, and
+// the budget refuses new requests.
 func (u *unsent) overdrawn() bool {
-	return u.bytes.Load() > allowance && exhausted(u.conn.server.config.Memory)
+	b := u.conn.server.config.Memory
+	return u.bytes.Load() > allowance && b.Used() > b.Limit()-b.Limit()/4
 }
-
-// exhausted reports whether b refuses new requests.
-func exhausted(b *budget.Budget) bool { return b.Used() > b.Limit()-b.Limit()/4 }
 
 // check closes the connection if it is stalled and others may need its memory.
 func (u *unsent) check() {
@@ -106,8 +105,9 @@ func (u *unsent) check() {
 		time.AfterFunc(stallCheck, u.check)
 	}
 	u.mu.Unlock()
-	if held > 0 && (stalled >= stallPatience && exhausted(config.Memory) ||
-		stalled >= config.Limits.WriteTimeout && config.Memory.Used() > config.Memory.Limit()/4) {
+	used, limit := config.Memory.Used(), config.Memory.Limit()
+	if held > 0 && (stalled >= stallPatience && used > limit/2 ||
+		stalled >= config.Limits.WriteTimeout && used > limit/4) {
 		config.Logger.Info().Str("client", u.conn.remote).Int("bytes", held).Msg("closed a gRPC connection that does not read its responses")
 		_ = u.conn.Close()
 	}

@@ -40,7 +40,7 @@ type Route struct {
 	Starting Starting
 
 	// Streams leaves a body of unknown length to the handler. Otherwise the body is in memory before
-	// the handler runs.
+	// the handler runs. A gRPC method has it if it takes many requests.
 	Streams bool
 
 	// StreamsResponses marks a gRPC method that answers one request with many responses. One that also
