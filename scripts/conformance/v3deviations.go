@@ -3,9 +3,13 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"regexp"
+	"strconv"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/encoding/protojson"
 )
 
 // deviationsV3 returns the intended differences from etcd 3.7. They are applied in this order.
@@ -22,6 +26,24 @@ func deviationsV3() []deviation {
 		name: "v3-error-fields", where: "docs/internals/v3-contract.md §10",
 		why:   "a JSON error also has the fields that etcd 3.4 had, which clients read",
 		after: dropOldErrorFields,
+	}, {
+		name: "v3-strict-json", where: "docs/internals/v3-contract.md §10",
+		why:   "a body that is not one valid request is refused, in words of witan's own; etcd ignores unknown enum names and what follows the request",
+		after: acceptRefusalOfBadJSON,
+	}, {
+		name: "v3-alpha", where: "docs/internals/v3-contract.md §10",
+		why: "/v3alpha is served",
+		before: func(x *exchange) bool {
+			rest, ok := strings.CutPrefix(x.reqs[left].target, "/v3alpha/")
+			if ok {
+				x.reqs[left].target = "/v3/" + rest
+			}
+			return ok
+		},
+	}, {
+		name: "v3-campaign-header", where: "docs/internals/v3-contract.md §1",
+		why:   "a leader that campaigns with a new value gets the revision of that change; etcd gives the one before",
+		after: raiseCampaignRevision,
 	}}
 }
 
@@ -123,5 +145,33 @@ func dropOldErrorFields(x *exchange) bool {
 	}
 	x.answers[right].body = fmt.Appendf(nil, `{"code":%s,"message":%s}`, m[3], m[2])
 	x.answers[left].body = []byte(compact(string(x.answers[left].body)))
+	return true
+}
+
+func acceptRefusalOfBadJSON(x *exchange) bool {
+	r, l, w := x.reqs[right], x.answers[left], x.answers[right]
+	method := methodOf(r)
+	if method == nil || r.body == "" || w.status != http.StatusBadRequest || !bytes.HasPrefix(w.body, []byte(`{"code":3,`)) || bytes.Equal(l.body, w.body) {
+		return false
+	}
+	err := protojson.Unmarshal([]byte(r.body), newMessage(method.Input()))
+	if err == nil || strings.Contains(err.Error(), "unknown field") {
+		return false
+	}
+	x.answers[left] = w
+	return true
+}
+
+func raiseCampaignRevision(x *exchange) bool {
+	m := headerRevision.FindSubmatch(x.answers[left].body)
+	if x.reqs[left].path() != "/v3/election/campaign" || m == nil {
+		return false
+	}
+	before, _ := strconv.ParseInt(string(m[1]), 10, 64)
+	raised := bytes.Replace(x.answers[left].body, fmt.Appendf(nil, `"revision":"%d"`, before), fmt.Appendf(nil, `"revision":"%d"`, before+1), 1)
+	if !bytes.Equal(raised, x.answers[right].body) {
+		return false
+	}
+	x.answers[left].body = raised
 	return true
 }

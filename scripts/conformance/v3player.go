@@ -154,7 +154,7 @@ func (p *v3player) call(ctx context.Context, s step) error {
 	return p.compareAnswers(x)
 }
 
-var headerRevision = regexp.MustCompile(`^\{"header":\{[^}]*"revision":"(\d+)"`)
+var headerRevision = regexp.MustCompile(`^\{"header":\{(?:"\w+":"[^"]*",)*"revision":"(\d+)"`)
 
 // ask sends a request. Both servers refuse to change their members for a few seconds after the last change or their
 // start, so that refusal is waited out.
