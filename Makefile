@@ -37,7 +37,7 @@ KEYGROUPS ?= 1 4
 
 .PHONY: help
 help: ## print this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: run
 run: build ## run one member on 127.0.0.1:2379, its data in ./run.witan
@@ -82,7 +82,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt vet lint imports spec generated manifests conformance torture race e2e ## run all checks that a change must pass
+check: fmt vet lint imports spec generated manifests conformance v3test torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -119,10 +119,29 @@ protos: ## regenerate the Go code of the Lock and Election services from their .
 	go -C scripts/protogen run . $(abspath $(wildcard httpapi/internal/v3api/*/*.proto))
 
 .PHONY: conformance
-conformance: build bin/conformance ## compare with etcd 3.4, scripted and random (SEEDS=2 REQUESTS=1500 KEYGROUPS="1 4")
+conformance: conformance-v2 conformance-v3 ## compare with etcd, scripted and random (SEEDS=2 REQUESTS=1500)
+
+.PHONY: conformance-v2
+conformance-v2: build bin/conformance ## the v2 API with etcd 3.4 (KEYGROUPS="1 4")
 	for groups in $(KEYGROUPS); do \
 	  bin/conformance --groups $$groups --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS); \
 	done
+
+.PHONY: conformance-v3
+conformance-v3: build bin/conformance bin/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
+	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
+
+# scripts/v3test is a module of its own. The flags of make test let it reuse what that has compiled.
+# Most of its time goes into compiling Kubernetes, which is faster without optimisation.
+V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l' '-gcflags=k8s.io/...=-dwarf=false -l -N'"
+
+.PHONY: v3test
+v3test: build ## run Kubernetes' storage tests and etcd's Go client against witan
+	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./goclient ./kubernetes $(ARGS)
+
+.PHONY: lint-v3test
+lint-v3test: $(LINT) ## run golangci-lint on scripts/v3test, after a change there
+	$(V3TEST) $(CURDIR)/$(LINT) run ./goclient ./kubernetes ./internal/...
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
@@ -164,7 +183,7 @@ clean: ## remove bin/ and the data of make run and make cluster
 # Programs under scripts are built each time; the go command knows what changed.
 .PHONY: bin/conformance bin/torture bin/bench
 bin/conformance bin/torture bin/bench: bin/%:
-	go build -trimpath -o $@ ./scripts/$*
+	CGO_ENABLED=0 go build -trimpath -o $@ ./scripts/$*
 
 # The reference for the v3 API. The module scripts/v3test names its version.
 bin/etcd-3.7: scripts/v3test/go.mod

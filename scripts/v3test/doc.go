@@ -1,9 +1,9 @@
 // Package v3test is the root of a module that runs real clients of etcd's v3 API against witan processes. It is a
 // module of its own, so that witan depends on none of them.
 //
-//	kubernetes  Kubernetes' storage layer, with the tests that it exports (make kubernetes)
-//	goclient    etcd's Go client with its recipes (make goclient)
+//	kubernetes  Kubernetes' storage layer, with the tests that it exports
+//	goclient    etcd's Go client with its recipes
 //	etcd        etcd's server, as the reference (make bin/etcd-3.7)
 //
-// With ARGS=-etcd=$PWD/bin/etcd-3.7 the tests run against etcd instead, which checks the tests themselves.
+// make v3test runs the tests. With ARGS=-etcd=$PWD/bin/etcd-3.7 they run against etcd instead, which checks the tests themselves.
 package v3test
