@@ -113,6 +113,9 @@ func (p *v3player) compareStreams(ctx context.Context, names []string) error {
 	return nil
 }
 
+// fragmentBytes is the limit of a fragment, 2 MiB, in base64.
+const fragmentBytes = 2 << 20 * 4 / 3
+
 // transcript keeps of a stream's messages what all servers must agree on: the order of the answers to creates, and for
 // each watch the order of its messages and events. How revisions are packed into responses is free, unless one is cut.
 func transcript(messages []string) string {
@@ -137,6 +140,9 @@ func transcript(messages []string) string {
 		header, _ := result.get("header")
 		present, _ := strconv.ParseInt(header.text("revision"), 10, 64)
 		envelope := envelopeOf(result)
+		if len(message) > fragmentBytes && len(events.items) > 1 {
+			envelope += ", larger than a fragment"
+		}
 		var revision int64
 		for _, event := range events.items {
 			kv, _ := event.get("kv")
