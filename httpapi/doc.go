@@ -4,12 +4,15 @@
 //
 //	route       the table of routes: methods, access, labels, waiting
 //	v2api       the routes that read and write keys
+//	v3api       the services of the v3 API, for every encoding
+//	grpcserver  gRPC: its connections, limits and memory
+//	v3json      those services as JSON; v3rest has /v3/keys
 //	admin       members, users, statistics, backups, probes, documentation
 //	access      who is calling; the audit log's entries
 //	failure     what clients are told of a member's errors
 //	reply       refusals in the shape of each API
 //	clientconn  the connections that net/http serves
 //
-// routes.go composes the chain of each route from its row. Plain watches wait in package longpoll,
-// and package httpserver has the code that is shared with gateways.
+// routes.go composes the chain of each route from its row, and v3.go connects the v3 API. Plain watches
+// wait in package longpoll, and package httpserver has the code that is shared with gateways.
 package httpapi

@@ -170,6 +170,7 @@ func anchors(page string) map[string]bool {
 func TestLibrariesPageHasPinnedVersions(t *testing.T) {
 	for _, library := range []string{
 		"github.com/lni/dragonboat/v4", "github.com/dgraph-io/badger/v4", "github.com/cockroachdb/pebble", "golang.org/x/sys",
+		"google.golang.org/grpc",
 	} {
 		pin := regexp.MustCompile(`\s` + regexp.QuoteMeta(library) + ` (v\S+)`).FindStringSubmatch(read(t, "go.mod"))
 		if pin == nil {
