@@ -44,16 +44,17 @@ func (c *bufferedConn) Write(p []byte) (int, error) {
 	if c.held == nil {
 		return c.writeLimited(p)
 	}
+	c.limitWrite()
 	joined, before := c.held, len(*c.held)
 	c.held = nil
 	defer joinBuffers.Put(joined)
 	part := min(len(p), maxJoined-before)
 	*joined = append(*joined, p[:part]...)
-	n, err := c.writeLimited(*joined)
+	n, err := c.direct.write(c.Conn, *joined)
 	if err != nil || part == len(p) {
 		return max(n-before, 0), err
 	}
-	n, err = c.writeLimited(p[part:])
+	n, err = c.direct.write(c.Conn, p[part:])
 	return part + n, err
 }
 
