@@ -983,7 +983,7 @@ paths:
     get:
       tags: [operations]
       operationId: getBackup
-      summary: Back up the whole tree at one index
+      summary: Back up the keys of both APIs, the leases and the users
       x-curl: |
         $ curl http://127.0.0.1:2379/v2/backup -o /dev/null -w '%{http_code} %{content_type}'
         200 application/zstd

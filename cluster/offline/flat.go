@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/store/flat"
 )
 
-// This file has what restores and surveys do for the flat key space of the v3 API.
+// This file has what restores and recoveries do for the flat key space of the v3 API.
 
 // restoredFlat is the flat group of a restored cluster.
 var restoredFlat = catalog.Added(catalog.FlatKind, 0)
@@ -51,7 +51,7 @@ func loadFlat(ctx context.Context, stores *groupstore.Config, in *backup.Reader,
 	return l, nil
 }
 
-// flatStore is what a survey reads of a flat.Store.
+// flatStore is what a survey and a recovery read of a flat.Store.
 type flatStore interface {
 	Applied() uint64
 	Stats() flat.Stats

@@ -33,14 +33,27 @@ import (
 // With keepUncommitted, the entries that are not known to be committed are applied too. Otherwise,
 // or after a crash, they are dropped.
 func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uint64, err error) {
+	r, err := RecoverAndReport(ctx, c, keepUncommitted)
+	return r.Removed, err
+}
+
+// Recovered is the result of RecoverAndReport.
+type Recovered struct {
+	Removed []uint64 // the ids that are banned from now on
+	// The flat key space of the v3 API, with its new revision. That is 0 if the member has none.
+	Revision, FlatKeys, Leases int64
+}
+
+// RecoverAndReport is Recover with a fuller result.
+func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Recovered, err error) {
 	id, lock, err := lockStopped(c.DataDir)
 	if err != nil {
-		return nil, err
+		return r, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
 	m, next, err := openForRecovery(ctx, &c, id, lock)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: recover: %w", err)
+		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
 	if keepUncommitted {
 		err = m.saveWithUncommitted(ctx, next)
@@ -48,9 +61,11 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 		err = next.SaveNext(c.DataDir)
 	}
 	if err := errors.Join(err, m.close()); err != nil {
-		return nil, fmt.Errorf("cluster: recover: %w", err)
+		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
-	return next.Removed, finishRecovery(&c)
+	r.Removed = next.Removed
+	err = r.finish(&c)
+	return r, err
 }
 
 // openForRecovery verifies a locked directory and does step 1. It returns the open member and the
@@ -134,16 +149,23 @@ func (m *member) soleIdentity() (*datadir.Identity, error) {
 }
 
 // finishRecovery does step 3 if step 2 has been done, and otherwise nothing.
-func finishRecovery(c *Config) error {
+func finishRecovery(c *Config) error { return new(Recovered).finish(c) }
+
+// finish is finishRecovery, and notes the state of the flat key space.
+func (r *Recovered) finish(c *Config) error {
 	dir := c.DataDir
 	next, err := datadir.LoadNextIdentity(dir)
 	if err != nil || next == nil {
 		return err
 	}
-	for _, r := range next.StoreReplicas() {
-		if err := startLineage(r, c.stores(next).Options(r.Entry)); err != nil {
-			return fmt.Errorf("cluster: --force-new-cluster: group %s: %w", r.Name(), err)
+	for _, replica := range next.StoreReplicas() {
+		if err := r.startLineage(replica, c.stores(next).Options(replica.Entry)); err != nil {
+			return fmt.Errorf("cluster: --force-new-cluster: group %s: %w", replica.Name(), err)
 		}
+	}
+	if log := c.log(); r.Revision > 0 {
+		log.Info().Int64("keys", r.FlatKeys).Int64("leases", r.Leases).Int64("revision", r.Revision).
+			Msg("the v3 API goes on at a new revision, and all earlier ones count as compacted")
 	}
 	if err := os.RemoveAll(datadir.RaftDir(dir)); err != nil {
 		return fmt.Errorf("cluster: --force-new-cluster: %w", err)
@@ -158,10 +180,15 @@ func finishRecovery(c *Config) error {
 }
 
 // startLineage makes the content of a closed store the initial state of a new log.
-func startLineage(r datadir.Replica, o store.Options) error {
-	g, err := openGroup(r, o)
+func (r *Recovered) startLineage(replica datadir.Replica, o store.Options) error {
+	g, err := openGroup(replica, o)
 	if err != nil {
 		return err
 	}
-	return errors.Join(g.store.StartLineage(r.Lineage), g.store.Close())
+	err = g.store.StartLineage(replica.Lineage)
+	if st, ok := g.store.(flatStore); ok {
+		stats := st.Stats()
+		r.Revision, r.FlatKeys, r.Leases = stats.Revision, stats.Keys, stats.Leases
+	}
+	return errors.Join(err, g.store.Close())
 }

@@ -53,6 +53,12 @@ func TestBackupPage(t *testing.T) {
 	if code, body := put(t, restored.url, "/new", "key"); code != http.StatusCreated || !strings.Contains(body, `"modifiedIndex":10000000`) {
 		t.Errorf("a new key: %d %s", code, body)
 	}
+	if code, body := get(t, restored.url+"/v3/keys/leased"); code != http.StatusOK || body != "value" {
+		t.Errorf("the v3 key: %d %s", code, body)
+	}
+	if _, body := get(t, restored.url+"/version"); !strings.Contains(body, `"etcdcluster":"3.7.0"`) {
+		t.Errorf("/version: %s", body)
+	}
 }
 
 // TestScheduledBackups lets a member make backups, across restarts.

@@ -58,11 +58,14 @@ func runRecover(ctx context.Context, args []string, stdout, stderr io.Writer) in
 }
 
 func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool, stdout io.Writer) error {
-	removed, err := offline.Recover(ctx, cfg, keepUncommitted)
+	r, err := offline.RecoverAndReport(ctx, cfg, keepUncommitted)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(stdout, "%s now holds the only member of its cluster; removed for good: %x\n", cfg.DataDir, removed)
+	fmt.Fprintf(stdout, "%s now holds the only member of its cluster; removed for good: %x\n", cfg.DataDir, r.Removed)
+	if r.FlatKeys+r.Leases > 0 {
+		fmt.Fprintf(stdout, "v3 keys: %d, leases: %d; new revisions are above %d, older ones count as compacted\n", r.FlatKeys, r.Leases, r.Revision)
+	}
 	fmt.Fprintln(stdout, "Start it as usual. Then add members, each with an empty data directory.")
 	return nil
 }

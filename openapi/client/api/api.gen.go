@@ -2180,7 +2180,7 @@ type ClientInterface interface {
 	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 	HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetBackup Back up the whole tree at one index
+	// GetBackup Back up the keys of both APIs, the leases and the users
 	//
 	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
@@ -3010,7 +3010,7 @@ func (c *Client) HeadWhoami(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// GetBackup Back up the whole tree at one index
+// GetBackup Back up the keys of both APIs, the leases and the users
 //
 // Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 //
@@ -8613,7 +8613,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with HEAD /v2/auth/whoami (the `HeadWhoami` operationId).
 	HeadWhoamiWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*HeadWhoamiResponse, error)
 
-	// GetBackupWithResponse Back up the whole tree at one index
+	// GetBackupWithResponse Back up the keys of both APIs, the leases and the users
 	//
 	// Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 	//
@@ -14872,7 +14872,7 @@ func (c *ClientWithResponses) HeadWhoamiWithResponse(ctx context.Context, reqEdi
 	return ParseHeadWhoamiResponse(rsp)
 }
 
-// GetBackupWithResponse Back up the whole tree at one index
+// GetBackupWithResponse Back up the keys of both APIs, the leases and the users
 //
 // Not in etcd. `witan restore --from FILE` creates a cluster from it. If the connection breaks, the backup is incomplete.
 //
