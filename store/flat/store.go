@@ -44,7 +44,7 @@ var defaultLimits = limits{events: 1024, purge: 1024, expired: 1024, list: 16 <<
 func baseOptions(o store.Options) replicated.Options {
 	return replicated.Options{
 		Dir: o.Dir, Groups: 1, FirstIndex: max(o.FirstIndex, 1),
-		MustExist: o.MustExist, Rebuild: o.Rebuild,
+		MustExist: o.MustExist, Rebuild: o.Rebuild, SmallStart: true, QuickOpen: true,
 		FlushInterval: o.FlushInterval, CacheBytes: o.CacheBytes, MemoryBytes: o.MemoryBytes,
 		Logger: o.Logger, Room: o.Room, Headroom: o.Headroom,
 	}

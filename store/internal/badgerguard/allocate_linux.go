@@ -163,7 +163,7 @@ func (d *DB) allocateMemtable(size int) error {
 		}
 		m.allocated = want
 	}
-	if m.written < int64(d.scaled(memtableBlocks/2)) {
+	if m.written < memtableBlocks/2*d.activeSize()/maxMemtableSize {
 		return nil
 	}
 	return d.allocateSpare()

@@ -33,6 +33,7 @@ type DB struct {
 	unregister   func()       // undoes registerDir
 	memtableSize int64        // in bytes
 	oversized    bool         // memtableSize is larger than requested
+	quickOpen    bool         // Options.QuickOpen
 	threshold    int          // values of at least this size go to the value log
 	tableAtOpen  uint64       // highest table number in the manifest before Badger opened it
 

@@ -8,13 +8,16 @@ import (
 	"unsafe"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/skl"
 	"github.com/dgraph-io/badger/v4/table"
 )
 
 // Badger has no API to flush its memtable, or to compact chosen tables. Flatten never rewrites the
 // last level, and does not ask whether its output fits the disk. This file is the only access to the
-// private parts that do both. TestInternalsMatchBadgerSource compares the declarations below with
-// Badger's; reclaim_test.go uses every field that is found by name.
+// private parts that do both, and to those that bound its memory.
+//
+// TestInternalsMatchBadgerSource compares the declarations below with Badger's. Other tests use every
+// field that is found by name.
 
 //go:linkname stopCompactions github.com/dgraph-io/badger/v4.(*DB).stopCompactions
 func stopCompactions(*badger.DB)
@@ -153,4 +156,39 @@ func (d *DB) discardTs() uint64 {
 	lock.Lock()
 	defer lock.Unlock()
 	return *field[uint64](d.Badger, "orc", "discardTs")
+}
+
+// withCompleteLogs calls f with the memory map of each value log that is no longer written, if there are
+// more than least logs. It skips those that are being closed.
+func (d *DB) withCompleteLogs(least int, f func(mapped []byte)) {
+	filesLock := field[sync.RWMutex](d.Badger, "vlog", "filesLock")
+	var complete []any
+	filesLock.RLock()
+	if files := private(d.Badger, "vlog", "filesMap"); files.Len() > least {
+		active := *field[uint32](d.Badger, "vlog", "maxFid")
+		for number, file := range files.Seq2() {
+			// Badger takes a log out of the map before it locks and deletes it.
+			if number.Uint() != uint64(active) && field[sync.RWMutex](file.Interface(), "lock").TryRLock() {
+				complete = append(complete, file.Interface())
+			}
+		}
+	}
+	filesLock.RUnlock()
+	for _, file := range complete {
+		f(*field[[]byte](file, "MmapFile", "Data"))
+		field[sync.RWMutex](file, "lock").RUnlock()
+	}
+}
+
+// growMemtables ends the first memtable at smallMemtableSize, and gives the later ones, and all requests,
+// the limits that Badger derives from size. Badger must have been opened just now, without a log to replay.
+func (d *DB) growMemtables(size int64) {
+	stopCompactions(d.Badger) // they read the options
+	defer startCompactions(d.Badger)
+	for _, o := range []*badger.Options{field[badger.Options](d.Badger, "opt"), field[badger.Options](d.Badger, "vlog", "opt")} {
+		o.MemTableSize = size
+		*field[int64](o, "maxBatchSize") = 15 * size / 100
+		*field[int64](o, "maxBatchCount") = 15 * size / 100 / int64(skl.MaxNodeSize)
+	}
+	*field[int64](d.Badger, "mt", "opt", "MemTableSize") = smallMemtableSize
 }

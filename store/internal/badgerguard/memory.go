@@ -10,6 +10,16 @@ import (
 	"github.com/witan-kv/witan/internal/dirglob"
 )
 
+// With Options.SmallStart, Badger is opened for memtables of smallStartSize. The arena and the log of such
+// a memtable have room for smallMemtableSize and then for the largest request of a full-sized database.
+const (
+	smallStartSize    = 2560 << 10
+	smallMemtableSize = 512 << 10
+)
+
+// hasMemtable reports whether dir has the log of a memtable, which a clean Close does not leave.
+func hasMemtable(dir string) bool { return largerMemtable(dir, 0) }
+
 // largerMemtable reports whether dir has a memtable log of more than size bytes, as left by a
 // killed process that had more memory. Badger replays a log into an arena of the configured size,
 // and exits the process if the log does not fit.

@@ -26,6 +26,13 @@ type Options struct {
 	// Headroom returns how many bytes the collection of value logs may write to the disk now, before
 	// it frees any. Nil means no limit.
 	Headroom func() int64
+
+	// SmallStart makes the first memtable small, for a database that may never be used. It has no
+	// effect after a crash.
+	SmallStart bool
+	// QuickOpen makes VerifyValues read only the first values, for a database that may have gigabytes of
+	// them. Poll then reads the rest within minutes.
+	QuickOpen bool
 }
 
 const (
@@ -84,13 +91,20 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 		o.MemTableSize, d.oversized = maxMemtableSize, true
 	}
 	d.memtableSize = o.MemTableSize
+	if opt.SmallStart && !hasMemtable(d.dir) {
+		o.MemTableSize = min(o.MemTableSize, smallStartSize)
+	}
 	d.compactions = newCompactionGuard(d.dir, d.failure, opt.Room)
 	o.Logger = logger{log: opt.Logger, failure: d.failure, compactions: d.compactions, valueWrites: d.valueWrites}
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
 		return nil, classifyOpenError(d.dir, err)
 	}
 	d.compactions.afterOpen(d.Badger)
-	d.active.file = newestMemtable(d.dir)
+	d.active.file, d.quickOpen = newestMemtable(d.dir), opt.QuickOpen
+	if o.MemTableSize < d.memtableSize {
+		d.growMemtables(d.memtableSize)
+		d.active.size = smallMemtableSize
+	}
 	d.values.rotateAt, d.values.excluded = o.ValueLogFileSize, map[valueLog]bool{}
 	if d.values.uncounted, d.values.active, err = listValueLogs(d.dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("store: %w", err), d.Badger.Close())

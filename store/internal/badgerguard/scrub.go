@@ -29,12 +29,15 @@ type pollState struct {
 	justChanged  bool   // the previous call saw a new manifestSize
 	scrubbed     uint64 // number of the table that was verified last
 	nextValue    []byte // key from which values are verified next
+	unverified   []byte // key at which VerifyValues has stopped, or nil
+	faults       uint64 // of the process, when pages were last released
 }
 
 // Poll does the periodic checks: it records new tables in the high-water mark, and every 20
-// seconds it scrubs one table and some values, that is, verifies them again to find bit rot. It
-// returns Err, or ErrDamaged for a damaged table or value.
-func (d *DB) Poll() error {
+// seconds it scrubs one table and some values, that is, verifies them again to find bit rot. It also
+// continues VerifyValues, and releases the pages of value logs. It returns Err, or ErrDamaged
+// for a damaged table or value.
+func (d *DB) Poll() (err error) {
 	if err := d.Err(); err != nil {
 		return err
 	}
@@ -45,10 +48,17 @@ func (d *DB) Poll() error {
 	if p.manifestChangedLocked(d.dir) || p.calls%recordEvery == 0 {
 		d.recordProgress(progress{table: d.newestTable()})
 	}
-	if p.calls%scrubEvery != 0 {
+	if d.Badger.IsClosed() {
 		return nil
 	}
-	err := d.scrubLocked()
+	d.releasePagesLocked()
+	if p.unverified != nil {
+		p.unverified, err = d.verifyValues(p.unverified, scrubValueBytes)
+	}
+	if err != nil || p.calls%scrubEvery != 0 {
+		return err
+	}
+	err = d.scrubLocked()
 	if err == nil && !d.Badger.IsClosed() {
 		p.nextValue, err = d.verifyValues(p.nextValue, scrubValueBytes)
 	}

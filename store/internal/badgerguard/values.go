@@ -29,10 +29,19 @@ const ValueThreshold = 4 << 10
 
 // VerifyValues returns ErrDamaged if a value is lost that a read may need. The caller must have told
 // Badger which versions it may discard.
-func (d *DB) VerifyValues() error {
-	_, err := d.verifyValues(nil, math.MaxInt64)
+func (d *DB) VerifyValues() (err error) {
+	limit := int64(math.MaxInt64)
+	if d.quickOpen {
+		limit = quickOpenBytes
+	}
+	d.poll.mu.Lock()
+	defer d.poll.mu.Unlock()
+	d.poll.unverified, err = d.verifyValues(nil, limit)
 	return err
 }
+
+// quickOpenBytes is how much of the entries VerifyValues reads with Options.QuickOpen.
+const quickOpenBytes = 32 << 20
 
 // verifyValues reads the values that the entries from a key on point to. It stops before the first
 // key after about limit bytes of entries, and returns that key, or nil at the end.

@@ -46,7 +46,8 @@ type DB struct {
 
 // CreateDB creates a database in dir that holds only a checkpoint record.
 func CreateDB(dir string, o DBOptions, record []byte) error {
-	d, err := open(o.Memory.badgerOptions(dir), o)
+	const least Memory = 1 // larger buffers would stay resident after they are freed
+	d, err := open(least.badgerOptions(dir), o)
 	if err != nil {
 		return err
 	}

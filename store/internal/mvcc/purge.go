@@ -5,8 +5,8 @@ import (
 	"sort"
 )
 
-// purge is the deletion of many keys at one index. A memtable keeps it as a sorted list, which costs a
-// tenth of the time and memory of a chain for each key.
+// purge is the deletion of many keys at one index. A memtable keeps it as a sorted list, which costs far
+// less time and memory than a chain for each key.
 //
 // Invariant: a chain has all versions of its key in that memtable, the tombstones of purges too. So a
 // purge counts only for the keys that have no chain.

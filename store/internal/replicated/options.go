@@ -21,6 +21,8 @@ type Options struct {
 
 	MustExist, Rebuild bool
 
+	SmallStart, QuickOpen bool // see badgerguard.Options
+
 	FlushInterval           time.Duration
 	CacheBytes, MemoryBytes int64
 	Logger                  zerolog.Logger
@@ -73,7 +75,9 @@ func (o *Options) Validate() error {
 
 func (o *Options) dbOptions() mvcc.DBOptions {
 	return mvcc.DBOptions{
-		Options: badgerguard.Options{Logger: o.Logger, Room: o.Room, Headroom: o.Headroom},
-		Memory:  mvcc.Memory(o.MemoryBytes),
+		Options: badgerguard.Options{
+			Logger: o.Logger, Room: o.Room, Headroom: o.Headroom, SmallStart: o.SmallStart, QuickOpen: o.QuickOpen,
+		},
+		Memory: mvcc.Memory(o.MemoryBytes),
 	}
 }

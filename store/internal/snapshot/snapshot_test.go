@@ -143,7 +143,7 @@ func TestImpossibleContentIsRefused(t *testing.T) {
 		"an empty key":                encode("", put("", 1, "")),
 		"a key space without a key":   encode("", put("n", 1, "")),
 		"an unknown key space":        encode("", put("m/a", 1, "")),
-		"too long a key":              encode("", put(strings.Repeat("n", wire.MaxPathBytes+10), 1, "")),
+		"too long a key":              encode("", put(strings.Repeat("n", wire.MaxPathBytes+11), 1, "")),
 		"a malformed history key":     encode("", put("h1", 1, "")),
 		"an event at another's index": encode("", put(mvcc.HistoryKey(1), 2, "")),
 		"a deleted event":             encode("", tombstone(mvcc.HistoryKey(1), 1)),

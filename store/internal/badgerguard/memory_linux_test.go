@@ -1,0 +1,87 @@
+package badgerguard
+
+import (
+	"errors"
+	"os"
+	"regexp"
+	"strconv"
+	"testing"
+)
+
+// The small memtable takes the largest request, and is followed by one of the full size.
+func TestSmallStart(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	db, err := Open(BadgerOptions(dir).WithValueThreshold(ValueThreshold), Options{SmallStart: true})
+	must(t, err)
+	d := &testDB{DB: db, t: t}
+	first := d.active.file
+	write := func(prefix string, entries, size int) {
+		w := d.NewWriter()
+		for n := range entries {
+			must(t, w.Add(Entry{Key: prefix + numbered(n), Version: 1, Value: make([]byte, size)}))
+		}
+		must(t, w.Flush())
+	}
+	write("/a", smallMemtableSize/4200, 4000)
+	if !d.active.spare || d.active.file != first {
+		t.Errorf("just before the small memtable is full: %+v", d.active)
+	}
+	write("/b", 3*requestBytes/4000, 4000)
+	write("/c", requestEntries, 1)
+	if d.active.file != first+1 {
+		t.Errorf("%d memtables were started", d.active.file-first)
+	}
+	d.mustClose()
+	d = mustOpen(t, dir)
+	defer d.mustClose()
+	if value, _ := d.get("/a" + numbered(0)); len(value) != 4000 {
+		t.Errorf("/a has %d bytes", len(value))
+	}
+}
+
+// residentKB returns the resident memory of the maps of a database's value logs.
+func residentKB(t *testing.T, dir string) (kb int) {
+	maps, err := os.ReadFile("/proc/self/smaps")
+	must(t, err)
+	for _, m := range regexp.MustCompile(regexp.QuoteMeta(dir)+`/\d+\.vlog\n(?s:.*?)Rss: +(\d+)`).FindAllSubmatch(maps, -1) {
+		n, _ := strconv.Atoi(string(m[1]))
+		kb += n
+	}
+	return kb
+}
+
+func TestPagesAreReleased(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{})
+	defer d.mustClose()
+	const values = (keptValueLogs + 2) * testLogSize / 60_000
+	for n := range values {
+		d.set(numbered(n), large("v"))
+	}
+	must(t, d.VerifyValues())
+	before := residentKB(t, d.dir)
+	must(t, d.Poll())
+	if after := residentKB(t, d.dir); after > before/3 || before == 0 {
+		t.Errorf("%d kB of %d are still resident", after, before)
+	}
+	must(t, d.VerifyValues())
+}
+
+func TestPollVerifiesWhatAQuickOpenHasLeft(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{QuickOpen: true})
+	defer d.mustClose()
+	d.set("/z", large("k"))
+	w := d.NewWriter()
+	defer w.Cancel()
+	for n := range 70 {
+		must(t, w.Add(Entry{Key: "/a" + numbered(n), Version: d.version, Value: make([]byte, quickOpenBytes/64)}))
+	}
+	must(t, w.Flush())
+	flipBit(t, d.dir, "k")
+	must(t, d.VerifyValues())
+	if err := errors.Join(d.Poll(), d.Poll()); !errors.Is(err, ErrDamaged) {
+		t.Errorf("two polls give %v", err)
+	}
+}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package badgerguard
+
+// Pages are released only on Linux (see pages_linux.go).
+func (*DB) releasePagesLocked() {}
