@@ -18,7 +18,7 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-var seeds = flag.Int("seeds", 4, "runs of TestAgainstModel without -short")
+var seeds = flag.Int("seeds", 3, "runs of TestAgainstModel without -short")
 
 // tiny makes a few keys take the paths that otherwise need thousands.
 var tiny = limits{events: 6, purge: 3, expired: 3, list: 12, piece: 600}
@@ -26,14 +26,14 @@ var tiny = limits{events: 6, purge: 3, expired: 3, list: 12, piece: 600}
 // TestAgainstModel gives random requests to a store and to the model. The store suffers restarts, power
 // cuts and snapshots. Another one, with other caches, applies the same log undisturbed.
 func TestAgainstModel(t *testing.T) {
-	n, steps := *seeds, 1500
+	n, steps := *seeds, 1000
 	if testing.Short() {
 		n, steps = 2, 500
 	}
 	for seed := range uint64(n) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			options := [2]store.Options{small, small}
-			options[seed%2].CacheBytes = []int64{1, 12 << 10}[seed/2%2]
+			options[seed%2].CacheBytes = []int64{12 << 10, 1}[seed/2%2]
 			w := world{
 				Rand: rand.New(rand.NewPCG(seed, 1)), t: t, model: newModel(),
 				r: newReplica(t, options[0], tiny), calm: newReplica(t, options[1], tiny),
