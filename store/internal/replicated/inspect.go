@@ -22,7 +22,7 @@ func (s *Store[H]) Inspect(read func() error) (err error) {
 		return err
 	}
 	options := s.opt.dbOptions()
-	options.Inspect, options.QuickOpen = true, false
+	options.Inspect, options.QuickOpen, options.SmallStart = true, false, false
 	db, c, err := s.openDatabase(databaseDir(s.opt.Dir, seq), options)
 	if err != nil {
 		return err
