@@ -31,10 +31,10 @@ func (l *slowLog) check(ctx context.Context, began time.Duration, method string,
 	if l.limit == 0 || took <= l.limit || route.OfCall(method).Waits != route.Never {
 		return
 	}
-	if e := l.log.Warn(); e.Enabled() {
+	l.log.Warn().Func(func(e *zerolog.Event) { // only a line that is written pays for the sizes
 		e.Str("method", method).Str("client", clientOf(ctx)).Stringer("took", took).
-			Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp)).Msg("a v3 request was slow")
-	}
+			Int("requestBytes", messageBytes(req)).Int("responseBytes", messageBytes(resp))
+	}).Msg("a v3 request was slow")
 }
 
 func messageBytes(message any) int {
