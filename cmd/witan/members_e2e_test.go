@@ -33,7 +33,7 @@ func TestE2EMembersWithEtcdctlV3(t *testing.T) {
 	first := startProcess(t, t.TempDir(), "--name", "a", "--listen-client-urls", a, "--advertise-client-urls", a,
 		"--listen-peer-urls", peerA, "--initial-advertise-peer-urls", peerA)
 	expect("OK", a, "put", "k", "v")
-	expect("added to cluster", a, "member", "add", "never", "--learner", "--peer-urls", "http://127.0.0.1:1") // the list has it without a name
+	expect("added to cluster", a, "member", "add", "never", "--learner", "--peer-urls", freeURL(t)+","+freeURL(t)) // it is printed without a name
 
 	second := exec.Command("witan", "--data-dir", t.TempDir(), "--listen-client-urls", b, "--advertise-client-urls", b, "--listen-peer-urls", peerB)
 	second.Env = os.Environ()

@@ -37,11 +37,19 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 // checkMembers checks that the initial cluster and the running one have the same members, compared
 // by their peer URLs. Names may differ (docs/internals/v2-contract.md §5.3).
 func (c *Config) checkMembers(members []peer.Member) error {
-	if len(members) != len(c.InitialCluster) {
-		return fmt.Errorf("member count is unequal: --initial-cluster has %d, the cluster %d (%s); add this member first, and list all members",
-			len(c.InitialCluster), len(members), describeMembers(members))
+	// A member without a name has an entry for each of its URLs.
+	listed := slices.Clone(c.InitialCluster)
+	for _, m := range members {
+		ofMember := func(p Peer) bool { return p.Name == "" && len(p.URLs) == 1 && slices.Contains(m.PeerURLs, p.URLs[0]) }
+		if slices.ContainsFunc(listed, ofMember) {
+			listed = append(slices.DeleteFunc(listed, ofMember), Peer{URLs: m.PeerURLs})
+		}
 	}
-	for _, p := range c.InitialCluster {
+	if len(members) != len(listed) {
+		return fmt.Errorf("member count is unequal: --initial-cluster has %d, the cluster %d (%s); add this member first, and list all members",
+			len(listed), len(members), describeMembers(members))
+	}
+	for _, p := range listed {
 		if !slices.ContainsFunc(members, func(m peer.Member) bool { return membership.SameURLs(m.PeerURLs, p.URLs) }) {
 			return fmt.Errorf("unmatched member while checking PeerURLs: the cluster has none with %s; its members are %s",
 				strings.Join(p.URLs, ","), describeMembers(members))

@@ -57,6 +57,25 @@ func checkReachable(u *url.URL, raw string) error {
 	return nil
 }
 
+// parsePeers reads --initial-cluster. A member that joins may list others without a name, because etcdctl
+// prints those that have not started so. Each such URL is a Peer of its own.
+func (c *Config) parsePeers() ([]cluster.Peer, error) {
+	var named []string
+	var nameless []cluster.Peer
+	for _, pair := range c.InitialCluster {
+		if raw, ok := strings.CutPrefix(pair, "="); ok && raw != "" && c.ClusterState == string(cluster.JoinExisting) {
+			nameless = append(nameless, cluster.Peer{URLs: []string{raw}})
+		} else {
+			named = append(named, pair)
+		}
+	}
+	peers, err := parseCluster(named)
+	if err != nil {
+		return nil, err
+	}
+	return append(peers, nameless...), nil
+}
+
 // parseCluster reads NAME=URL pairs; a name given several times has several
 // URLs. The members come in the order they are first named.
 func parseCluster(pairs []string) ([]cluster.Peer, error) {

@@ -48,7 +48,7 @@ func (c *Config) Validate() error {
 	if len(c.InitialCluster) > 0 && (c.Discovery != "" || c.DiscoverySRV != "") || c.Discovery != "" && c.DiscoverySRV != "" {
 		errs = append(errs, errors.New("--initial-cluster, --discovery and --discovery-srv exclude each other; set one of them"))
 	}
-	if c.Peers, err = parseCluster(c.InitialCluster); err != nil {
+	if c.Peers, err = c.parsePeers(); err != nil {
 		errs = append(errs, fmt.Errorf("--initial-cluster: %w", err))
 	}
 	return errors.Join(errs...)
