@@ -110,3 +110,54 @@ func TestE2EDeletesFreeAFullDisk(t *testing.T) {
 		})
 	}
 }
+
+// TestE2EV3OnASmallDisk overwrites one key with more than the disk holds, fills the disk with live keys,
+// and deletes them. Nobody compacts, defragments or disarms.
+func TestE2EV3OnASmallDisk(t *testing.T) {
+	dir := smallDisk(t)
+	m := startProcess(t, dir)
+	encode := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
+	call := func(path, format string, args ...any) string {
+		_, body := post(t, m.url+"/v3/"+path, fmt.Sprintf(format, args...))
+		return body
+	}
+	var last string
+	accepted := func(key string) bool {
+		value := encode(incompressible())
+		body := call("kv/put", `{"key":%q,"value":%q}`, encode(key), value)
+		if strings.Contains(body, "database space exceeded") {
+			return false
+		}
+		if last = value; !strings.Contains(body, `"revision"`) {
+			t.Fatalf("put %s: %.200s", key, body)
+		}
+		return true
+	}
+	for range 2200 {
+		eventually(t, "a put is accepted", func() bool { return accepted("k") })
+	}
+	m.awaitLog(t, "compacted early")
+
+	keys := 0
+	for ; keys < 500; keys++ { // a refusal before that ends when the history is cut
+		eventually(t, "a put is accepted", func() bool { return accepted(fmt.Sprint("live/", keys)) })
+	}
+	eventually(t, "the alarm is raised", func() bool {
+		for accepted(fmt.Sprint("live/", keys)) {
+			keys++
+		}
+		return strings.Contains(call("maintenance/alarm", "{}"), "NOSPACE")
+	})
+	if body := call("kv/deleterange", `{"key":%q,"range_end":%q}`, encode("live/"), encode("live0")); !strings.Contains(body, fmt.Sprintf(`"deleted":"%d"`, keys)) {
+		t.Fatalf("deleting %d keys: %.200s", keys, body)
+	}
+	for i := range keys / 2 { // this needs the space of the deleted keys
+		eventually(t, "a put is accepted again", func() bool { return accepted(fmt.Sprint("new/", i)) })
+	}
+
+	m.stop(t, syscall.SIGKILL)
+	m = startProcess(t, dir)
+	if body := call("kv/range", `{"key":%q}`, encode(fmt.Sprint("new/", keys/2-1))); !strings.Contains(body, last) {
+		t.Errorf("the last value is lost after a kill: %.200s", body)
+	}
+}

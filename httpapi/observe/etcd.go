@@ -15,6 +15,8 @@ func etcdMemberMetrics() []derived {
 	writes := func(l map[string]string) bool { return l["action"] != "get" }
 	first := func(l map[string]string) bool { return l["group"] == "0" } // its leader is the one of /v2/members/leader
 	flat := func(l map[string]string) bool { return l["group"] == "flat" }
+	v3 := func(l map[string]string) bool { return l["kind"] == "v3" }
+	v2 := func(l map[string]string) bool { return !v3(l) }
 	all := []derived{
 		// etcd 2.3
 		{name: "etcd_http_received_total", from: requestDurations, by: method, where: keys, count: true},
@@ -44,7 +46,7 @@ func etcdMemberMetrics() []derived {
 		{name: "etcd_debugging_mvcc_keys_total", from: "witan_v3_keys"},
 		{name: "etcd_debugging_mvcc_current_revision", from: "witan_v3_revision"},
 		{name: "etcd_debugging_mvcc_compact_revision", from: "witan_v3_compacted_revision"},
-		{name: "etcd_debugging_mvcc_watcher_total", from: "witan_v3_watchers"},
+		{name: "etcd_debugging_mvcc_watcher_total", from: "witan_watchers", where: v3},
 	}
 	for _, store := range []string{"etcd_store_", "etcd_debugging_store_"} {
 		all = append(all,
@@ -52,7 +54,7 @@ func etcdMemberMetrics() []derived {
 			derived{name: store + "writes_total", from: "witan_store_operations_total", by: action, where: writes},
 			derived{name: store + "expires_total", from: "witan_ttl_expired_total"},
 			derived{name: store + "watch_requests_total", from: requestDurations, where: watches, count: true},
-			derived{name: store + "watchers", from: "witan_watchers"},
+			derived{name: store + "watchers", from: "witan_watchers", where: v2},
 		)
 	}
 	return all

@@ -56,7 +56,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added", "it needs no Node"},
-	{"cluster/internal/metrics", "membership keyspace flatspace raftgroup proposal replica peer watch", "it only observes"},
+	{"cluster/internal/metrics", "membership keyspace flatspace raftgroup proposal replica peer watch flatwatch", "it only observes"},
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer catalog", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},

@@ -102,8 +102,11 @@ func TestStoreIsCreatedOnlyBeforeTheFirstStart(t *testing.T) {
 
 func TestGroupsShareTheMemory(t *testing.T) {
 	cfg := newConfig(t)
-	if got := cfg.Options(catalog.Key(group)).MemoryBytes; got != cfg.MemoryLimit/2 {
-		t.Errorf("one of two groups gets %d of %d bytes", got, cfg.MemoryLimit)
+	if got := cfg.Options(catalog.Key(group)).MemoryBytes; got != cfg.MemoryLimit/4 {
+		t.Errorf("one of two key groups gets %d of %d bytes", got, cfg.MemoryLimit)
+	}
+	if got := cfg.Options(catalog.Added(catalog.FlatKind, 0)).MemoryBytes; got != cfg.MemoryLimit/2 {
+		t.Errorf("the flat group gets %d of %d bytes", got, cfg.MemoryLimit)
 	}
 }
 

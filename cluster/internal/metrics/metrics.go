@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/watch"
+	"github.com/witan-kv/witan/watch/flatwatch"
 )
 
 // Latencies are the histograms of a member, shared by its groups. They are updated at most once per
@@ -139,16 +140,15 @@ func (m *Source) collectWatchers(s samples) {
 		total.Notified += stats.Notified
 		total.Dropped += stats.Dropped
 	}
-	if space := m.Flat(); space != nil { // its open watches have a gauge of their own
-		stats := space.Hub.Stats()
-		total.Notified += stats.Notified
-		total.Dropped += stats.Dropped
+	var flat flatwatch.Stats
+	if space := m.Flat(); space != nil {
+		flat = space.Hub.Stats()
 	}
-	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams} {
+	for kind, count := range map[string]int{"poll": total.Polls, "stream": total.Streams, "v3": flat.Streams} {
 		s.with("kind", kind).gauge("witan_watchers", "Open watches.", float64(count))
 	}
-	s.counter("witan_watch_notifications_total", "Events queued for waiting watchers, once for each watcher.", total.Notified)
-	s.counter("witan_watchers_dropped_total", "Watches ended because the history could not supply their next event.", total.Dropped)
+	s.counter("witan_watch_notifications_total", "Events queued for waiting watchers, once for each watcher.", total.Notified+flat.Notified)
+	s.counter("witan_watchers_dropped_total", "Watches ended because the history could not supply their next event.", total.Dropped+flat.Dropped)
 }
 
 // collectGroup sends what every group with a store has.
@@ -192,7 +192,7 @@ func collectTree(s samples, g *keyspace.Group) {
 }
 
 func collectFlat(s samples, space *flatspace.Space, status *pb.StatusResponse) {
-	stats, watchers := space.Store.Stats(), space.Hub.Stats()
+	stats := space.Store.Stats()
 	s.gauge("witan_v3_revision", "The present revision of the v3 keys.", float64(stats.Revision))
 	s.gauge("witan_v3_compacted_revision", "The oldest revision that can be read.", float64(max(stats.Compacted, 0)))
 	s.gauge("witan_v3_keys", "Keys of the v3 API.", float64(stats.Keys))
@@ -202,5 +202,4 @@ func collectFlat(s samples, space *flatspace.Space, status *pb.StatusResponse) {
 	s.gauge("witan_v3_used_bytes", "The part of the store's disk space that keys and history need.", float64(status.DbSizeInUse))
 	s.gauge("witan_v3_quota_bytes", "The quota, or else the size to which the disk lets the store grow.", float64(status.DbSizeQuota))
 	s.flag("witan_v3_no_space", "Whether the alarm NOSPACE refuses puts.", space.NoSpace())
-	s.gauge("witan_v3_watchers", "Open watches of the v3 API.", float64(watchers.Streams))
 }
