@@ -80,6 +80,7 @@ func (n *Node) gainGroup(ctx context.Context, of membership.AddedGroup) error {
 	}); err != nil {
 		return err
 	}
+	defer n.cfg.freeMemory()
 	g, err := n.openAddedGroup(ctx, n.id.AddedReplica(entry))
 	if err != nil {
 		return err

@@ -1,6 +1,10 @@
 package cluster
 
-import "github.com/witan-kv/witan/cluster/internal/raftlog"
+import (
+	"runtime/debug"
+
+	"github.com/witan-kv/witan/cluster/internal/raftlog"
+)
 
 // ampleMemory is the memory limit from which buffers have their full size. Below it they shrink in
 // proportion.
@@ -26,4 +30,12 @@ func (c *Config) raftQueueBytes() uint64 {
 // logMemtableBytes is the size of a memtable of the raft log.
 func (c *Config) logMemtableBytes() uint64 {
 	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, 1<<20, 1))
+}
+
+// freeMemory returns unused memory to the system, if the process has a limit. An idle member would keep
+// the garbage from the creation of a store for minutes.
+func (c *Config) freeMemory() {
+	if c.MemoryLimit != 0 {
+		debug.FreeOSMemory()
+	}
 }
