@@ -55,9 +55,5 @@ func (n *Node) flatConfig(r datadir.Replica) flatspace.Config {
 		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space,
 		Alone:      func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
 		StoreBytes: func() int64 { return n.storeBytes(r.Shard) },
-		Commit: func() uint64 {
-			at, _ := n.peerHandler.Position(r.Shard)
-			return at.Commit
-		},
 	}
 }

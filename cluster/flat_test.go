@@ -103,6 +103,10 @@ func TestFlatSpaceIsReplicated(t *testing.T) {
 func TestFlatSpaceNeedsOnlyAQuorumOfFounders(t *testing.T) {
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
 	c.Restart(0, 1)
+	clustertest.Eventually(t, "an idle replica shows no lag", func() bool {
+		s := spaceOf(t, c.Nodes[0]).Status()
+		return s.Leader != 0 && s.RaftIndex > 0 && s.RaftAppliedIndex == s.RaftIndex
+	})
 	spacePut(t, spaceOf(t, c.Nodes[0]), "k", "early", 0)
 	c.Restart(2)
 	if kv := spaceGet(t, spaceOf(t, c.Nodes[2]), "k"); string(kv.GetValue()) != "early" {

@@ -41,6 +41,8 @@ func TestGRPC(t *testing.T) {
 
 		"gateway": testGatewayForwardsCalls, "gateway fails over": testGatewayFailsOver, "gateway reads": testReadOnlyGateway,
 		"gateway with JSON": testGatewayForwardsJSONStreams, "TLS": testGRPCOverTLS,
+
+		"renewals": testRenewalsShareCommands, "range stream": testRangeStream,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

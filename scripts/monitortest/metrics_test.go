@@ -46,7 +46,7 @@ func TestMetrics(t *testing.T) {
 		"witan_apply_duration_seconds_count", "etcd_wal_fsync_durations_seconds_count", "witan_backup_last_success_timestamp_seconds")
 	page := readFile(t, "docs/monitoring.md")
 	for _, name := range regexp.MustCompile(`# TYPE ((?:witan|etcd)_\w+)`).FindAllStringSubmatch(get(m.URL+"/metrics")+get(g.URL+"/metrics"), -1) {
-		if !strings.Contains(page, "`"+strings.Replace(name[1], "_debugging", "", 1)+"`") {
+		if !strings.Contains(page, "`"+strings.Replace(name[1], "_debugging_store", "_store", 1)+"`") {
 			t.Errorf("docs/monitoring.md lacks %s", name[1])
 		}
 	}

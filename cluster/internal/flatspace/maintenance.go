@@ -17,11 +17,13 @@ import (
 func (s *Space) Status() *pb.StatusResponse {
 	leader, term, _ := s.Group.Leader()
 	_, applied := s.Store.Position()
+	at, _ := s.Group.Host.Position(s.Group.Shard)
+	applied = s.Group.Host.SkipEmpty(s.Group.Shard, applied, at.Commit)
 	stats, size := s.Store.Stats(), s.cfg.StoreBytes()
 	free, lowWater := s.cfg.Disk.Free()
 	resp := &pb.StatusResponse{
 		Header: s.Header(), Leader: leader, RaftTerm: term,
-		RaftIndex: max(s.cfg.Commit(), applied), RaftAppliedIndex: applied,
+		RaftIndex: max(at.Commit, applied), RaftAppliedIndex: applied,
 		DbSize: size, DbSizeInUse: min(stats.LiveBytes+stats.HistoryBytes, size),
 		DbSizeQuota: cmp.Or(s.cfg.QuotaBytes, size+max(free-lowWater, 0)),
 	}

@@ -36,8 +36,6 @@ type Config struct {
 
 	// Alone reports whether this member is the only one of its cluster. That holds until changed is closed.
 	Alone func() (alone bool, changed <-chan struct{})
-	// Commit returns the last position of the group's log that is known to be committed.
-	Commit func() uint64
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
 	Disk       Disk

@@ -25,6 +25,24 @@ func (h *Host) FirstIndex(shard uint64) (uint64, error) {
 	return first, nil
 }
 
+// SkipEmpty returns how far a running replica has got whose state machine has applied the entry applied.
+// The committed entries behind that one count until the next command: those of elections and of changes of
+// members never reach a state machine.
+func (h *Host) SkipEmpty(shard, applied, commit uint64) uint64 {
+	log, err := h.GetLogReader(shard)
+	if err != nil {
+		return applied
+	}
+	first, _ := log.GetRange()
+	for applied = max(applied, first-1); applied < commit; applied++ {
+		next, err := log.Entries(applied+1, applied+2, math.MaxUint64)
+		if err != nil || len(next) == 0 || !next[0].IsEmpty() && !next[0].IsConfigChange() {
+			break
+		}
+	}
+	return applied
+}
+
 // Tail finds the shortest end of a running replica's log that has at least the given bytes up to
 // entry last, and all entries after entry after. It returns the index of the entry before that end,
 // and the end's size. If the log is too short for that, the end is the whole log.
