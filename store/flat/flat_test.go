@@ -134,6 +134,7 @@ func TestPagesAndStreams(t *testing.T) {
 		same(t, request, got, err, want, nil)
 	}
 	same(t, "sorted", nil, r.RangeStream(&pb.RangeRequest{Key: filled, SortOrder: pb.RangeRequest_DESCEND}, nil), nil, errStreamSorted)
+	same(t, "sorted without an order", nil, r.RangeStream(&pb.RangeRequest{Key: filled, SortTarget: pb.RangeRequest_MOD}, nil), nil, errStreamSorted)
 	same(t, "filtered", nil, r.RangeStream(&pb.RangeRequest{Key: filled, MinModRevision: 1}, nil), nil, errStreamFiltered)
 }
 

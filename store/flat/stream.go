@@ -24,7 +24,7 @@ func (s *Store) RangeStream(r *pb.RangeRequest, send func(*pb.RangeResponse) err
 	switch err := CheckRange(r); {
 	case err != nil:
 		return err
-	case sorts(r) && r.SortOrder != pb.RangeRequest_NONE:
+	case sorts(r):
 		return errStreamSorted
 	case filters(r):
 		return errStreamFiltered
