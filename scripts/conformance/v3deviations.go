@@ -16,7 +16,7 @@ import (
 func deviationsV3() []deviation {
 	return []deviation{{
 		name: "v3-sort-first", where: "docs/internals/v3-contract.md §2",
-		why:    "a sort target without an order sorts before the limit cuts; etcd cuts first",
+		why:    "a sort target without an order sorts before the limit cuts, and RangeStream refuses it; etcd sorts after it has cut",
 		before: sortBeforeLimit,
 	}, {
 		name: "v3-duplicates", where: "docs/internals/v3-contract.md §3",
@@ -50,11 +50,11 @@ func deviationsV3() []deviation {
 // sortBeforeLimit asks etcd with the order ASCEND where that is implied.
 func sortBeforeLimit(x *exchange) (changed bool) {
 	messages, _ := decodeRequest(x.reqs[left])
-	if len(messages) != 1 || x.reqs[left].path() == pathRangeStream {
+	if len(messages) != 1 {
 		return false
 	}
 	spellOut := func(r *pb.RangeRequest) {
-		if r.GetSortTarget() != pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_NONE && r.Limit > 0 {
+		if r.GetSortTarget() != pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_NONE && (r.Limit > 0 || x.reqs[left].path() == pathRangeStream) {
 			r.SortOrder, changed = pb.RangeRequest_ASCEND, true
 		}
 	}

@@ -70,7 +70,7 @@ func (g *v3generator) request() {
 	case n < 97:
 		g.post(pathTimeToLive, object{{"ID", g.lease()}, {"keys", g.pick("true", "true", "false")}})
 	case n < 99:
-		g.post("/v3/lease/keepalive", object{{"ID", g.lease()}})
+		g.post(pathKeepAlive, object{{"ID", g.lease()}})
 	default:
 		g.post("/v3/lease/leases", nil)
 	}

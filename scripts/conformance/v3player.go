@@ -114,6 +114,10 @@ func (p *v3player) expand(s step) *exchange {
 		if !s.req.has("Content-Type") {
 			x.reqs[i].header = append(slices.Clip(s.req.header), "Content-Type: application/json")
 		}
+		// Otherwise etcd's HTTP server drops what it has not read of a stream's requests at the first answer.
+		if p.pair.sides[i].name == "etcd" && (s.req.path() == pathWatch || s.req.path() == pathKeepAlive) {
+			x.reqs[i].header = append(slices.Clip(x.reqs[i].header), "Connection: close")
+		}
 	}
 	return x
 }

@@ -38,6 +38,7 @@ const (
 	pathRangeStream = "/v3/kv/rangestream" // only in scripts: it has no JSON form
 	pathTxn         = "/v3/kv/txn"
 	pathWatch       = "/v3/watch"
+	pathKeepAlive   = "/v3/lease/keepalive"
 	pathTimeToLive  = "/v3/lease/timetolive"
 )
 
@@ -47,7 +48,7 @@ var methods = map[string]string{
 	pathRange: "KV.Range", pathRangeStream: "KV.RangeStream", pathTxn: "KV.Txn", pathWatch: "Watch.Watch",
 	"/v3/kv/put": "KV.Put", "/v3/kv/deleterange": "KV.DeleteRange", "/v3/kv/compaction": "KV.Compact",
 
-	"/v3/lease/grant": "Lease.LeaseGrant", "/v3/lease/revoke": "Lease.LeaseRevoke", "/v3/lease/keepalive": "Lease.LeaseKeepAlive",
+	"/v3/lease/grant": "Lease.LeaseGrant", "/v3/lease/revoke": "Lease.LeaseRevoke", pathKeepAlive: "Lease.LeaseKeepAlive",
 	pathTimeToLive: "Lease.LeaseTimeToLive", "/v3/lease/leases": "Lease.LeaseLeases",
 
 	"/v3/cluster/member/list": "Cluster.MemberList", "/v3/cluster/member/add": "Cluster.MemberAdd",
