@@ -38,6 +38,7 @@ type sharedPage struct {
 
 // Read implements hub.Source. The result must not be modified.
 func (h history) Read(f *filter, q hub.Query) ([]event, uint64, error) {
+	f.hasRead = true
 	p, err := h.page(f, q)
 	if err != nil {
 		return nil, 0, err

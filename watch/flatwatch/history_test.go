@@ -12,6 +12,9 @@ import (
 
 // The store skips blocks of revisions that have no key of a span, and searches huge revisions by key.
 func TestLongHistory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes 20,000 revisions")
+	}
 	r, random := newReplica(t, 0), rand.New(rand.NewPCG(1, 2))
 	var changes []change
 	write := func(keys ...string) {

@@ -32,16 +32,17 @@ func New(s *flat.Store, tailBytes int) *Hub {
 	h.hub = hub.New(hub.Config[event, filter]{
 		Rules: rules{}, Registry: h.registry, Source: h.history, Last: uint64(s.Revision()), TailBytes: tailBytes,
 	})
-	h.publisher.hub = h.hub
+	h.publisher.hub, h.publisher.store = h.hub, s
 	return h
 }
 
 // Watch implements flatapi.Watches.
 func (h *Hub) Watch(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
-	f := newFilter(r)
-	if compacted := h.store.Compacted(); r.StartRevision > 0 && r.StartRevision < compacted {
+	f, compacted := newFilter(r), h.store.Compacted()
+	if r.StartRevision > 0 && r.StartRevision < compacted {
 		return nil, &flatapi.CompactedError{Revision: compacted}
-	} else if r.StartRevision == compacted {
+	}
+	if r.StartRevision > 0 && r.StartRevision == compacted {
 		f.bareAt = uint64(compacted)
 	}
 	f.group = h.registry.acquire(spanOf(r.Key, r.RangeEnd))

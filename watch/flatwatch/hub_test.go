@@ -48,6 +48,28 @@ func TestWatchersOfAPrefixShareAHugeRevision(t *testing.T) {
 	}
 }
 
+func TestManyWatchersStayLiveThroughAHugeRevision(t *testing.T) {
+	r, keys := newReplica(t, 1<<20), numbered("k", replayWatchers+1)
+	r.commit(putAll("v", keys...))
+	wide := r.mustWatch(t, prefix("k"))
+	var narrow []flatapi.Watcher
+	for i, key := range keys {
+		narrow = append(narrow, r.mustWatch(t, &pb.WatchCreateRequest{Key: []byte(key), PrevKv: i%2 == 1}))
+	}
+	r.publisher.busy = true // so that the test delivers
+	r.commit(remove("k", "l"))
+	r.publisher.deliver()
+	for i, w := range narrow {
+		if w.(*watcher).inner.NeedsPage() {
+			t.Fatalf("the watcher of %s has to catch up", keys[i])
+		}
+		expect(t, w, "3 DELETE "+keys[i]+"="+strings.Repeat("<v", i%2))
+	}
+	if events, err := drain(wide); len(events) != len(keys) {
+		t.Errorf("the watcher of all got %d events: %v", len(events), err)
+	}
+}
+
 func TestBatchesAreBoundedInBytes(t *testing.T) {
 	r := newReplica(t, 8<<20)
 	w := r.mustWatch(t, prefix("k"))
@@ -79,6 +101,24 @@ func TestBacklogIsBounded(t *testing.T) {
 	expect(t, w)
 	r.publisher.deliver()
 	expect(t, w, "2 PUT k=1", "3 PUT k=2", "4 PUT k=3")
+}
+
+// Otherwise watchers that take turns could fall behind again between their turns, for ever.
+func TestOnePollTakesAQuietWatcherLive(t *testing.T) {
+	r := newReplica(t, 8<<20)
+	skipped := r.mustWatch(t, prefix("q"))
+	r.apply(put("q", "1"))
+	r.Skip()
+	for range 4 {
+		r.commit(putAll("v", numbered("k", 500)...))
+	}
+	inTail := r.mustWatch(t, &pb.WatchCreateRequest{Key: []byte("q"), StartRevision: 3})
+	for _, w := range []flatapi.Watcher{skipped, inTail} {
+		var again wakeFlag
+		if _, err := w.Poll(nil, math.MaxInt64, &again); err != nil || again.Load() || w.Position() != 6 {
+			t.Errorf("at %d, with the error %v; due again: %v", w.Position(), err, again.Load())
+		}
+	}
 }
 
 // With this many watchers, events are published on another goroutine.
@@ -150,8 +190,9 @@ func BenchmarkManyWatchers(b *testing.B) {
 		b.Run(name+"/huge revisions", func(b *testing.B) {
 			for b.Loop() {
 				for _, op := range []any{putAll("v", keys...), remove("k", "l")} {
-					r.apply(op)
-					r.hub.Skip(uint64(r.store.Revision()))
+					r.publisher.busy = true
+					r.commit(op)
+					r.publisher.deliver()
 					for _, w := range all {
 						if events, err := drain(w); len(events) != 1 {
 							b.Fatal(events, err)

@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/witan-kv/witan/store/flat"
 	"github.com/witan-kv/witan/watch/internal/hub"
 )
 
@@ -16,12 +17,16 @@ const (
 	// backlogBytes bounds the events that wait for the publishing goroutine. Beyond it they are
 	// dropped, and watchers read them from the history.
 	backlogBytes = 32 << 20
+	// With more than replayWatchers, it is cheaper to read a gap of up to replayRevisions once and to
+	// publish it, than to send each watcher to the history.
+	replayWatchers, replayRevisions = 2048, 1024
 )
 
 // publisher takes events from the apply goroutine to the hub. With many watchers it does so on
 // another goroutine, which runs while there is a backlog.
 type publisher struct {
 	hub      *hub.Hub[event, filter]
+	store    *flat.Store
 	watchers atomic.Int64
 
 	mu      sync.Mutex
@@ -80,6 +85,7 @@ func (p *publisher) deliver() {
 		p.backlog = backlog{events: p.spare}
 		p.mu.Unlock()
 		if b.skipTo != 0 {
+			p.replay(b.skipTo)
 			p.hub.Skip(b.skipTo)
 		}
 		if len(b.events) > 0 {
@@ -90,4 +96,23 @@ func (p *publisher) deliver() {
 		p.spare = b.events[:0]
 	}
 	p.busy = false
+}
+
+// replay publishes the revisions up to last from the history, if that pays. It may stop early.
+func (p *publisher) replay(last uint64) {
+	if p.watchers.Load() <= replayWatchers {
+		return
+	}
+	for from := p.hub.Last() + 1; from <= last && last-from < replayRevisions; {
+		stored, next, err := p.store.Events(flat.EventQuery{Key: []byte{0}, RangeEnd: []byte{0}, From: int64(from), To: int64(last)})
+		if err != nil || uint64(next) <= from {
+			return // each watcher meets the error itself
+		}
+		events := make([]event, len(stored))
+		for i, e := range stored {
+			events[i] = newEvent(e)
+		}
+		from = uint64(next)
+		p.hub.Publish(from-1, events...)
+	}
 }

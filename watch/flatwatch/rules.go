@@ -61,11 +61,13 @@ type filter struct {
 	group *group // of its span
 	slot  int    // its place in the group while it is live; the registry's own
 
-	// bareAt is the watcher's start if the history was compacted there, or 0. etcd has no previous
-	// values for that revision, and Kubernetes counts on the error that it makes of this.
+	// bareAt is the watcher's start if the history was compacted there, or 0. As in etcd, the events of
+	// that revision have no previous values, even if the tail still has them.
 	bareAt uint64
 
 	noPut, noDelete, previous bool
+
+	hasRead bool // the present poll has read the stored history; the reader's own
 }
 
 func newFilter(r *pb.WatchCreateRequest) filter {

@@ -74,21 +74,24 @@ func (w *watcher) Next(ctx context.Context) ([]*mvccpb.Event, error) {
 	}
 }
 
+// Poll reads one page of the stored history at most, so that watchers take turns. But it goes through the
+// tail to the end. A watcher that stopped short of going live would be behind again at its next turn.
 func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker flatapi.Waker) ([]*mvccpb.Event, error) {
-	had := len(dst)
+	had, f := len(dst), w.inner.Filter()
+	f.hasRead = false
 	for bytes := 0; w.err == nil; {
-		if w.ahead.bare == nil {
-			if len(dst) > had && w.inner.NeedsPage() {
-				break // one page at a time, so that watchers take turns
-			}
-			e, ok, err := w.inner.Poll(waker)
-			if w.fail(err) {
+		if w.ahead.bare == nil && w.inner.NeedsPage() {
+			if f.hasRead && w.inner.Lagging() {
 				break
 			}
-			if !ok {
+			w.look(nil)
+			continue
+		}
+		if w.ahead.bare == nil && !w.look(waker) {
+			if w.err == nil {
 				return dst, nil // inner calls the waker
 			}
-			w.ahead = e
+			break
 		}
 		if int64(w.ahead.revision()) > upTo || bytes > 0 && bytes+(rules{}).Size(w.ahead) > batchBytes {
 			break
@@ -102,6 +105,15 @@ func (w *watcher) Poll(dst []*mvccpb.Event, upTo int64, waker flatapi.Waker) ([]
 	}
 	waker.Wake()
 	return dst, nil
+}
+
+// look takes the next event into w.ahead, and reports whether there was one.
+func (w *watcher) look(waker hub.Waker) bool {
+	e, ok, err := w.inner.Poll(waker)
+	if w.fail(err); ok {
+		w.ahead = e
+	}
+	return ok
 }
 
 // fail ends the watcher unless err is nil, and reports whether it did.
