@@ -26,9 +26,8 @@ usage: witan restore --from FILE [--index-bump N] [--name=value …]
 The other settings are those the member will be started with, by flags, variables
 or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
 --initial-advertise-peer-urls, --max-cluster-version and --groups (default as in
-the backup) count here.
-Run it for every member of --initial-cluster with the same file and the same
-settings, then start all of them.
+the backup) count here. Run it for every member of --initial-cluster with the
+same file and the same settings, then start all of them.
 
 The old cluster may have gone on after the backup was made, and clients may have
 seen higher indexes and revisions than it holds; --index-bump keeps the new ones

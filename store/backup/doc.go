@@ -1,8 +1,8 @@
 // Package backup reads and writes witan's backup files.
 //
 // A backup holds the key tree at one index, the flat key space with its leases at one revision,
-// and users and roles, but no history. The package does
-// not depend on the storage engine, so tools can use it.
+// and users and roles, but no history. The package does not depend on the storage engine, so tools
+// can use it.
 //
 // # File format
 //

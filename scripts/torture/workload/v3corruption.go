@@ -43,9 +43,9 @@ func (c *v3Client) send(ctx context.Context, conn *api.V3, t *history.Txn) error
 		defer func() { t.Puts = puts }()
 	case len(t.If) == 0 && len(t.Puts) > 1 && c.corrupts(V3SplitTxn, 2):
 		puts := t.Puts
-		t.Puts = puts[1:]
+		t.Puts = puts[:1]
 		defer func() { t.Puts = puts }()
-		if err := conn.Do(ctx, &history.Txn{Puts: puts[:1]}); err != nil {
+		if err := conn.Do(ctx, &history.Txn{Puts: puts[1:]}); err != nil {
 			return err
 		}
 	case !t.Writes() && c.corrupts(V3OldRead, 2) && c.repeatRead(t):
