@@ -74,7 +74,8 @@ func (t *Memtable) withPurges(out []Mutation, more bool, from, to string, index 
 	return out, more
 }
 
-// purge is apply for the tombstones of ascending keys. It passes over each span once.
+// purge is apply for the tombstones of ascending keys. It passes over each span once. Older reads of
+// these spans go to the disk, because so many keys would push all others out of the deletion log.
 func (c *rangeCache) purge(keys []string, index uint64) {
 	for len(keys) > 0 {
 		i, covered := c.search(keys[0])
@@ -99,8 +100,7 @@ func (c *rangeCache) purge(keys []string, index uint64) {
 			}
 			inside = inside[1:]
 			c.bytes -= entryBytes(&m)
-			c.deleted.add(m.Key, index)
-			s.deleted = index
+			s.since = index
 			return true
 		})
 		c.join(i + 1)
