@@ -133,12 +133,15 @@ func TestMemberThatWasDownGainsTheGroup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it restarts members several times")
 	}
+	withCounterKind(t)
+	kinds := added.Kinds
+	added.Kinds = nil
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	awaitVersion(t, c, formats.Cluster)
 	for i := range c.Nodes {
 		c.Stop(i)
 	}
-	withCounterKind(t)
+	added.Kinds = kinds
 	c.Restart(0, 1)
 	awaitCounter(t, c, 0, 3)
 	count(t, c, 0, 7)
