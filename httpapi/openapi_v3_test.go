@@ -30,11 +30,20 @@ func loadDocument(t *testing.T) *openapi3.T {
 
 func descriptorOf[D protoreflect.Descriptor](t *testing.T, name string) D {
 	t.Helper()
-	d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(name, "/"), "/", ".")))
+	full := protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(name, "/"), "/", "."))
+	d, err := protoregistry.GlobalFiles.FindDescriptorByName(full)
+	if err != nil { // Lock and Election are registered under names of our own
+		d, err = protoregistry.GlobalFiles.FindDescriptorByName("witan." + full)
+	}
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
 	return d.(D)
+}
+
+// etcdName returns the name that d has in etcd.
+func etcdName(d protoreflect.Descriptor) string {
+	return strings.TrimPrefix(string(d.FullName()), "witan.")
 }
 
 // isUnimplemented reports whether the document leaves a path to /v3/{call}, because it is always refused.
@@ -53,7 +62,7 @@ func TestTableHasEtcdsJSONPaths(t *testing.T) {
 			m := methods.Get(j)
 			if rule := proto.GetExtension(m.Options(), annotations.E_Http).(*annotations.HttpRule); rule != nil {
 				for _, binding := range append([]*annotations.HttpRule{rule}, rule.AdditionalBindings...) {
-					want[binding.GetPost()] = fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name())
+					want[binding.GetPost()] = fmt.Sprintf("/%s/%s", etcdName(m.Parent()), m.Name())
 				}
 			}
 		}
@@ -86,7 +95,7 @@ func TestDocumentHasEveryCall(t *testing.T) {
 			response = response.Value.Properties["result"]
 		}
 		got := schemaType(item.Post.RequestBody.Value.Content["application/json"].Schema.Value) + " " + schemaType(response.Value)
-		if want := string(m.Input().FullName() + " " + m.Output().FullName()); got != want || rt.Streams != m.IsStreamingServer() {
+		if want := etcdName(m.Input()) + " " + etcdName(m.Output()); got != want || rt.Streams != m.IsStreamingServer() {
 			t.Errorf("%s has the messages %s, want %s; its row streams: %v", rt.Pattern, got, want, rt.Streams)
 		}
 	}
@@ -119,7 +128,7 @@ func TestDocumentHasEveryField(t *testing.T) {
 func fieldType(field protoreflect.FieldDescriptor) string {
 	switch field.Kind() {
 	case protoreflect.MessageKind:
-		return string(field.Message().FullName())
+		return etcdName(field.Message())
 	case protoreflect.EnumKind:
 		var names []protoreflect.Name
 		for i := range field.Enum().Values().Len() {

@@ -29,12 +29,21 @@ func main() {
 	}
 }
 
-// generate compiles one file, and runs the generators of messages and of services on it.
+// generate writes the messages and the services of one file.
+//
+// The names of services are on the wire, so they are etcd's. Those of messages are only registered in the
+// program, and one that also links etcd's server would panic at equal names. So they get a prefix.
 func generate(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
+	renamed := bytes.Replace(text, []byte("\npackage "), []byte("\npackage witan."), 1)
+	return errors.Join(compile(path, renamed, "protoc-gen-go"), compile(path, text, "protoc-gen-go-grpc"))
+}
+
+// compile runs one generator on text, which stands for the file at path.
+func compile(path string, text []byte, tool string) error {
 	// The name is registered in the program, so it includes the package to be unique.
 	name := filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path)
 	sources := map[string]string{name: string(text)}
@@ -53,7 +62,7 @@ func generate(path string) error {
 		request.ProtoFile = append(request.ProtoFile, protodesc.ToFileDescriptorProto(files[0].Imports().Get(i)))
 	}
 	request.ProtoFile = append(request.ProtoFile, protodesc.ToFileDescriptorProto(files[0]))
-	return errors.Join(run("protoc-gen-go", request, filepath.Dir(path)), run("protoc-gen-go-grpc", request, filepath.Dir(path)))
+	return run(tool, request, filepath.Dir(path))
 }
 
 // declare adds a stand-in for the file of one of etcd's messages. Generated code refers to the

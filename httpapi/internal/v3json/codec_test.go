@@ -20,7 +20,7 @@ import (
 func TestCodecAgreesWithProtojson(t *testing.T) {
 	types := 0
 	protoregistry.GlobalTypes.RangeMessages(func(mt protoreflect.MessageType) bool {
-		if file := mt.Descriptor().ParentFile(); file.Services().Len() == 0 || !slices.Contains([]string{"etcdserverpb", "v3lockpb", "v3electionpb"}, string(file.Package())) {
+		if file := mt.Descriptor().ParentFile(); file.Services().Len() == 0 || !slices.Contains([]string{"etcdserverpb", "witan.v3lockpb", "witan.v3electionpb"}, string(file.Package())) {
 			return true
 		}
 		types++

@@ -492,14 +492,14 @@ var File_v3electionpb_election_proto protoreflect.FileDescriptor
 
 const file_v3electionpb_election_proto_rawDesc = "" +
 	"\n" +
-	"\x1bv3electionpb/election.proto\x12\fv3electionpb\x1a\bkv.proto\x1a\trpc.proto\"Q\n" +
+	"\x1bv3electionpb/election.proto\x12\x12witan.v3electionpb\x1a\bkv.proto\x1a\trpc.proto\"Q\n" +
 	"\x0fCampaignRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x14\n" +
 	"\x05lease\x18\x02 \x01(\x03R\x05lease\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\fR\x05value\"y\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"\x7f\n" +
 	"\x10CampaignResponse\x124\n" +
-	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header\x12/\n" +
-	"\x06leader\x18\x02 \x01(\v2\x17.v3electionpb.LeaderKeyR\x06leader\"Y\n" +
+	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header\x125\n" +
+	"\x06leader\x18\x02 \x01(\v2\x1d.witan.v3electionpb.LeaderKeyR\x06leader\"Y\n" +
 	"\tLeaderKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x10\n" +
@@ -509,22 +509,22 @@ const file_v3electionpb_election_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\fR\x04name\"h\n" +
 	"\x0eLeaderResponse\x124\n" +
 	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header\x12 \n" +
-	"\x02kv\x18\x02 \x01(\v2\x10.mvccpb.KeyValueR\x02kv\"@\n" +
-	"\rResignRequest\x12/\n" +
-	"\x06leader\x18\x01 \x01(\v2\x17.v3electionpb.LeaderKeyR\x06leader\"F\n" +
+	"\x02kv\x18\x02 \x01(\v2\x10.mvccpb.KeyValueR\x02kv\"F\n" +
+	"\rResignRequest\x125\n" +
+	"\x06leader\x18\x01 \x01(\v2\x1d.witan.v3electionpb.LeaderKeyR\x06leader\"F\n" +
 	"\x0eResignResponse\x124\n" +
-	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header\"X\n" +
-	"\x0fProclaimRequest\x12/\n" +
-	"\x06leader\x18\x01 \x01(\v2\x17.v3electionpb.LeaderKeyR\x06leader\x12\x14\n" +
+	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header\"^\n" +
+	"\x0fProclaimRequest\x125\n" +
+	"\x06leader\x18\x01 \x01(\v2\x1d.witan.v3electionpb.LeaderKeyR\x06leader\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\"H\n" +
 	"\x10ProclaimResponse\x124\n" +
-	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header2\xf2\x02\n" +
-	"\bElection\x12I\n" +
-	"\bCampaign\x12\x1d.v3electionpb.CampaignRequest\x1a\x1e.v3electionpb.CampaignResponse\x12I\n" +
-	"\bProclaim\x12\x1d.v3electionpb.ProclaimRequest\x1a\x1e.v3electionpb.ProclaimResponse\x12C\n" +
-	"\x06Leader\x12\x1b.v3electionpb.LeaderRequest\x1a\x1c.v3electionpb.LeaderResponse\x12F\n" +
-	"\aObserve\x12\x1b.v3electionpb.LeaderRequest\x1a\x1c.v3electionpb.LeaderResponse0\x01\x12C\n" +
-	"\x06Resign\x12\x1b.v3electionpb.ResignRequest\x1a\x1c.v3electionpb.ResignResponseB?Z=github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpbb\x06proto3"
+	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header2\xae\x03\n" +
+	"\bElection\x12U\n" +
+	"\bCampaign\x12#.witan.v3electionpb.CampaignRequest\x1a$.witan.v3electionpb.CampaignResponse\x12U\n" +
+	"\bProclaim\x12#.witan.v3electionpb.ProclaimRequest\x1a$.witan.v3electionpb.ProclaimResponse\x12O\n" +
+	"\x06Leader\x12!.witan.v3electionpb.LeaderRequest\x1a\".witan.v3electionpb.LeaderResponse\x12R\n" +
+	"\aObserve\x12!.witan.v3electionpb.LeaderRequest\x1a\".witan.v3electionpb.LeaderResponse0\x01\x12O\n" +
+	"\x06Resign\x12!.witan.v3electionpb.ResignRequest\x1a\".witan.v3electionpb.ResignResponseB?Z=github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpbb\x06proto3"
 
 var (
 	file_v3electionpb_election_proto_rawDescOnce sync.Once
@@ -540,37 +540,37 @@ func file_v3electionpb_election_proto_rawDescGZIP() []byte {
 
 var file_v3electionpb_election_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_v3electionpb_election_proto_goTypes = []any{
-	(*CampaignRequest)(nil),             // 0: v3electionpb.CampaignRequest
-	(*CampaignResponse)(nil),            // 1: v3electionpb.CampaignResponse
-	(*LeaderKey)(nil),                   // 2: v3electionpb.LeaderKey
-	(*LeaderRequest)(nil),               // 3: v3electionpb.LeaderRequest
-	(*LeaderResponse)(nil),              // 4: v3electionpb.LeaderResponse
-	(*ResignRequest)(nil),               // 5: v3electionpb.ResignRequest
-	(*ResignResponse)(nil),              // 6: v3electionpb.ResignResponse
-	(*ProclaimRequest)(nil),             // 7: v3electionpb.ProclaimRequest
-	(*ProclaimResponse)(nil),            // 8: v3electionpb.ProclaimResponse
+	(*CampaignRequest)(nil),             // 0: witan.v3electionpb.CampaignRequest
+	(*CampaignResponse)(nil),            // 1: witan.v3electionpb.CampaignResponse
+	(*LeaderKey)(nil),                   // 2: witan.v3electionpb.LeaderKey
+	(*LeaderRequest)(nil),               // 3: witan.v3electionpb.LeaderRequest
+	(*LeaderResponse)(nil),              // 4: witan.v3electionpb.LeaderResponse
+	(*ResignRequest)(nil),               // 5: witan.v3electionpb.ResignRequest
+	(*ResignResponse)(nil),              // 6: witan.v3electionpb.ResignResponse
+	(*ProclaimRequest)(nil),             // 7: witan.v3electionpb.ProclaimRequest
+	(*ProclaimResponse)(nil),            // 8: witan.v3electionpb.ProclaimResponse
 	(*etcdserverpb.ResponseHeader)(nil), // 9: etcdserverpb.ResponseHeader
 	(*mvccpb.KeyValue)(nil),             // 10: mvccpb.KeyValue
 }
 var file_v3electionpb_election_proto_depIdxs = []int32{
-	9,  // 0: v3electionpb.CampaignResponse.header:type_name -> etcdserverpb.ResponseHeader
-	2,  // 1: v3electionpb.CampaignResponse.leader:type_name -> v3electionpb.LeaderKey
-	9,  // 2: v3electionpb.LeaderResponse.header:type_name -> etcdserverpb.ResponseHeader
-	10, // 3: v3electionpb.LeaderResponse.kv:type_name -> mvccpb.KeyValue
-	2,  // 4: v3electionpb.ResignRequest.leader:type_name -> v3electionpb.LeaderKey
-	9,  // 5: v3electionpb.ResignResponse.header:type_name -> etcdserverpb.ResponseHeader
-	2,  // 6: v3electionpb.ProclaimRequest.leader:type_name -> v3electionpb.LeaderKey
-	9,  // 7: v3electionpb.ProclaimResponse.header:type_name -> etcdserverpb.ResponseHeader
-	0,  // 8: v3electionpb.Election.Campaign:input_type -> v3electionpb.CampaignRequest
-	7,  // 9: v3electionpb.Election.Proclaim:input_type -> v3electionpb.ProclaimRequest
-	3,  // 10: v3electionpb.Election.Leader:input_type -> v3electionpb.LeaderRequest
-	3,  // 11: v3electionpb.Election.Observe:input_type -> v3electionpb.LeaderRequest
-	5,  // 12: v3electionpb.Election.Resign:input_type -> v3electionpb.ResignRequest
-	1,  // 13: v3electionpb.Election.Campaign:output_type -> v3electionpb.CampaignResponse
-	8,  // 14: v3electionpb.Election.Proclaim:output_type -> v3electionpb.ProclaimResponse
-	4,  // 15: v3electionpb.Election.Leader:output_type -> v3electionpb.LeaderResponse
-	4,  // 16: v3electionpb.Election.Observe:output_type -> v3electionpb.LeaderResponse
-	6,  // 17: v3electionpb.Election.Resign:output_type -> v3electionpb.ResignResponse
+	9,  // 0: witan.v3electionpb.CampaignResponse.header:type_name -> etcdserverpb.ResponseHeader
+	2,  // 1: witan.v3electionpb.CampaignResponse.leader:type_name -> witan.v3electionpb.LeaderKey
+	9,  // 2: witan.v3electionpb.LeaderResponse.header:type_name -> etcdserverpb.ResponseHeader
+	10, // 3: witan.v3electionpb.LeaderResponse.kv:type_name -> mvccpb.KeyValue
+	2,  // 4: witan.v3electionpb.ResignRequest.leader:type_name -> witan.v3electionpb.LeaderKey
+	9,  // 5: witan.v3electionpb.ResignResponse.header:type_name -> etcdserverpb.ResponseHeader
+	2,  // 6: witan.v3electionpb.ProclaimRequest.leader:type_name -> witan.v3electionpb.LeaderKey
+	9,  // 7: witan.v3electionpb.ProclaimResponse.header:type_name -> etcdserverpb.ResponseHeader
+	0,  // 8: witan.v3electionpb.Election.Campaign:input_type -> witan.v3electionpb.CampaignRequest
+	7,  // 9: witan.v3electionpb.Election.Proclaim:input_type -> witan.v3electionpb.ProclaimRequest
+	3,  // 10: witan.v3electionpb.Election.Leader:input_type -> witan.v3electionpb.LeaderRequest
+	3,  // 11: witan.v3electionpb.Election.Observe:input_type -> witan.v3electionpb.LeaderRequest
+	5,  // 12: witan.v3electionpb.Election.Resign:input_type -> witan.v3electionpb.ResignRequest
+	1,  // 13: witan.v3electionpb.Election.Campaign:output_type -> witan.v3electionpb.CampaignResponse
+	8,  // 14: witan.v3electionpb.Election.Proclaim:output_type -> witan.v3electionpb.ProclaimResponse
+	4,  // 15: witan.v3electionpb.Election.Leader:output_type -> witan.v3electionpb.LeaderResponse
+	4,  // 16: witan.v3electionpb.Election.Observe:output_type -> witan.v3electionpb.LeaderResponse
+	6,  // 17: witan.v3electionpb.Election.Resign:output_type -> witan.v3electionpb.ResignResponse
 	13, // [13:18] is the sub-list for method output_type
 	8,  // [8:13] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name

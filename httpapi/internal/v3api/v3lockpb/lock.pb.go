@@ -223,7 +223,7 @@ var File_v3lockpb_lock_proto protoreflect.FileDescriptor
 
 const file_v3lockpb_lock_proto_rawDesc = "" +
 	"\n" +
-	"\x13v3lockpb/lock.proto\x12\bv3lockpb\x1a\trpc.proto\"7\n" +
+	"\x13v3lockpb/lock.proto\x12\x0ewitan.v3lockpb\x1a\trpc.proto\"7\n" +
 	"\vLockRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x14\n" +
 	"\x05lease\x18\x02 \x01(\x03R\x05lease\"V\n" +
@@ -233,10 +233,10 @@ const file_v3lockpb_lock_proto_rawDesc = "" +
 	"\rUnlockRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\"F\n" +
 	"\x0eUnlockResponse\x124\n" +
-	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header2z\n" +
-	"\x04Lock\x125\n" +
-	"\x04Lock\x12\x15.v3lockpb.LockRequest\x1a\x16.v3lockpb.LockResponse\x12;\n" +
-	"\x06Unlock\x12\x17.v3lockpb.UnlockRequest\x1a\x18.v3lockpb.UnlockResponseB;Z9github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpbb\x06proto3"
+	"\x06header\x18\x01 \x01(\v2\x1c.etcdserverpb.ResponseHeaderR\x06header2\x92\x01\n" +
+	"\x04Lock\x12A\n" +
+	"\x04Lock\x12\x1b.witan.v3lockpb.LockRequest\x1a\x1c.witan.v3lockpb.LockResponse\x12G\n" +
+	"\x06Unlock\x12\x1d.witan.v3lockpb.UnlockRequest\x1a\x1e.witan.v3lockpb.UnlockResponseB;Z9github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpbb\x06proto3"
 
 var (
 	file_v3lockpb_lock_proto_rawDescOnce sync.Once
@@ -252,19 +252,19 @@ func file_v3lockpb_lock_proto_rawDescGZIP() []byte {
 
 var file_v3lockpb_lock_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_v3lockpb_lock_proto_goTypes = []any{
-	(*LockRequest)(nil),                 // 0: v3lockpb.LockRequest
-	(*LockResponse)(nil),                // 1: v3lockpb.LockResponse
-	(*UnlockRequest)(nil),               // 2: v3lockpb.UnlockRequest
-	(*UnlockResponse)(nil),              // 3: v3lockpb.UnlockResponse
+	(*LockRequest)(nil),                 // 0: witan.v3lockpb.LockRequest
+	(*LockResponse)(nil),                // 1: witan.v3lockpb.LockResponse
+	(*UnlockRequest)(nil),               // 2: witan.v3lockpb.UnlockRequest
+	(*UnlockResponse)(nil),              // 3: witan.v3lockpb.UnlockResponse
 	(*etcdserverpb.ResponseHeader)(nil), // 4: etcdserverpb.ResponseHeader
 }
 var file_v3lockpb_lock_proto_depIdxs = []int32{
-	4, // 0: v3lockpb.LockResponse.header:type_name -> etcdserverpb.ResponseHeader
-	4, // 1: v3lockpb.UnlockResponse.header:type_name -> etcdserverpb.ResponseHeader
-	0, // 2: v3lockpb.Lock.Lock:input_type -> v3lockpb.LockRequest
-	2, // 3: v3lockpb.Lock.Unlock:input_type -> v3lockpb.UnlockRequest
-	1, // 4: v3lockpb.Lock.Lock:output_type -> v3lockpb.LockResponse
-	3, // 5: v3lockpb.Lock.Unlock:output_type -> v3lockpb.UnlockResponse
+	4, // 0: witan.v3lockpb.LockResponse.header:type_name -> etcdserverpb.ResponseHeader
+	4, // 1: witan.v3lockpb.UnlockResponse.header:type_name -> etcdserverpb.ResponseHeader
+	0, // 2: witan.v3lockpb.Lock.Lock:input_type -> witan.v3lockpb.LockRequest
+	2, // 3: witan.v3lockpb.Lock.Unlock:input_type -> witan.v3lockpb.UnlockRequest
+	1, // 4: witan.v3lockpb.Lock.Lock:output_type -> witan.v3lockpb.LockResponse
+	3, // 5: witan.v3lockpb.Lock.Unlock:output_type -> witan.v3lockpb.UnlockResponse
 	4, // [4:6] is the sub-list for method output_type
 	2, // [2:4] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
