@@ -58,6 +58,7 @@ type Space struct {
 	Proposer *proposal.Proposer[flat.Command, flat.Result]
 
 	cfg        Config
+	reads      *replica.ReadBarrier
 	aloneUntil atomic.Pointer[<-chan struct{}] // see linearize
 	raised     atomic.Uint32                   // a bit for each type of alarm that a client has activated
 	log        zerolog.Logger
@@ -78,6 +79,7 @@ func newSpace(m *Machine, c raftgroup.Config) *Space {
 		Publish:  s.Hub.Publish,
 		Restored: s.restored,
 	})
+	s.reads = replica.NewReadBarrier(s.Group.ReadIndex)
 	s.loadAlarms()
 	return s
 }
@@ -130,7 +132,7 @@ func (s *Space) linearize(ctx context.Context) error {
 		}
 	}
 	alone, changed := s.cfg.Alone()
-	err := s.Group.ReadIndex(ctx)
+	err := s.reads.Wait(ctx)
 	if alone && err == nil {
 		until := changed // only this copy moves to the heap
 		s.aloneUntil.Store(&until)
