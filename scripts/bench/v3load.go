@@ -161,6 +161,23 @@ func fillV3(prefix string) preparation {
 	}
 }
 
+// readAllV3 creates the keys, then reads each once.
+func readAllV3(ctx context.Context, t *target, p parameters) error {
+	if err := fillV3(v3Keys)(ctx, t, p); err != nil {
+		return err
+	}
+	cs, err := dialV3(t.addrs(), 1)
+	if err != nil {
+		return err
+	}
+	defer cs.close()
+	const page = 500
+	for n := uint64(1); n <= uint64(p.keys) && err == nil; n += page {
+		_, err = pb.NewKVClient(cs[0]).Range(ctx, &pb.RangeRequest{Key: v3Key(v3Keys, n), RangeEnd: v3Key(v3Keys, n+page)})
+	}
+	return err
+}
+
 // fillAndUpdateV3 creates the listed keys, then overwrites them at random for p.updates.
 func fillAndUpdateV3(ctx context.Context, t *target, p parameters) error {
 	if err := fillV3(v3Listed)(ctx, t, p); err != nil {

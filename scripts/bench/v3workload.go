@@ -57,6 +57,8 @@ func v3Workloads() []workload {
 			measure: measureLargeDelete(true), unit: inMilliseconds},
 		{name: "memory", label: "memory after writing {keys} of {size}", series: "large", parameters: large,
 			prepare: keys, measure: measureMemory, once: true, unit: inBytes},
+		{name: "memory-read", label: "memory after reading them all, in pages of 500", series: "large", parameters: large,
+			prepare: readAllV3, measure: measureMemory, once: true, unit: inBytes},
 		{name: "restart", label: "from kill -9 to a get, {keys} of {size}", series: "large", parameters: large,
 			prepare: keys, measure: measureRestart, unit: inSeconds},
 		{name: "memory-restarted", label: "memory after that restart", series: "large", parameters: large,
