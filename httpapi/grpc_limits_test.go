@@ -78,7 +78,8 @@ func testCallsInFlight(t *testing.T, node *cluster.Node) {
 		select {
 		case <-entered:
 			return true
-		case <-refused:
+		case err := <-refused:
+			t.Logf("put: %v", err)
 			return false
 		}
 	})

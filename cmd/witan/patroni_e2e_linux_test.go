@@ -104,7 +104,7 @@ postgresql:
 
 func startPatroni(s *storyV3, name, programs string) *patroni {
 	t := s.t
-	dir, err := os.MkdirTemp("", "patroni") //nolint:usetesting // another user cannot enter the parent of t.TempDir
+	dir, err := os.MkdirTemp("", "patroni") // another user cannot enter the parent of t.TempDir
 	if err != nil {
 		t.Fatal(err)
 	}

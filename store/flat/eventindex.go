@@ -76,7 +76,7 @@ func (p *eventPage) readCover(first int64) ([]string, error) {
 		failed             error
 		revisions, changes int
 	)
-	add := func(_ mvccpb.Event_EventType, key string) error {
+	add := func(_ mvccpb.Event_EventType, key string) error { //nolint:unparam // readChanges needs this signature
 		if prefixes = append(prefixes, strings.Clone(key[:min(len(key), coverKeyBytes)])); len(prefixes) > 2*blockRevisions {
 			prefixes = shorten(prefixes)
 		}
