@@ -116,6 +116,9 @@ func (w *writeLog) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
 // TestBackupUnderLoad takes a backup while all members write, and restores it
 // into clusters of other sizes and other numbers of groups.
 func TestBackupUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes for seconds")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
 	mustPut(t, c.Nodes[0], "/before", "v")
@@ -206,6 +209,9 @@ func TestBackupWithoutQuorum(t *testing.T) {
 // TestOldMembersStayOut starts a member of the old cluster in place of a restored member, with the
 // same addresses and token.
 func TestOldMembersStayOut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts two clusters")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	mustPut(t, c.Nodes[0], "/k", "backup")

@@ -95,6 +95,9 @@ func checkHistory(t *testing.T, n *cluster.Node, w *writeLog) {
 
 // TestForceNewClusterTwice loses the members a second time.
 func TestForceNewClusterTwice(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
 	mustPut(t, c.Nodes[0], "/k", "1")
@@ -135,6 +138,9 @@ func TestForceNewClusterTwice(t *testing.T) {
 
 // The next start finishes an interrupted recovery, with or without the flag.
 func TestForceNewClusterInterrupted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it recovers a member many times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})
 	for _, key := range []string{"/a", "/b", "/c", "/d"} {
@@ -208,6 +214,9 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 
 // The flag is refused for a directory with which data would be lost silently.
 func TestForceNewClusterRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts many members")
+	}
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(dir string)

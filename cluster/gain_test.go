@@ -195,6 +195,9 @@ func TestAddedGroupIsBalancedAndWatched(t *testing.T) {
 }
 
 func TestAddedGroupIsVerifiedAndRecovered(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	withCounterKind(t)
 	c := clustertest.Start(t, clustertest.Options{})
 	awaitCounter(t, c, 0, 1)

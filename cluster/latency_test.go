@@ -20,6 +20,9 @@ import (
 
 // A follower's ReadIndex takes two round trips, which is longer than its first attempt here.
 func TestReadOverSlowNetwork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a slow network")
+	}
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
 	for i := range c.Nodes {
@@ -58,6 +61,9 @@ func TestJoinOverSlowNetwork(t *testing.T) {
 
 // A follower may not know yet of the addition that the leader has confirmed.
 func TestJoinBesideStaleMember(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	stale := c.Config(2).InitialCluster[2]

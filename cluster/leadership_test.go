@@ -14,6 +14,9 @@ import (
 // A member that has stopped leads nothing, which makes it look like the best
 // place for a leader. Each attempt to move one there holds up the group's writes.
 func TestNoLeadershipForStoppedMember(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the balancer")
+	}
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
 	logs := []*lines{keepLog(c, 0), keepLog(c, 1)}
@@ -41,6 +44,9 @@ func TestNoLeadershipForStoppedMember(t *testing.T) {
 
 // The balancer spreads the leaders evenly over the members.
 func TestLeadersSpread(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the balancer")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 6})
 	clustertest.Eventually(t, "every member leads two groups", func() bool {

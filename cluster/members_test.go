@@ -221,6 +221,9 @@ func TestUnsafeRemovalIsRefused(t *testing.T) {
 
 // A member whose data directory was wiped or rolled back is refused.
 func TestLostAndOldDataIsRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members many times")
+	}
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
@@ -303,6 +306,9 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 // A member restarts under a leader that joined while it was down. Only that leader can tell it of
 // the addition.
 func TestLeaderJoinedMeanwhile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	c.Stop(2)
@@ -316,6 +322,9 @@ func TestLeaderJoinedMeanwhile(t *testing.T) {
 
 // A member restarts under a leader that changed its address while the member was down.
 func TestLeaderMovedMeanwhile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	id := c.Nodes[0].Status().ID

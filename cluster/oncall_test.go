@@ -52,6 +52,9 @@ func keepLog(c *clustertest.Cluster, i int) *lines {
 
 // TestQuorumInLog checks the log of one member while the others stop and return.
 func TestQuorumInLog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the log to settle")
+	}
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
 	log := keepLog(c, 0)

@@ -40,6 +40,9 @@ func TestRestartUnderAnotherHostName(t *testing.T) {
 
 // The leader sends the meta group's snapshot to a new member. The raft log has that file's old path.
 func TestJoinAfterDataDirMoved(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members several times")
+	}
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
 	for range 3 { // each start adds entries to the meta group's log

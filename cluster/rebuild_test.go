@@ -196,6 +196,9 @@ func TestIdentityHasAChecksum(t *testing.T) {
 // Open reports damage in Dragonboat's files with advice, and does not panic. It ignores damage in
 // files that are not needed.
 func TestDamagedRaftFiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it restarts members many times")
+	}
 	t.Parallel()
 	for _, tc := range []struct {
 		name, pattern, refused string

@@ -53,6 +53,9 @@ func TestVerifyDir(t *testing.T) {
 }
 
 func TestVerifyDirFinds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it damages and opens many directories")
+	}
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		damage func(dir string)

@@ -90,6 +90,9 @@ func checkCluster(t *testing.T, clients []string) {
 // TestEtcdThroughWitan makes a cluster of etcd 3.4 with a witan as its
 // discovery service.
 func TestEtcdThroughWitan(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts several processes")
+	}
 	for _, groups := range []string{"1", "4"} {
 		t.Run(groups, func(t *testing.T) {
 			service := startProcess(t, t.TempDir(), "--groups", groups)
@@ -108,6 +111,9 @@ func TestEtcdThroughWitan(t *testing.T) {
 // TestWitanThroughEtcd makes a cluster of witans with etcd 3.4 as their
 // discovery service, and expects the ids that etcd would give.
 func TestWitanThroughEtcd(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts several processes")
+	}
 	service := freeURL(t)
 	peer := freeURL(t)
 	startEtcd(t, service, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
@@ -174,6 +180,9 @@ func TestWitanThroughWitan(t *testing.T) {
 // TestLostDataThroughDiscovery starts a member again whose data is gone. Its
 // registration is still there, but the others know that it is not new.
 func TestLostDataThroughDiscovery(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts several processes")
+	}
 	service := startProcess(t, t.TempDir())
 	u := newToken(t, service.url, "3")
 	var members []*process
@@ -257,6 +266,9 @@ func isNotFound(err error) bool {
 
 // TestDiscoverySRV makes a cluster of members that know nothing but a domain.
 func TestDiscoverySRV(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts several processes")
+	}
 	peers := []string{freeURL(t), freeURL(t), freeURL(t)}
 	resolver := srvResolver(t, peers)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)

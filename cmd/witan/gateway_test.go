@@ -122,6 +122,9 @@ func follow(t *testing.T, base string, seen func(int64)) {
 // TestGatewayUnderLoad kills the member that the gateway uses, three times, during writes and
 // watches. Clients must see only documented errors, and each event exactly once.
 func TestGatewayUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs a cluster under load")
+	}
 	flags, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	members := startMembers(t, flags, dirs)
 	initial := flags[0][len(flags[0])-1] // of --initial-cluster

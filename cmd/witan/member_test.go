@@ -124,6 +124,9 @@ func TestReadyLines(t *testing.T) {
 
 // A removed member exits with status 0 even if a request outlasts drainTime.
 func TestRemovedWithRequestInProgress(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts several processes")
+	}
 	t.Parallel()
 	members := startMembers(t, membersNamed(t, "a", "b"), []string{t.TempDir(), t.TempDir()}, "--body-timeout=1h")
 	a, b := members[0], members[1]

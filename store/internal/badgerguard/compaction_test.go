@@ -136,6 +136,9 @@ func forceClose(t *testing.T, d *testDB) {
 
 // A lost table is detected, reads fail, and the next Open rolls the compaction back.
 func TestLostTableIsRolledBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes many tables")
+	}
 	for name, tables := range map[string]int{"one": 1, "all": 200} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
