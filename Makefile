@@ -82,7 +82,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt vet lint imports spec generated manifests conformance v3test torture race e2e ## run all checks that a change must pass
+check: fmt vet lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -139,9 +139,10 @@ V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) '-gcfla
 v3test: build ## run Kubernetes' storage tests and etcd's Go client against witan
 	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./goclient ./kubernetes $(ARGS)
 
-.PHONY: lint-v3test
-lint-v3test: $(LINT) ## run golangci-lint on scripts/v3test, after a change there
-	$(V3TEST) $(CURDIR)/$(LINT) run ./goclient ./kubernetes ./internal/...
+.PHONY: lint-modules
+lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
+	$(V3TEST) $(CURDIR)/$(LINT) run
+	cd scripts/protogen && $(CURDIR)/$(LINT) run
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
