@@ -43,6 +43,7 @@ func TestGRPC(t *testing.T) {
 		"gateway with JSON": testGatewayForwardsJSONStreams, "TLS": testGRPCOverTLS,
 
 		"renewals": testRenewalsShareCommands, "range stream": testRangeStream,
+		"large range": testLargeRange, "unread large range": testUnreadLargeRange,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -42,7 +43,8 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Repor
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
 		Failures: failures, Users: b, Healthy: b.Healthy, Audited: c.Audit != nil,
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
-		Watches: s.limiter, WatchProgressInterval: c.WatchProgressInterval,
+		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
+		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
 	})
 	methods := grpcserver.NewMethods(services.Unary, services.Stream)
 	services.Register(methods)

@@ -9,7 +9,7 @@ maintainer: The witan maintainers <witan-kv@users.noreply.github.com>
 homepage: https://github.com/witan-kv/witan
 license: Apache-2.0
 description: |-
-  replicated key-value store that serves etcd's v2 API
+  replicated key-value store that serves etcd's v2 and v3 APIs
   Witan stores configuration and provides service discovery, locks and leader
   election over HTTP and JSON. This package has the server and witanctl.
 

@@ -36,6 +36,8 @@ type Keys interface {
 	// RangeStream sends a range in chunks of bounded size, all at one revision. Only the last has the
 	// header, the count and More.
 	RangeStream(_ context.Context, _ *pb.RangeRequest, send func(*pb.RangeResponse) error) error
+	// RangeInParts is Range in bounded memory, for a request in key order.
+	RangeInParts(context.Context, *pb.RangeRequest, RangeWriter) error
 	Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error)
 	DeleteRange(context.Context, *pb.DeleteRangeRequest, Reserve) (*pb.DeleteRangeResponse, error)
 	Txn(context.Context, *pb.TxnRequest, Reserve) (*pb.TxnResponse, error)

@@ -31,9 +31,9 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
 	{"httpapi/internal/v2api", "access failure rawvalue reply route clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
-	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal", "members and gateways share it"},
+	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
 	{"httpapi/internal/v3api", "access failure reply route audit refusal cluster budget flatapi v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
-	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe", "it only encodes the calls of the services"},
+	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "v3api v3http access rawvalue reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +

@@ -52,6 +52,7 @@ type stream struct {
 	revision int64 // at which it reads
 	present  int64 // the store's revision at the start
 	sent     int64 // keys
+	counted  bool  // the caller knows the count, so the stream ends at the limit
 }
 
 func (st *stream) next(s *Store) (*pb.RangeResponse, error) {
@@ -62,10 +63,16 @@ func (st *stream) next(s *Store) (*pb.RangeResponse, error) {
 	}
 	defer rd.Release()
 	st.revision, st.present = int64(at), cmp.Or(st.present, rd.head.revision())
+	return st.read(&rd, at)
+}
+
+// read returns the next chunk. The last one has a header.
+func (st *stream) read(rd *reader, at uint64) (*pb.RangeResponse, error) {
+	rd.budget = budget{}
 
 	r, chunk, full := st.request, new(pb.RangeResponse), false
-	sel := selection{reader: &rd, request: r, resp: chunk, at: at, complete: r.CountOnly}
-	err = rd.scanRecords(st.rest, at, func(stored string, record mvcc.Version) bool {
+	sel := selection{reader: rd, request: r, resp: chunk, at: at, complete: r.CountOnly, counted: st.counted}
+	err := rd.scanRecords(st.rest, at, func(stored string, record mvcc.Version) bool {
 		// Without a reserve function the budget only adds up.
 		if full = rd.budget.owed >= chunkBytes && !sel.complete && int64(len(chunk.Kvs)) != r.Limit; full {
 			st.rest.from = stored
@@ -81,7 +88,7 @@ func (st *stream) next(s *Store) (*pb.RangeResponse, error) {
 		return chunk, nil
 	}
 	if r.Limit > 0 {
-		r.Limit -= chunk.Count
+		r.Limit -= int64(len(chunk.Kvs))
 	}
 	st.sent, chunk.Count = st.sent+chunk.Count, 0
 	return chunk, nil

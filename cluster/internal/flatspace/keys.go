@@ -47,6 +47,17 @@ func (s *Space) RangeStream(ctx context.Context, r *pb.RangeRequest, send func(*
 	}))
 }
 
+// RangeInParts implements flatapi.Keys.
+func (s *Space) RangeInParts(ctx context.Context, r *pb.RangeRequest, w flatapi.RangeWriter) error {
+	if err := s.beforeRange(ctx, r); err != nil {
+		return err
+	}
+	return memberError(s.Store.RangeInParts(r, func(rest *pb.RangeResponse, kvBytes int) error {
+		s.sign(rest.Header)
+		return w.Begin(rest, kvBytes)
+	}, w.Keys))
+}
+
 // Put implements flatapi.Keys.
 func (s *Space) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
 	resp, err := s.Store.Put(r, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) })

@@ -3,9 +3,12 @@ package grpcserver
 import (
 	"strings"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // Methods is a grpc.ServiceRegistrar that serves calls with the registered services. Registering must be
@@ -25,9 +28,14 @@ func NewMethods(unary grpc.UnaryServerInterceptor, stream grpc.StreamServerInter
 func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 	prefix := "/" + desc.ServiceName + "/"
 	for _, method := range desc.Methods {
+		isRange := prefix+method.MethodName == pb.KV_Range_FullMethodName
 		m.handlers[prefix+method.MethodName] = func(c *Call) error {
-			response, err := method.Handler(service, c.ctx, c.RecvMsg, m.unary)
-			if err != nil {
+			ctx := c.ctx
+			if isRange {
+				ctx = flatapi.WithRangeWriter(ctx, (*rangeWriter)(c))
+			}
+			response, err := method.Handler(service, ctx, c.RecvMsg, m.unary)
+			if err != nil || c.sent.Load() > 0 { // it has sent its response in parts
 				return err
 			}
 			return c.SendMsg(response)

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // kvService is etcd's service KV.
@@ -17,10 +19,15 @@ func (s kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResp
 	if err != nil {
 		return nil, err
 	}
+	if len(r.RangeEnd) > 0 && r.SortTarget == pb.RangeRequest_KEY && r.SortOrder != pb.RangeRequest_DESCEND && s.config.Memory != nil {
+		if w := flatapi.RangeWriterOf(ctx); w != nil {
+			return s.rangeOrParts(ctx, space, r, w)
+		}
+	}
 	return space.Range(ctx, r, s.Reserve(ctx))
 }
 
-// RangeStream holds one chunk at a time. A stream that has begun waits for memory instead of failing.
+// RangeStream holds one chunk at a time.
 func (s kvService) RangeStream(r *pb.RangeRequest, stream pb.KV_RangeStreamServer) error {
 	space, err := s.member.Flat()
 	if err != nil {
@@ -28,22 +35,8 @@ func (s kvService) RangeStream(r *pb.RangeRequest, stream pb.KV_RangeStreamServe
 	}
 	ctx := stream.Context()
 	return space.RangeStream(ctx, r, func(chunk *pb.RangeResponse) error {
-		if size := chunkBytes(chunk); size > smallResponse && s.config.Memory != nil {
-			share := s.config.Memory.Share()
-			defer share.Close()
-			if err := share.Wait(ctx, size); err != nil {
-				return err
-			}
-		}
-		return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk})
+		return s.holding(ctx, chunk.Kvs, func() error { return stream.Send(&pb.RangeStreamResponse{RangeResponse: chunk}) })
 	})
-}
-
-func chunkBytes(chunk *pb.RangeResponse) (size int) {
-	for _, kv := range chunk.Kvs {
-		size += len(kv.Key) + len(kv.Value)
-	}
-	return size
 }
 
 func (s kvService) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {

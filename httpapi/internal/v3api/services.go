@@ -40,9 +40,10 @@ type Config struct {
 	Healthy  func(context.Context) error // returns nil if the member reaches a quorum
 	Audited  bool                        // a call's context may have an access.Record
 
-	MaxRequestBytes int // 0 means no limit
-	ElectionTimeout time.Duration
-	SlowCall        time.Duration // a unary call that takes longer is logged; 0 means none
+	MaxRequestBytes  int // 0 means no limit
+	MaxResponseBytes int // of a response that is built as a whole; 0 means no limit
+	ElectionTimeout  time.Duration
+	SlowCall         time.Duration // a unary call that takes longer is logged; 0 means none
 
 	Watches               WatchLimit
 	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes

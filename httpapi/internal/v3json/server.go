@@ -7,6 +7,7 @@
 //	stream.go              calls with streams, over a request's body and its response
 //	websocket.go           the same over a WebSocket
 //	decode.go, encode.go   messages as JSON
+//	rangewriter.go         the response to a large range, in parts
 package v3json
 
 import (
@@ -25,6 +26,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // Config configures a Server.
@@ -131,9 +133,14 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
-	response, err := m.unary(m.service, ctx, func(request any) error {
+	parts := &rangeWriter{w: w}
+	response, err := m.unary(m.service, flatapi.WithRangeWriter(ctx, parts), func(request any) error {
 		return s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
 	}, s.services.Unary)
+	if parts.rest != nil {
+		parts.finish(r, err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,77 @@
+package flat
+
+import (
+	"cmp"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+)
+
+// RangeInParts is Range in bounded memory, for a request in key order. begin gets the response without its
+// keys, and the bytes that those add to its protocol buffer. Then send gets the keys in chunks.
+//
+// The revision is pinned throughout, because a response that has begun cannot be refused any more. So the
+// caller must not let the functions block for long.
+func (s *Store) RangeInParts(r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error) error {
+	if err := CheckRange(r); err != nil {
+		return err
+	}
+	if sorts(r) {
+		return errStreamSorted
+	}
+	var rd reader
+	at, err := s.viewAt(&rd.view, r.Revision)
+	if err != nil {
+		return err
+	}
+	defer rd.Release()
+	rest, kvBytes, err := rd.measure(r, at)
+	if err != nil {
+		return s.base.FailIfDamaged(err)
+	}
+	if err := begin(rest, kvBytes); err != nil || kvBytes == 0 {
+		return err
+	}
+	st := stream{request: proto.CloneOf(r), rest: spanOf(r.Key, r.RangeEnd), counted: true}
+	for {
+		chunk, err := st.read(&rd, at)
+		if err != nil {
+			return s.base.FailIfDamaged(err)
+		}
+		if err := send(chunk.Kvs); err != nil || chunk.Header != nil {
+			return err
+		}
+	}
+}
+
+// measure returns the response to a range without its keys, and their encoded size. It loads no value.
+func (v *view) measure(r *pb.RangeRequest, at uint64) (rest *pb.RangeResponse, kvBytes int, err error) {
+	rest = &pb.RangeResponse{Header: header(v.head.revision())}
+	left := cmp.Or(max(r.Limit, 0), -1)
+	var kv mvccpb.KeyValue
+	err = v.scan(spanOf(r.Key, r.RangeEnd), at, func(e entry) error {
+		switch rest.Count++; {
+		case r.CountOnly || !passes(&e, r):
+		case left == 0:
+			rest.More = true
+		default:
+			left--
+			if e.value = ""; r.KeysOnly {
+				e.size, e.lease = 0, 0
+			}
+			kvBytes += fieldBytes(proto.Size(e.fill(&kv)) + fieldBytes(e.size))
+		}
+		return nil
+	})
+	return rest, kvBytes, err
+}
+
+// fieldBytes returns the encoded size of a field of n bytes whose number is below 16.
+func fieldBytes(n int) int {
+	if n == 0 {
+		return 0
+	}
+	return 1 + protowire.SizeBytes(n)
+}
