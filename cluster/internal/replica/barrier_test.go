@@ -41,7 +41,9 @@ func TestReadBarrier(t *testing.T) {
 		}
 		first <- nil
 		expect("later readers must not get the first result", 1, 1)
-		<-results
+		if err := <-results; err != nil {
+			t.Errorf("the first reader got %v", err)
+		}
 
 		second, start := <-begun, time.Now()
 		read(t.Context())
