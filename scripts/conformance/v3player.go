@@ -70,7 +70,7 @@ func (pl *player) runV3(ctx context.Context, s script, products [2]product) (err
 		spares = append(spares, "http://"+address)
 	}
 	for i, side := range pl.pair.sides {
-		t, err := dial(s.encoding, side.addr)
+		t, err := dial(s.encoding, side.addr, side.name == "etcd")
 		if err != nil {
 			return err
 		}

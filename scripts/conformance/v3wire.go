@@ -70,9 +70,11 @@ type transport interface {
 	close()
 }
 
-func dial(e encoding, addr string) (transport, error) {
+// dial connects to a server. spaced says that its JSON comes from protojson, which has spaces in some
+// builds and not in others. They are removed; any other server is taken at its word.
+func dial(e encoding, addr string, spaced bool) (transport, error) {
 	if e == overJSON {
-		return &jsonTransport{conn{addr: addr}}, nil
+		return &jsonTransport{conn{addr: addr}, spaced}, nil
 	}
 	c, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32)))
@@ -82,13 +84,24 @@ func dial(e encoding, addr string) (transport, error) {
 // callTimeout is longer than the 7 s after which the servers give up.
 const callTimeout = 20 * time.Second
 
-type jsonTransport struct{ conn }
+type jsonTransport struct {
+	conn
+	spaced bool
+}
 
 func (t *jsonTransport) call(_ context.Context, r request) answer {
 	if err := t.send(r, callTimeout); err != nil {
 		return answer{err: err}
 	}
-	return t.receive(r.method)
+	a := t.receive(r.method)
+	if t.spaced {
+		lines := strings.Split(string(a.body), "\n")
+		for i, line := range lines {
+			lines[i] = compact(line)
+		}
+		a.body = []byte(strings.Join(lines, "\n"))
+	}
+	return a
 }
 
 func (t *jsonTransport) watch(ctx context.Context, r request, got func(string)) {
