@@ -18,6 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // frontend is an address at which a member is reached, directly or through a gateway.
@@ -177,9 +178,10 @@ func routes(t *testing.T) (paths []string) {
 func someRoutes(t *testing.T) []string {
 	t.Helper()
 	if testing.Short() {
-		return []string{"/v2/keys/a", "/v2/batch", "/v2/members", "/readyz", "/v2/nothing"}
+		return []string{"/v2/keys/a", "/v2/batch", "/v2/members", "/readyz", "/v2/nothing", "/v3/kv/put"}
 	}
-	return routes(t)
+	// The many paths of v3's users are served alike.
+	return slices.DeleteFunc(routes(t), func(path string) bool { return strings.HasPrefix(path, "/v3/auth/") && path != "/v3/auth/status" })
 }
 
 // unfinished are bodies that end too early, with their headers.
@@ -200,6 +202,9 @@ func TestTruncatedBody(t *testing.T) {
 		for _, path := range someRoutes(t) {
 			for _, method := range []string{"GET", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"} {
 				for name, rest := range unfinished {
+					if strings.Contains(rest, "chunked") && route.Of(httptest.NewRequest(method, path, nil)).Streams {
+						continue // the requests of a stream are served as they come
+					}
 					for _, contentType := range []string{"", "Content-Type: application/json\r\n", "Content-Type: application/x-www-form-urlencoded\r\n"} {
 						answer := sendRaw(t, d.address, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+contentType+rest)
 						expectRefusal(t, answer, 400, "the body of the request did not arrive", d.name, method, path, name, contentType)
@@ -233,16 +238,23 @@ func TestSlowBody(t *testing.T) {
 	}
 }
 
-// expectRefusal expects a v2 error with "Connection: close".
+// expectRefusal expects an error of v2 or, below /v3, of v3, with "Connection: close".
 func expectRefusal(t *testing.T, answer string, status int, cause string, what ...string) {
 	t.Helper()
 	head, body, _ := strings.Cut(answer, "\r\n\r\n")
 	var e struct {
 		ErrorCode int
 		Cause     string
+		Message   string
+		Code      int
 	}
-	if err := json.Unmarshal([]byte(body), &e); err != nil || !strings.HasPrefix(head, fmt.Sprintf("HTTP/1.1 %d ", status)) ||
-		!strings.Contains(head, "\r\nConnection: close") || e.ErrorCode != 209 || !strings.HasPrefix(e.Cause, cause) {
+	err := json.Unmarshal([]byte(body), &e)
+	explained := e.ErrorCode == 209 && strings.HasPrefix(e.Cause, cause)
+	if slices.ContainsFunc(what, func(s string) bool { return strings.HasPrefix(s, "/v3") }) {
+		explained = e.Code != 0 && strings.HasPrefix(e.Message, cause)
+	}
+	if err != nil || !strings.HasPrefix(head, fmt.Sprintf("HTTP/1.1 %d ", status)) ||
+		!strings.Contains(head, "\r\nConnection: close") || !explained {
 		t.Errorf("%q: got %q", what, answer)
 	}
 }
