@@ -85,3 +85,17 @@ func TestPollVerifiesWhatAQuickOpenHasLeft(t *testing.T) {
 		t.Errorf("two polls give %v", err)
 	}
 }
+
+func TestUnusedArenaIsReleased(t *testing.T) {
+	t.Parallel()
+	d := openForValues(t, t.TempDir(), Options{})
+	defer d.mustClose()
+	arena := *field[[]byte](d.Badger, "mt", "sl", "arena", "buf")
+	last := arena[len(arena)-2*os.Getpagesize():]
+	last[0] = 1 // a released page reads as zeros
+	if d.releaseArena(); last[0] != 0 {
+		t.Error("the end of the arena is still resident")
+	}
+	d.set("/a", large("v"))
+	must(t, d.VerifyValues())
+}
