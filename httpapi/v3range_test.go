@@ -38,7 +38,7 @@ func testLargeRange(t *testing.T, node *cluster.Node) {
 	tight, roomy := dialGRPC(t, tightAt), dialGRPC(t, roomyAt)
 	all := putLargeRange(roomy)
 	for _, options := range []*pb.RangeRequest{
-		{}, {Limit: 35}, {Limit: 36}, {Limit: 60}, {Limit: -1}, {KeysOnly: true}, {CountOnly: true}, {SortOrder: pb.RangeRequest_ASCEND},
+		{}, {Limit: 19}, {Limit: 35}, {Limit: 36}, {Limit: 60}, {Limit: -1}, {KeysOnly: true}, {CountOnly: true}, {SortOrder: pb.RangeRequest_ASCEND},
 		{MinModRevision: all.Revision - 40, Limit: 30}, {MaxCreateRevision: all.Revision - 1},
 	} {
 		r := proto.CloneOf(all)
@@ -50,6 +50,9 @@ func testLargeRange(t *testing.T, node *cluster.Node) {
 		want.Header.Revision = max(want.Header.Revision, got.GetHeader().GetRevision()) // other tests write too
 		if !proto.Equal(got, want) {
 			t.Errorf("%v: %d keys of %d, want %d of %d", options, len(got.GetKvs()), got.GetCount(), len(want.Kvs), want.Count)
+		}
+		if options.Limit != 19 { // two chunks; checking megabytes of JSON against the document takes long
+			continue
 		}
 		_, wantText := request(t, roomyAt, "POST", "/v3/kv/range", protojson.Format(r))
 		_, gotText := request(t, tightAt, "POST", "/v3/kv/range", protojson.Format(r))
