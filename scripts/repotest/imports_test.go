@@ -98,6 +98,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/refusal", "", "it knows no wire format"},
 	{"internal/flatapi", "", "it only declares the boundary between the v3 API and a member"},
+	{"internal/flatauth", "stored", "it is a deterministic table"},
 	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/formats", "", "it is a list of numbers"},

@@ -64,6 +64,8 @@ type Info struct {
 	Revision int64 `json:",omitempty"`
 	// HasFlat says that the backup has keys or leases of that space. Earlier releases refuse it then.
 	HasFlat bool `json:",omitempty"`
+	// FlatAuth is like Auth, for the users and roles of the v3 API.
+	FlatAuth string `json:"-"`
 	// FoundedWithV3 says that the cluster was founded by a release with the v3 API.
 	FoundedWithV3 bool `json:",omitempty"`
 }

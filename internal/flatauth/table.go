@@ -1,0 +1,73 @@
+// Package flatauth is the table of users and roles of etcd's v3 API (docs/internals/v3-contract.md §9).
+// It has nothing in common with v2's table in cluster/auth.
+//
+// A [Table] is immutable: applying a [Command] gives a new one. A [Grant] says what one user may do
+// under one table. The package is deterministic and does no I/O. It sees password hashes and never a
+// password. A refusal is one of the ErrGRPC errors of etcd's package rpctypes.
+package flatauth
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/witan-kv/witan/internal/stored"
+)
+
+// Root is the name of the role that may do everything, and of the user who must have it.
+const Root = "root"
+
+// Table holds the users and roles of a cluster. The zero Table is that of a new cluster. Tables are
+// shared between goroutines, so nothing in one may be changed.
+type Table struct {
+	Version uint64          `json:"version"` // the number of commands applied
+	Enabled bool            `json:"enabled,omitempty"`
+	Users   map[string]User `json:"users,omitempty"`
+	Roles   map[string]Role `json:"roles,omitempty"`
+	// TokenKey signs tokens, so that they hold on every member. A backup does not have it.
+	TokenKey []byte `json:"tokenKey,omitempty"`
+}
+
+// User is an entry of Table.Users.
+type User struct {
+	Hash  string   `json:"hash,omitempty"`  // of the password, by bcrypt; "" for a user without one
+	Roles []string `json:"roles,omitempty"` // sorted
+	// Since is the table's version when the user was added or got its password. A token names it, and
+	// ends when it changes.
+	Since uint64 `json:"since,omitempty"`
+}
+
+// Role is an entry of Table.Roles.
+type Role struct {
+	Permissions []Permission `json:"permissions,omitempty"` // sorted by key
+}
+
+// Permission allows reading or writing a key, or a range as in a request.
+type Permission struct {
+	Key      []byte `json:"key"`
+	RangeEnd []byte `json:"rangeEnd,omitempty"`
+	Read     bool   `json:"read,omitempty"`
+	Write    bool   `json:"write,omitempty"`
+}
+
+// Encode returns the table for a backup, without TokenKey. It is "" if the table was never changed.
+func (t *Table) Encode() string {
+	if t.Version == 0 {
+		return ""
+	}
+	public := *t
+	public.TokenKey = nil
+	text, _ := json.Marshal(&public) // nothing in a table can fail to encode
+	return string(text)
+}
+
+// Decode is the inverse of Encode. It returns nil for "".
+func Decode(text string) (*Table, error) {
+	if text == "" {
+		return nil, nil
+	}
+	t := new(Table)
+	if err := stored.Decode([]byte(text), t); err != nil {
+		return nil, fmt.Errorf("the users and roles of the v3 API cannot be read: %w", err)
+	}
+	return t, nil
+}
