@@ -39,6 +39,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	app.BindFlags(root.PersistentFlags())
 
 	addGroup(root, "Keys", keys.Commands(app))
+	root.AddGroup(&cobra.Group{ID: v3Heading, Title: v3Heading + ":"})
 	addGroup(root, "Trees and history", trees.Commands(app))
 	addGroup(root, "Files and backups", trees.FileCommands(app))
 
@@ -47,7 +48,8 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), bench.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))
-	addGroup(root, "Other", []*cobra.Command{versionCommand(app), completionCommand(app)}, manual.Commands())
+	addGroup(root, "Other", []*cobra.Command{versionCommand(app), cli.BothAPIs(completionCommand(app))}, manual.Commands())
+	addV3(root, app)
 	root.SetHelpCommandGroupID("Other")
 	return root
 }

@@ -3,10 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,9 +15,14 @@ type App struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
+	API          API
 	Connection   Connection
 	Output       Format
 	TotalTimeout time.Duration // 0 for none
+	Hex          bool
+
+	etcdctlV3         bool // the command is one of etcdctl v3
+	insecureTransport bool
 }
 
 // Run executes a command line, reports its error and returns the exit code.
@@ -29,6 +31,10 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SilenceErrors, root.SilenceUsage = true, true
+	args, err := a.dispatch(root, args)
+	if err != nil {
+		return a.report(ctx, root, err)
+	}
 	rejectUnknownCommands(root)
 
 	parsed := false // errors before this point are mistakes in the command line
@@ -40,7 +46,11 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 			return err
 		}
 		parsed = true
-		return applyEnvironment(root.PersistentFlags())
+		err := applyEnvironment(root.PersistentFlags())
+		if a.V3() {
+			a.finishV3Flags(root.PersistentFlags())
+		}
+		return err
 	}
 	root.SetArgs(normalizeArgs(root, args))
 	cmd, err := root.ExecuteContextC(ctx)
@@ -70,14 +80,6 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// v3Commands maps commands of etcdctl v3 to the nearest one here.
-var v3Commands = map[string]string{
-	"put": "set", "del": "rm", "txn": "batch", "lease": "set --ttl", "snapshot": "backup", "make-mirror": "mirror", "endpoint status": "status",
-}
-
-// onlyV3Commands are commands of etcdctl v3 that the members serve, and that have nothing near them here.
-var onlyV3Commands = []string{"member promote", "move-leader", "alarm", "compaction", "defrag", "endpoint hashkv"}
-
 // rejectUnknownCommands makes a mistyped subcommand an error at every level.
 // By default cobra prints the help of the parent and reports success.
 func rejectUnknownCommands(cmd *cobra.Command) {
@@ -91,17 +93,6 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return cmd.Help()
-		}
-		typed := strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "witanctl ")
-		if ours, known := v3Commands[typed]; known {
-			hint := fmt.Sprintf("%q is a command of etcdctl v3; try 'witanctl %s'", args[0], ours)
-			if ours != "backup" && ours != "status" {
-				hint += " for the keys of v2, or etcdctl for those of v3, which are separate"
-			}
-			return Failf(ExitUnknownCommand, "%s", hint)
-		}
-		if slices.Contains(onlyV3Commands, typed) {
-			return Failf(ExitUnknownCommand, "%q is a command of etcdctl v3; try 'ETCDCTL_API=3 etcdctl %s'", args[0], typed)
 		}
 		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
 	}

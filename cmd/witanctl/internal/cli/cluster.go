@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net/http"
@@ -31,6 +32,11 @@ func (a *App) Cluster(ctx context.Context) (*Cluster, error) {
 	c, err := client.New(config)
 	config.Username = "" // probes need none, and an advertised URL may be without TLS
 	return &Cluster{Client: c, app: a, config: config}, err
+}
+
+// prober returns a Cluster that is only good for Probe.
+func (a *App) prober(c Connection, config *tls.Config) *Cluster {
+	return &Cluster{app: a, config: client.Config{TLS: config, Timeout: c.Timeout, Transport: c.transport(a, config)}}
 }
 
 // Answer is the result of a probe.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -36,6 +37,15 @@ type Connection struct {
 	Username, PasswordFile    string
 	Timeout                   time.Duration
 	Debug                     bool
+
+	// These are set only with --api 3.
+	Password, Token                   string
+	DiscoverySRVName                  string
+	InsecureSkipVerify                bool
+	RequireTLS                        bool // --insecure-transport=false
+	AwaitStart                        bool // --dial-timeout is given, so an endpoint that refuses is tried for that long
+	KeepAliveTime, KeepAliveTimeout   time.Duration
+	MaxRequestBytes, MaxResponseBytes int
 }
 
 // Client connects as the global flags say. It may ask for a password, so ctx
@@ -110,20 +120,28 @@ func (c Connection) Config(ctx context.Context, app *App) (config client.Config,
 	if config.Endpoints, err = c.endpoints(ctx); err != nil {
 		return config, err
 	}
-	config.Timeout = c.Timeout
-	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: c.Timeout}).DialContext,
-		TLSClientConfig: config.TLS, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: maxIdleConns,
+	if app.V3() {
+		for i, endpoint := range config.Endpoints {
+			config.Endpoints[i] = withScheme(endpoint, config.TLS)
+		}
 	}
-	config.Transport = explainingTransport{transport}
-	if c.Debug {
-		config.Transport = curlTransport{next: config.Transport, out: app.Stderr}
-	}
+	config.Timeout, config.Transport = c.Timeout, c.transport(app, config.TLS)
 	config.Endpoints, err = c.sync(ctx, app, config)
 	if err == nil {
 		c.debugf(app, "Cluster-Endpoints: %s", strings.Join(config.Endpoints, ", "))
 	}
 	return config, err
+}
+
+func (c Connection) transport(app *App, config *tls.Config) http.RoundTripper {
+	transport := explainingTransport{&http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: c.Timeout}).DialContext,
+		TLSClientConfig: config, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: maxIdleConns,
+	}}
+	if c.Debug {
+		return curlTransport{next: transport, out: app.Stderr}
+	}
+	return transport
 }
 
 // sync returns the given endpoints, followed by the advertised ones. Keeping the
@@ -174,6 +192,9 @@ func (c Connection) endpoints(ctx context.Context) ([]string, error) {
 // discover looks the endpoints up in DNS (docs/internals/v2-contract.md §5.6).
 func (c Connection) discover(ctx context.Context, resolver *net.Resolver) ([]string, error) {
 	lookup := func(service, scheme string) (urls []string, err error) {
+		if c.DiscoverySRVName != "" {
+			service += "-" + c.DiscoverySRVName
+		}
 		_, records, err := resolver.LookupSRV(ctx, service, "tcp", c.DiscoverySRV)
 		for _, r := range records {
 			urls = append(urls, scheme+net.JoinHostPort(strings.TrimSuffix(r.Target, "."), strconv.Itoa(int(r.Port))))

@@ -14,10 +14,10 @@ import (
 
 // loadTLS returns nil if no flag asks for TLS.
 func (c Connection) loadTLS(app *App) (*tls.Config, error) {
-	if c.CAFile+c.CertFile+c.KeyFile+c.DiscoverySRV == "" {
+	if c.CAFile+c.CertFile+c.KeyFile+c.DiscoverySRV == "" && !c.RequireTLS && !c.InsecureSkipVerify {
 		return nil, nil
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.InsecureSkipVerify} //nolint:gosec // the user asks for it by name
 	if !c.InsecureDiscovery {
 		// DNS is not authenticated, so the certificate must be for the domain that the user named.
 		config.ServerName = c.DiscoverySRV

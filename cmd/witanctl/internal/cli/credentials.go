@@ -5,9 +5,12 @@ import (
 	"strings"
 )
 
-// credentials takes the password from --username, --password-file, the
+// credentials takes the password from --password, --username, --password-file, the
 // environment or the user, in this order.
 func (c Connection) credentials(ctx context.Context, app *App) (user, password string, err error) {
+	if c.Username != "" && c.Password != "" {
+		return c.Username, c.Password, nil
+	}
 	user, password, given := strings.Cut(c.Username, ":")
 	if user == "" || given {
 		return user, password, nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -80,21 +81,24 @@ func WithFlagNames(err error, names *strings.Replacer) error { return renamedFla
 // report prints err and returns the exit code.
 func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 	_, answered := errors.AsType[*client.Error](err)
+	answered = answered || V3Code(err) != codes.OK
 	exit, coded := errors.AsType[*exitError](err)
 	switch {
 	case coded && exit.err == nil:
 		return exit.code
-	case ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))):
-		a.Warnf("%s", strings.TrimSuffix("Interrupted: "+err.Error(), ": "+context.Canceled.Error()))
+	case ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx)) || V3Code(err) == codes.Canceled):
+		a.Warnf("%s", strings.TrimSuffix("Interrupted: "+Message(err), ": "+context.Canceled.Error()))
 		return ExitInterrupted
 	case coded:
 	case answered || client.IsTemporary(err) || errors.Is(err, context.DeadlineExceeded):
-		exit = &exitError{code: ExitServer}
+		exit = &exitError{code: a.exitCode(ExitServer, ExitFailure)}
 	default:
 		exit = &exitError{code: ExitFailure}
 	}
-	line := err.Error()
-	if !exit.plain {
+	line := Message(err)
+	if a.etcdctlV3 && !exit.plain {
+		line = "Error: " + line
+	} else if !exit.plain {
 		line = "Error:  " + line
 	}
 	// Scripts get the server's errors exactly as etcdctl prints them.
@@ -113,7 +117,10 @@ func hintFor(cmd *cobra.Command, err error) string {
 	answer, answered := errors.AsType[*client.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	_, unreachable := errors.AsType[unreachableError](err)
 	switch {
+	case V3Code(err) != codes.OK:
+		return hintForV3(err)
 	case untrusted:
 		return "check --ca-file and the host name in --endpoints"
 	case notTLS:
@@ -122,9 +129,9 @@ func hintFor(cmd *cobra.Command, err error) string {
 		return "check the result before you try again"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "try 'witanctl doctor', or a longer --total-timeout"
-	case client.IsTemporary(err) && errors.Is(err, io.EOF):
+	case (unreachable || client.IsTemporary(err)) && errors.Is(err, io.EOF):
 		return "the server closed the connection; check http or https in --endpoints"
-	case client.IsTemporary(err) && !answered:
+	case (unreachable || client.IsTemporary(err)) && !answered:
 		return "check that the cluster runs, and --endpoints and the TLS flags"
 	case !answered:
 		return ""

@@ -28,7 +28,8 @@ func flagAliases(name string) []string {
 // BindFlags defines the global flags.
 func (a *App) BindFlags(flags *pflag.FlagSet) {
 	c := &a.Connection
-	a.Output = FormatSimple
+	a.API, a.Output = 2, FormatSimple
+	flags.Var(&a.API, "api", "2 or 3: whose keys, users and commands are meant; its variable is WITANCTL_API, never ETCDCTL_API")
 	flags.VarP(&a.Output, "output", "o", "simple, extended, json or table")
 	flags.StringSliceVarP(&c.Endpoints, "endpoints", "C", nil, "client `URLs` of members, separated by commas (default "+defaultEndpoints+")")
 	flags.StringVarP(&c.DiscoverySRV, "discovery-srv", "D", "", "find the endpoints in the SRV records of this `domain`")
@@ -59,7 +60,7 @@ func (a *App) BindFlags(flags *pflag.FlagSet) {
 func applyEnvironment(flags *pflag.FlagSet) (err error) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		names := append([]string{f.Name}, flagAliases(f.Name)...)
-		if f.Hidden || slices.ContainsFunc(names, flags.Changed) {
+		if f.Hidden || slices.ContainsFunc(names, flags.Changed) || !hasVariable(flags, f.Name) {
 			return
 		}
 		if variable, value := lookupEnv(names...); value != "" {
@@ -71,6 +72,17 @@ func applyEnvironment(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
+// hasVariable reports whether applyEnvironment may set a flag.
+func hasVariable(flags *pflag.FlagSet, name string) bool {
+	switch name {
+	case "api", "password": // dispatch and credentials read theirs
+		return false
+	case "output", "write-out":
+		return !flags.Changed("output") && !flags.Changed("write-out")
+	}
+	return true
+}
+
 // Given reports whether a global flag is set on the command line or by its variable.
 func Given(flags *pflag.FlagSet, name string) bool {
 	names := append([]string{name}, flagAliases(name)...)
@@ -78,17 +90,21 @@ func Given(flags *pflag.FlagSet, name string) bool {
 	return value != "" || slices.ContainsFunc(names, flags.Changed)
 }
 
-// lookupEnv returns the first variable that is set for one of the flag names. An environment
-// file from Windows leaves a byte order mark before the first name, and a carriage return after
-// each value.
+// lookupEnv returns the first variable that is set for one of the flag names.
 func lookupEnv(names ...string) (variable, value string) {
 	for _, prefix := range []string{"WITANCTL_", "ETCDCTL_"} {
 		for _, name := range names {
 			variable = prefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
-			if value = strings.TrimRight(cmp.Or(os.Getenv(variable), os.Getenv("\ufeff"+variable)), "\r"); value != "" {
+			if value = getenv(variable); value != "" {
 				return variable, value
 			}
 		}
 	}
 	return "", ""
+}
+
+// getenv allows for an environment file from Windows, which leaves a byte order
+// mark before the first name, and a carriage return after each value.
+func getenv(variable string) string {
+	return strings.TrimRight(cmp.Or(os.Getenv(variable), os.Getenv("\ufeff"+variable)), "\r")
 }

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// The output formats that only the commands of etcdctl v3 have.
+const (
+	FormatFields   Format = "fields"
+	FormatProtobuf Format = "protobuf"
+)
+
+// The defaults of --keepalive-time and --keepalive-timeout.
+const (
+	defaultKeepAliveTime    = 10 * time.Second // gRPC allows no less
+	defaultKeepAliveTimeout = 6 * time.Second
+)
+
+// writeOut is a Format that accepts those of etcdctl v3 too.
+type writeOut struct{ *Format }
+
+// Set implements pflag.Value.
+func (w writeOut) Set(name string) error {
+	if format := Format(name); format == FormatFields || format == FormatProtobuf {
+		*w.Format = format
+	} else if w.Format.Set(name) != nil {
+		return errors.New("the formats are simple, json, fields, table and protobuf")
+	}
+	return nil
+}
+
+// String implements pflag.Value.
+func (w writeOut) String() string {
+	if w.Format == nil {
+		return ""
+	}
+	return w.Format.String()
+}
+
+// bindV3Flags defines the global flags that exist only with --api 3. So their
+// variables, which a script may have set for etcdctl, mean nothing to v2's commands.
+func (a *App) bindV3Flags(flags *pflag.FlagSet) {
+	c := &a.Connection
+	flags.VarP(writeOut{&a.Output}, "write-out", "w", "simple, json, fields, table or protobuf")
+	flags.BoolVar(&a.Hex, "hex", false, "print keys and values, and ids in JSON and fields, in hexadecimal")
+	flags.StringVar(&c.Password, "password", "", "the user's `password`; the name may then contain a colon")
+	flags.StringVar(&c.Token, "auth-jwt-token", "", "send this `token` instead of logging in")
+	flags.StringVar(&c.DiscoverySRVName, "discovery-srv-name", "", "`suffix` of the service in the SRV records")
+	flags.BoolVar(&c.InsecureSkipVerify, "insecure-skip-tls-verify", false, "accept any certificate of a member; for tests only")
+	flags.BoolVar(&a.insecureTransport, "insecure-transport", true, "use no TLS for endpoints without a scheme, unless another flag asks for it")
+	flags.DurationVar(&c.KeepAliveTime, "keepalive-time", defaultKeepAliveTime, "silence after which a connection is probed")
+	flags.DurationVar(&c.KeepAliveTimeout, "keepalive-timeout", defaultKeepAliveTimeout, "time for the answer to a probe")
+	flags.IntVar(&c.MaxRequestBytes, "max-request-bytes", 0, "send no larger request (default: the members decide)")
+	flags.IntVar(&c.MaxResponseBytes, "max-recv-bytes", 0, "accept no larger response (default: any)")
+}
+
+// useV3Flags makes v3's flags global for one run of cmd. The flags of the output
+// are only for the commands of etcdctl, and a command's own flags come first.
+func (a *App) useV3Flags(global, v3 *pflag.FlagSet, cmd *cobra.Command) {
+	v3.VisitAll(func(f *pflag.Flag) {
+		forOutput := slices.Contains([]string{"write-out", "hex"}, f.Name)
+		if (a.etcdctlV3 || !forOutput) && cmd.Flags().Lookup(f.Name) == nil {
+			global.AddFlag(f)
+		}
+	})
+	if !a.etcdctlV3 {
+		return
+	}
+	global.Lookup("output").Value = writeOut{&a.Output}
+	a.Connection.InsecureDiscovery, global.Lookup("insecure-discovery").DefValue = true, "true"
+	if cmd.Flags().ShorthandLookup("d") == nil {
+		global.AddFlag(&pflag.Flag{Name: "discovery-domain", Shorthand: "d", Value: global.Lookup("discovery-srv").Value, Hidden: true})
+	}
+}
+
+// finishV3Flags derives the settings of the connection that have no flag of their own.
+func (a *App) finishV3Flags(global *pflag.FlagSet) {
+	a.Connection.RequireTLS = !a.insecureTransport
+	_, variable := lookupEnv("dial-timeout")
+	a.Connection.AwaitStart = variable != "" || global.Changed("dial-timeout")
+}
