@@ -29,7 +29,7 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
-	b, err := n.pinTree(ctx, users.Encode())
+	b, err := n.pinTree(ctx, users.Tree.Encode())
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}

@@ -164,7 +164,8 @@ func (n *Node) startBackground() {
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })
 	n.wg.Go(func() { leadership.RemindNonVoters(ctx, n.replicas, n.meta, n.transport, n.cfg.ElectionTimeout/2) })
-	n.wg.Go(func() { n.authLease.Run(ctx, n.keys.EndDeniedWatches) })
+	n.authLease.OnChange(n.keys.EndDeniedWatches)
+	n.wg.Go(func() { n.authLease.Run(ctx) })
 	n.wg.Go(func() {
 		if err := n.space.Run(ctx); err != nil {
 			n.halt(err)

@@ -82,6 +82,9 @@ type Config struct {
 	// CertUsers makes the common name of a verified client certificate a user.
 	CertUsers bool
 
+	// Tokens is the kind of the v3 API's tokens. All members need the same.
+	Tokens Tokens
+
 	// Audit records requests. Nil turns auditing off. The caller closes it.
 	Audit *audit.Log
 

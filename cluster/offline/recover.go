@@ -134,7 +134,7 @@ func (m *member) soleIdentity() (*datadir.Identity, error) {
 	next := *id
 	next.Members = []datadir.Member{{ID: id.MemberID, Name: self.Name, PeerURLs: self.PeerURLs}}
 	next.Removed, next.Lineage = removed, hex.EncodeToString(random)
-	next.Auth, next.FirstVersion, next.ClaimsV3 = t.Auth, t.Version, t.ClaimsV3
+	next.Auth, next.FlatAuth, next.FirstVersion, next.ClaimsV3 = t.Auth, t.FlatAuth, t.Version, t.ClaimsV3
 	next.Founding, next.Ancestors = 0, append(slices.Clone(id.Ancestors), m.founding()) // the new log gives a new id
 	next.Started, next.Joined, next.Contacts, next.Forced = false, false, nil, true
 	next.Added, next.Inherited = nil, nil

@@ -3,12 +3,13 @@
 //
 // A [Table] is immutable: applying a [Command] gives a new one. A [Grant] says what one user may do
 // under one table. The package is deterministic and does no I/O. It sees password hashes and never a
-// password. A refusal is one of the ErrGRPC errors of etcd's package rpctypes.
+// password. A refusal is a gRPC status: where etcd refuses too, an ErrGRPC error of its package rpctypes.
 package flatauth
 
 import (
 	"encoding/json"
 	"fmt"
+	"sync"
 
 	"github.com/witan-kv/witan/internal/stored"
 )
@@ -17,23 +18,29 @@ import (
 const Root = "root"
 
 // Table holds the users and roles of a cluster. The zero Table is that of a new cluster. Tables are
-// shared between goroutines, so nothing in one may be changed.
+// shared between goroutines, so nothing in one may be changed. They must not be copied either.
 type Table struct {
 	Version uint64          `json:"version"` // the number of commands applied
 	Enabled bool            `json:"enabled,omitempty"`
 	Users   map[string]User `json:"users,omitempty"`
 	Roles   map[string]Role `json:"roles,omitempty"`
+	// Since is the version with which auth was last enabled. Tokens of earlier versions have ended.
+	Since uint64 `json:"since,omitempty"`
 	// TokenKey signs tokens, so that they hold on every member. A backup does not have it.
 	TokenKey []byte `json:"tokenKey,omitempty"`
+
+	grants sync.Map // of Grant by name, for the users that have been asked for
 }
 
 // User is an entry of Table.Users.
 type User struct {
 	Hash  string   `json:"hash,omitempty"`  // of the password, by bcrypt; "" for a user without one
 	Roles []string `json:"roles,omitempty"` // sorted
-	// Since is the table's version when the user was added or got its password. A token names it, and
-	// ends when it changes.
+	// Since is the table's version when the user was added or got its password. Tokens of earlier
+	// versions have ended.
 	Since uint64 `json:"since,omitempty"`
+	// NoPassword says that the user was added without a password. As in etcd, it can never get one.
+	NoPassword bool `json:"noPassword,omitempty"`
 }
 
 // Role is an entry of Table.Roles.
@@ -49,25 +56,32 @@ type Permission struct {
 	Write    bool   `json:"write,omitempty"`
 }
 
+// WithTokenKey returns a table that differs from t only in its TokenKey. The two share their maps.
+func (t *Table) WithTokenKey(key []byte) *Table {
+	return &Table{Version: t.Version, Enabled: t.Enabled, Users: t.Users, Roles: t.Roles, Since: t.Since, TokenKey: key}
+}
+
 // Encode returns the table for a backup, without TokenKey. It is "" if the table was never changed.
 func (t *Table) Encode() string {
 	if t.Version == 0 {
 		return ""
 	}
-	public := *t
-	public.TokenKey = nil
-	text, _ := json.Marshal(&public) // nothing in a table can fail to encode
+	text, _ := json.Marshal(t.WithTokenKey(nil)) // nothing in a table can fail to encode
 	return string(text)
 }
 
-// Decode is the inverse of Encode. It returns nil for "".
+// Decode is the inverse of Encode. It returns nil for "", and refuses a table that is not valid.
 func Decode(text string) (*Table, error) {
 	if text == "" {
 		return nil, nil
 	}
 	t := new(Table)
-	if err := stored.Decode([]byte(text), t); err != nil {
+	err := stored.Decode([]byte(text), t)
+	if err == nil {
+		err = t.Validate()
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the users and roles of the v3 API cannot be read: %w", err)
 	}
-	return t, nil
+	return t.WithTokenKey(nil), nil
 }

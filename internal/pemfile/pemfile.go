@@ -59,7 +59,7 @@ func readBlocks(path, kind string) ([]block, error) {
 	}
 	var blocks []block
 	for _, b := range all {
-		if b.err != nil || b.Type == kind || kind == privateKey && strings.HasSuffix(b.Type, " "+kind) {
+		if b.err != nil || b.Type == kind || (kind == privateKey || kind == publicKey) && strings.HasSuffix(b.Type, " "+kind) {
 			blocks = append(blocks, b)
 		}
 	}

@@ -2,58 +2,145 @@ package authlease
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
-// Change applies cmd and returns the table before and after. Once it has returned without an error,
-// no member authorizes from an older table. A refusal is an *auth.Error.
-func (l *Lease) Change(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error) {
-	if before, after, err = l.commit(ctx, cmd); err != nil {
-		return nil, nil, err
+// answerMargin is how long before a caller's deadline it is told who has not confirmed enabling.
+const answerMargin = 500 * time.Millisecond
+
+// change is a command for the table of one API.
+type change struct {
+	// try applies the command to its table in t, or refuses it.
+	try func(t *membership.AuthTables) error
+	// propose commits the command if the tables still have a version.
+	propose func(ctx context.Context, version uint64) error
+	// unconfirmed makes the API's error for auth that is enabled without the confirmation of all members.
+	unconfirmed func(text string) error
+}
+
+// Change applies cmd to v2's table and returns that table before and after. allow may be nil, and
+// otherwise must agree; neither API's table changes between that and the command. Once Change
+// has returned without an error, no member authorizes from an older table. A refusal is an *auth.Error.
+func (l *Lease) Change(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+	from, to, err := l.change(ctx, change{
+		try: func(t *membership.AuthTables) (err error) {
+			t.Tree, err = tryTree(t.Tree, cmd, allow)
+			return err
+		},
+		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeAuth(ctx, version, cmd) },
+		unconfirmed: func(text string) error { return &auth.Error{Kind: auth.Conflict, Text: text} },
+	})
+	return from.Tree, to.Tree, err
+}
+
+func tryTree(before *auth.Table, cmd *auth.Command, allow func() error) (*auth.Table, error) {
+	if allow != nil {
+		if err := allow(); err != nil {
+			return nil, err
+		}
+	}
+	after, err := before.Apply(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if size := len(after.Encode()); size > auth.MaxTableBytes && size > len(before.Encode()) {
+		return nil, &auth.Error{Kind: auth.Invalid, Text: fmt.Sprintf(
+			"Users and roles would take more than %d bytes. Remove some, or use fewer patterns.", auth.MaxTableBytes)}
+	}
+	return after, nil
+}
+
+// ChangeFlat is Change for v3's table. A refusal is a gRPC status. The caller must have seen cluster
+// version 2.
+func (l *Lease) ChangeFlat(ctx context.Context, cmd *flatauth.Command, allow func(*flatauth.Table) error) (*flatauth.Table, error) {
+	if cmd.Op == flatauth.OpEnable {
+		cmd = &flatauth.Command{Op: cmd.Op, TokenKey: NewTokenKey()}
+	}
+	_, to, err := l.change(ctx, change{
+		try: func(t *membership.AuthTables) (err error) {
+			t.Flat, err = tryFlat(t.Flat, cmd, allow)
+			return err
+		},
+		propose:     func(ctx context.Context, version uint64) error { return l.manager.ChangeFlatAuth(ctx, version, cmd) },
+		unconfirmed: func(text string) error { return status.Error(codes.FailedPrecondition, "etcdserver: auth is "+text) },
+	})
+	return to.Flat, err
+}
+
+func tryFlat(before *flatauth.Table, cmd *flatauth.Command, allow func(*flatauth.Table) error) (*flatauth.Table, error) {
+	if allow != nil {
+		if err := allow(before); err != nil {
+			return nil, err
+		}
+	}
+	after, err := before.Apply(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if err := after.CheckSize(); err != nil && len(after.Encode()) > len(before.Encode()) {
+		return nil, err
+	}
+	return after, nil
+}
+
+// NewTokenKey returns a random flatauth.Table.TokenKey.
+func NewTokenKey() []byte {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // it never fails
+	return key
+}
+
+// change commits c and waits until it is in force. It returns the tables also if only the wait fails.
+func (l *Lease) change(ctx context.Context, c change) (before, after membership.AuthTables, err error) {
+	if before, after, err = l.commit(ctx, c); err != nil {
+		return membership.AuthTables{}, membership.AuthTables{}, err
 	}
 	// While auth is disabled, members hold no leases that could expire. So enabling it needs a
-	// confirmation from every member.
-	enabling := cmd.Op == auth.OpEnable
+	// confirmation from every member. That goes for the second API too: a member may have missed the first.
+	enabling := after.Tree.Enabled && !before.Tree.Enabled || after.Flat.Enabled && !before.Flat.Enabled
 	limit := duration + clockMargin
-	if enabling {
+	if deadline, ok := ctx.Deadline(); enabling && ok {
+		limit = min(l.timeout, max(limit, time.Until(deadline)-answerMargin))
+	} else if enabling {
 		limit = l.timeout
 	}
-	unconfirmed, err := l.awaitConfirmations(ctx, after.Version, limit)
+	unconfirmed, err := l.awaitConfirmations(ctx, after.Version(), limit)
 	if err == nil && enabling && len(unconfirmed) > 0 {
-		err = &auth.Error{Kind: auth.Conflict, Text: fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
+		err = c.unconfirmed(fmt.Sprintf("enabled, but not confirmed by %s. A member that is stopped enforces it "+
 			"when it starts. A member that runs and is cut off still serves its copy of the keys to everybody: reconnect it or stop it.",
-			strings.Join(unconfirmed, ", "))}
+			strings.Join(unconfirmed, ", ")))
 	}
 	return before, after, err
 }
 
-// commit tries cmd on the current table and proposes it for that version. It starts over if another
-// member's change is committed first.
-func (l *Lease) commit(ctx context.Context, cmd *auth.Command) (before, after *auth.Table, err error) {
+// commit tries c on the current tables and proposes it for that version. It starts over if another
+// member's change of either table is committed first.
+func (l *Lease) commit(ctx context.Context, c change) (before, after membership.AuthTables, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, l.timeout, replica.ErrTimeout)
 	defer cancel()
 	l.changeMu.Lock()
 	defer l.changeMu.Unlock()
 	for {
 		if before, err = l.Renew(ctx); err != nil {
-			return nil, nil, err
+			return before, after, err
 		}
-		if after, err = before.Apply(cmd); err != nil {
-			return nil, nil, err
+		after = before
+		if err = c.try(&after); err != nil || after == before {
+			return before, after, err
 		}
-		if size := len(after.Encode()); size > auth.MaxTableBytes && size > len(before.Encode()) {
-			return nil, nil, &auth.Error{Kind: auth.Invalid, Text: fmt.Sprintf(
-				"Users and roles would take more than %d bytes. Remove some, or use fewer patterns.", auth.MaxTableBytes)}
-		}
-		err = l.manager.ChangeAuth(ctx, before.Version, cmd)
-		if !errors.Is(err, membership.ErrAuthOutdated) {
+		if err = c.propose(ctx, before.Version()); !errors.Is(err, membership.ErrAuthOutdated) {
 			return before, after, err
 		}
 	}

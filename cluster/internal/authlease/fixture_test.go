@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 const requestTimeout = 5 * time.Second
@@ -22,7 +23,7 @@ type group struct {
 	members []*member
 
 	mu    sync.Mutex // guards the fields below, and those of the members
-	table *auth.Table
+	table membership.AuthTables
 	seen  [3]uint64 // the version that each member has confirmed
 }
 
@@ -34,7 +35,7 @@ type member struct {
 
 	cut      bool
 	delay    time.Duration // of the answer to a ReadIndex
-	table    *auth.Table
+	table    membership.AuthTables
 	seen     [3]uint64
 	changed  chan struct{}
 	reads    int
@@ -45,7 +46,10 @@ type member struct {
 // simulate runs test with a group whose members have started to serve.
 func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &group{table: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}}}
+		g := &group{table: membership.AuthTables{
+			Tree: &auth.Table{Enabled: enabled, Users: map[string]auth.User{auth.Root: {Hash: "h", Roles: []string{auth.Root}}}},
+			Flat: &flatauth.Table{Users: map[string]flatauth.User{flatauth.Root: {Roles: []string{flatauth.Root}}}},
+		}}
 		for id := range g.seen {
 			m := &member{group: g, id: id, table: g.table, changed: make(chan struct{})}
 			m.Lease = &Lease{
@@ -56,7 +60,8 @@ func simulate(t *testing.T, enabled bool, test func(*testing.T, *group)) {
 		}
 		for _, m := range g.members {
 			m.life.Enter(lifecycle.Serving)
-			go m.Run(t.Context(), func() { g.update(func() { m.enforced = m.table.Version }) })
+			m.OnChange(func() { g.update(func() { m.enforced = m.table.Version() }) })
+			go m.Run(t.Context())
 		}
 		synctest.Wait()
 		test(t, g)
@@ -122,16 +127,30 @@ func (m *member) ReadIndex(ctx context.Context) error {
 	return pause(ctx, delay)
 }
 
-func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) (result error) {
+func (m *member) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error {
+	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
+		t.Tree, err = t.Tree.Apply(cmd)
+		return err
+	})
+}
+
+func (m *member) ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error {
+	return m.commit(ctx, version, func(t *membership.AuthTables) (err error) {
+		t.Flat, err = t.Flat.Apply(cmd)
+		return err
+	})
+}
+
+func (m *member) commit(ctx context.Context, version uint64, apply func(*membership.AuthTables) error) (result error) {
 	if before := m.before; before != nil {
 		m.before = nil
 		before()
 	}
 	if err := m.request(ctx, func() {
-		if g := m.group; g.table.Version != version {
+		if g := m.group; g.table.Version() != version {
 			result = membership.ErrAuthOutdated
 		} else {
-			g.table, result = g.table.Apply(cmd)
+			result = apply(&g.table)
 		}
 	}); err != nil {
 		return err
@@ -148,7 +167,7 @@ func (m *member) ConfirmAuth(ctx context.Context, version uint64) error {
 	})
 }
 
-func (m *member) Auth() (t *auth.Table) {
+func (m *member) Auth() (t membership.AuthTables) {
 	m.group.update(func() { t = m.table })
 	return t
 }

@@ -1,9 +1,9 @@
 // Package authlease lets a member authorize requests from its local copy of the users and roles,
 // without ever granting a permission whose revocation has been acknowledged.
 //
-// While auth is enabled, a member trusts its copy only under a lease, which runs from the start of
-// its last successful ReadIndex. A change is acknowledged when every member has confirmed it, or when
-// all leases from before the change have expired.
+// While either API has auth enabled, a member trusts its copy of both tables only under a lease, which
+// runs from the start of its last successful ReadIndex. A change is acknowledged when every member has
+// confirmed it, or when all leases from before the change have expired.
 package authlease
 
 import (
@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // These times are constants because all members must agree on them. While a member is down, a change
@@ -27,7 +28,7 @@ const (
 
 // state is this member's copy of the meta group: a *membership.State.
 type state interface {
-	Auth() *auth.Table
+	Auth() membership.AuthTables
 	AuthUnconfirmed(version uint64) (names []string, changed <-chan struct{})
 	Record(member uint64) (membership.Record, bool)
 	Changed() <-chan struct{}
@@ -36,6 +37,7 @@ type state interface {
 // manager proposes to the meta group: a *membership.Manager.
 type manager interface {
 	ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error
+	ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error
 	ConfirmAuth(ctx context.Context, version uint64) error
 }
 
@@ -56,6 +58,8 @@ type Lease struct {
 	// changeMu serializes this member's changes, which would otherwise outdate each other. It is
 	// held during proposals, so it comes before all other locks.
 	changeMu sync.Mutex
+
+	enforcers sync.Map // the keys are the *func() of OnChange
 }
 
 // New returns an expired lease on the table that m manages.
@@ -68,7 +72,7 @@ func New(m *membership.Manager) *Lease {
 
 // Current returns the users and roles with every change acknowledged so far. It waits only if the
 // lease has expired, and then needs a quorum.
-func (l *Lease) Current(ctx context.Context) (*auth.Table, error) {
+func (l *Lease) Current(ctx context.Context) (membership.AuthTables, error) {
 	if t, current := l.Local(); current {
 		return t, nil
 	}
@@ -77,27 +81,34 @@ func (l *Lease) Current(ctx context.Context) (*auth.Table, error) {
 
 // Local returns the local users and roles without waiting. The caller must not grant anything from
 // them unless current is true.
-func (l *Lease) Local() (t *auth.Table, current bool) {
+func (l *Lease) Local() (t membership.AuthTables, current bool) {
 	end := l.end.Load() // load this first: a lease does not cover a table that was read earlier
 	t = l.state.Auth()
-	return t, !t.Enabled || time.Since(l.epoch) < time.Duration(end)
+	return t, !t.Enabled() || time.Since(l.epoch) < time.Duration(end)
 }
 
 // Renew extends the lease with a linearizable read of the users and roles. If calls race, the
 // earlier expiry may be stored, which only shortens the lease.
-func (l *Lease) Renew(ctx context.Context) (*auth.Table, error) {
+func (l *Lease) Renew(ctx context.Context) (membership.AuthTables, error) {
 	begun := time.Since(l.epoch)
 	if err := l.readIndex(ctx); err != nil {
-		return nil, err
+		return membership.AuthTables{}, err
 	}
 	l.end.Store(max(l.end.Load(), int64(begun+duration)))
 	return l.state.Auth(), nil
 }
 
-// Run keeps the lease alive while auth is enabled, until ctx ends. After a change it calls enforce,
-// which must end the watches that are now forbidden, and then confirms the change. A renewal or
+// OnChange registers enforce, which must end the watches that a change has forbidden, and must not
+// block. A call that has begun may outlast remove.
+func (l *Lease) OnChange(enforce func()) (remove func()) {
+	l.enforcers.Store(&enforce, nil)
+	return func() { l.enforcers.Delete(&enforce) }
+}
+
+// Run keeps the lease alive while auth is enabled, until ctx ends. After a change, whether by a log entry
+// or by a snapshot, it calls the functions of OnChange, and then confirms the change. A renewal or
 // confirmation that fails is repeated in the next round.
-func (l *Lease) Run(ctx context.Context, enforce func()) {
+func (l *Lease) Run(ctx context.Context) {
 	select {
 	case <-l.life.Entered(lifecycle.Serving):
 	case <-ctx.Done():
@@ -106,16 +117,18 @@ func (l *Lease) Run(ctx context.Context, enforce func()) {
 	for enforced := uint64(0); ctx.Err() == nil; {
 		changed := l.state.Changed()
 		t := l.state.Auth()
-		if t.Version != enforced {
-			enforce()
-			enforced = t.Version
+		if t.Version() != enforced {
+			for enforce := range l.enforcers.Range {
+				(*enforce.(*func()))()
+			}
+			enforced = t.Version()
 		}
 		var again <-chan time.Time
-		if self, ok := l.state.Record(l.self); ok && self.AuthSeen < t.Version {
+		if self, ok := l.state.Record(l.self); ok && self.AuthSeen < t.Version() {
 			again = time.After(renewInterval)
-			_ = l.manager.ConfirmAuth(ctx, t.Version)
+			_ = l.manager.ConfirmAuth(ctx, t.Version())
 		}
-		if t.Enabled {
+		if t.Enabled() {
 			again = time.After(renewInterval)
 			_, _ = l.Renew(ctx)
 		}

@@ -24,13 +24,13 @@ func TestNoMemberTrustsATableOlderThanAnAcknowledgedChange(t *testing.T) {
 					advance(time.Duration(random.IntN(500)) * time.Millisecond)
 					g.update(func() { m.cut, m.delay = random.IntN(2) == 0, time.Duration(random.IntN(3))*duration/3 })
 				}
-				_, after, err := g.members[0].Change(t.Context(), createRole(fmt.Sprint(i)))
+				_, after, err := g.members[0].Change(t.Context(), createRole(fmt.Sprint(i)), nil)
 				if err != nil {
 					t.Fatalf("seed %d: %v", seed, err)
 				}
 				for _, m := range g.members {
-					if table, current := m.Local(); current && table.Version < after.Version {
-						t.Fatalf("seed %d: member %d trusts version %d after %d", seed, m.id, table.Version, after.Version)
+					if table, current := m.Local(); current && table.Version() < after.Version {
+						t.Fatalf("seed %d: member %d trusts version %d after %d", seed, m.id, table.Version(), after.Version)
 					}
 				}
 			}
@@ -52,7 +52,7 @@ func TestLeaseRunsFromTheStartOfTheRead(t *testing.T) {
 		if _, current := m.Local(); current {
 			t.Error("the lease has outlasted its duration")
 		}
-		if table, err := m.Current(t.Context()); table != nil || !errors.Is(err, replica.ErrTimeout) {
+		if table, err := m.Current(t.Context()); table.Tree != nil || !errors.Is(err, replica.ErrTimeout) {
 			t.Errorf("without a lease or a quorum: %v, %v", table, err)
 		}
 		m.cutOff(false)
@@ -98,7 +98,7 @@ func TestChangeWaitsOnlyForAbsentMembers(t *testing.T) {
 		simulate(t, c.enabled, func(t *testing.T, g *group) {
 			g.members[2].cutOff(c.cut)
 			start := time.Now()
-			before, after, err := g.members[0].Change(t.Context(), c.cmd)
+			before, after, err := g.members[0].Change(t.Context(), c.cmd, nil)
 			if before.Version != 0 || after.Version != 1 || time.Since(start) != c.wait {
 				t.Errorf("%s: from version %d to %d in %v, want %v", name, before.Version, after.Version, time.Since(start), c.wait)
 			}
@@ -125,7 +125,7 @@ func TestChangeIsNotAcknowledgedIfItsWaitIsCutShort(t *testing.T) {
 				stop = func() { m.life.Enter(lifecycle.Closing) }
 			}
 			time.AfterFunc(duration/2, stop)
-			if _, _, err := m.Change(ctx, createRole("r")); !errors.Is(err, want) {
+			if _, _, err := m.Change(ctx, createRole("r"), nil); !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		})
@@ -137,17 +137,17 @@ func TestOvertakenChangeIsTriedOnTheNewTable(t *testing.T) {
 		m := g.members[0]
 		overtake := func(name string) {
 			m.before = func() {
-				if _, _, err := g.members[1].Change(t.Context(), createRole(name)); err != nil {
+				if _, _, err := g.members[1].Change(t.Context(), createRole(name), nil); err != nil {
 					t.Error(err)
 				}
 			}
 		}
 		overtake("a")
-		if before, after, err := m.Change(t.Context(), createRole("b")); err != nil || len(before.Roles) != 1 || len(after.Roles) != 2 {
+		if before, after, err := m.Change(t.Context(), createRole("b"), nil); err != nil || len(before.Roles) != 1 || len(after.Roles) != 2 {
 			t.Errorf("from %+v to %+v: %v", before, after, err)
 		}
 		overtake("c")
-		if _, _, err := m.Change(t.Context(), createRole("c")); !isRefusal(err, auth.Conflict, "Role c already exists") {
+		if _, _, err := m.Change(t.Context(), createRole("c"), nil); !isRefusal(err, auth.Conflict, "Role c already exists") {
 			t.Errorf("the same role twice: %v", err)
 		}
 	})
@@ -158,7 +158,7 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 	simulate(t, false, func(t *testing.T, g *group) {
 		m := g.members[2]
 		g.update(func() {
-			g.table = &auth.Table{Version: 1}
+			g.table.Tree = &auth.Table{Version: 1}
 			m.table, m.seen, m.cut = g.table, [3]uint64{1, 1, 0}, true // its last news before it is cut off
 			close(m.changed)
 			m.changed = make(chan struct{})
@@ -175,13 +175,13 @@ func TestFailedConfirmationIsRepeated(t *testing.T) {
 func TestOversizedTableMayOnlyShrink(t *testing.T) {
 	simulate(t, true, func(t *testing.T, g *group) {
 		m, huge := g.members[0], strings.Repeat("/", auth.MaxTableBytes)
-		if _, _, err := m.Change(t.Context(), createRole("huge", huge)); !isRefusal(err, auth.Invalid, "Users and roles would take more") {
+		if _, _, err := m.Change(t.Context(), createRole("huge", huge), nil); !isRefusal(err, auth.Invalid, "Users and roles would take more") {
 			t.Errorf("a huge role: %v", err)
 		}
 		g.update(func() {
-			g.table = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
+			g.table.Tree = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
 		})
-		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}); err != nil {
+		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}, nil); err != nil {
 			t.Errorf("shrinking: %v", err)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
@@ -70,6 +71,8 @@ type Identity struct {
 	Lineage string `json:"seed,omitempty"`
 	// Auth holds the users and roles of that initial state, until they are in the log.
 	Auth *auth.Table `json:"auth,omitempty"`
+	// FlatAuth is the same for the v3 API. It needs a FirstVersion of 2.
+	FlatAuth *flatauth.Table `json:"flatAuth,omitempty"`
 	// Removed are the ids that were already banned when the cluster began.
 	Removed []uint64 `json:"removed,omitempty"`
 	// Rebuilt maps the number of each group whose store was fetched from another member to the raft index of that

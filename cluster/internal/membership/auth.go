@@ -1,25 +1,39 @@
 package membership
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // keptAuthNonces is the number of auth changes for which a repeated proposal is recognized. An
 // older change is not applied twice either, because its version is out of date.
 const keptAuthNonces = 256
 
-// noAuth is the auth table of a cluster that has never had users or roles.
-var noAuth = new(auth.Table)
+// AuthTables holds the users and roles of both APIs at one point of the log. Neither table is nil.
+type AuthTables struct {
+	Tree *auth.Table     // of the v2 API
+	Flat *flatauth.Table // of the v3 API
+}
 
-func (t *Table) auth() *auth.Table {
-	if t.Auth == nil {
-		return noAuth
-	}
-	return t.Auth
+// noAuth is the AuthTables of a cluster that has never had users or roles.
+var noAuth = AuthTables{new(auth.Table), new(flatauth.Table)}
+
+// Version rises with each change of either table, so one compare-and-swap and one confirmation cover
+// both. Below cluster version 2 it is the version of Tree.
+func (a AuthTables) Version() uint64 { return a.Tree.Version + a.Flat.Version }
+
+// Enabled reports whether either API has auth enabled.
+func (a AuthTables) Enabled() bool { return a.Tree.Enabled || a.Flat.Enabled }
+
+func (t *Table) auth() AuthTables {
+	return AuthTables{cmp.Or(t.Auth, noAuth.Tree), cmp.Or(t.FlatAuth, noAuth.Flat)}
 }
 
 // changeAuth is a compare-and-swap on the version, so that a repeated or delayed proposal cannot
@@ -28,21 +42,31 @@ func (t *Table) changeAuth(cmd *command) result {
 	switch {
 	case slices.Contains(t.AuthNonces, cmd.Nonce):
 		return result{status: done}
-	case cmd.AuthVersion != t.auth().Version:
+	case cmd.AuthVersion != t.auth().Version():
 		return result{status: authOutdated}
 	}
-	next, err := t.auth().Apply(cmd.Auth)
-	if err != nil {
+	if err := t.applyAuth(cmd); err != nil {
 		return result{status: authOutdated} // a proposer tries its command first, so it had another table
 	}
-	t.Auth = next
 	t.AuthNonces = append([]uint64{cmd.Nonce}, t.AuthNonces[:min(len(t.AuthNonces), keptAuthNonces-1)]...)
 	return result{status: done}
 }
 
+// applyAuth applies a change to the table of its API.
+func (t *Table) applyAuth(cmd *command) error {
+	if cmd.Op == opFlatAuthChange {
+		next, err := t.auth().Flat.Apply(cmd.FlatAuth)
+		t.FlatAuth = cmp.Or(next, t.FlatAuth)
+		return err
+	}
+	next, err := t.auth().Tree.Apply(cmd.Auth)
+	t.Auth = cmp.Or(next, t.Auth)
+	return err
+}
+
 func (t *Table) confirmAuth(cmd *command) result {
 	if r, ok := t.Members[cmd.ID]; ok {
-		r.AuthSeen = max(r.AuthSeen, min(cmd.AuthVersion, t.auth().Version))
+		r.AuthSeen = max(r.AuthSeen, min(cmd.AuthVersion, t.auth().Version()))
 		t.Members[cmd.ID] = r
 	}
 	return result{status: done}
@@ -56,8 +80,21 @@ func (t *Table) seedAuth(cmd *command) result {
 	return result{status: done}
 }
 
+// applyFlatAuth changes or seeds the table of the v3 API. The founders' seeds differ in the key for
+// tokens, and the first one counts.
+func (t *Table) applyFlatAuth(cmd *command) result {
+	switch {
+	case t.ClusterVersion() < formats.ClusterGroups:
+		return result{status: versionTooLow, reason: fmt.Sprintf("users of the v3 API need cluster version %d", formats.ClusterGroups)}
+	case cmd.Op == opFlatAuthChange:
+		return t.changeAuth(cmd)
+	}
+	t.FlatAuth = cmp.Or(t.FlatAuth, cmd.FlatAuthSeed)
+	return result{status: done}
+}
+
 // Auth returns this replica's users and roles, which may be stale. It takes no lock.
-func (s *State) Auth() *auth.Table { return s.auth.Load() }
+func (s *State) Auth() AuthTables { return *s.auth.Load() }
 
 // AuthUnconfirmed returns the sorted names of the started members that have not confirmed an auth
 // version, and a channel that is closed when the table changes.
@@ -73,10 +110,17 @@ func (s *State) AuthUnconfirmed(version uint64) (names []string, changed <-chan 
 	return names, s.changed
 }
 
-// ChangeAuth applies cmd to the users and roles if they still have the given version, and returns
-// ErrAuthOutdated otherwise. The caller must have checked that cmd succeeds on that version.
+// ChangeAuth applies cmd to v2's users and roles if the AuthTables still have the given version, and
+// returns ErrAuthOutdated otherwise. The caller must have checked that cmd succeeds on that version.
 func (m *Manager) ChangeAuth(ctx context.Context, version uint64, cmd *auth.Command) error {
 	_, err := m.propose(ctx, &command{Op: opAuthChange, Nonce: rand.Uint64(), AuthVersion: version, Auth: cmd})
+	return err
+}
+
+// ChangeFlatAuth is ChangeAuth for the v3 API. The caller must have seen cluster version 2, because
+// older members do not know the command.
+func (m *Manager) ChangeFlatAuth(ctx context.Context, version uint64, cmd *flatauth.Command) error {
+	_, err := m.propose(ctx, &command{Op: opFlatAuthChange, Nonce: rand.Uint64(), AuthVersion: version, FlatAuth: cmd})
 	return err
 }
 
@@ -86,8 +130,14 @@ func (m *Manager) ConfirmAuth(ctx context.Context, version uint64) error {
 	return err
 }
 
-// SeedAuth sets the users and roles of a cluster that has never had any. Otherwise it has no effect.
+// SeedAuth sets v2's users and roles in a cluster that has never had any. Otherwise it has no effect.
 func (m *Manager) SeedAuth(ctx context.Context, seed *auth.Table) error {
 	_, err := m.propose(ctx, &command{Op: opAuthSeed, AuthSeed: seed})
+	return err
+}
+
+// SeedFlatAuth is SeedAuth for the v3 API. The cluster must have begun at version 2.
+func (m *Manager) SeedFlatAuth(ctx context.Context, seed *flatauth.Table) error {
+	_, err := m.propose(ctx, &command{Op: opFlatAuthSeed, FlatAuthSeed: seed})
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
 )
@@ -39,6 +40,9 @@ type command struct {
 	AuthVersion uint64        `json:"authVersion,omitempty"`
 	AuthSeed    *auth.Table   `json:"authSeed,omitempty"`
 
+	FlatAuth     *flatauth.Command `json:"flatAuth,omitempty"`
+	FlatAuthSeed *flatauth.Table   `json:"flatAuthSeed,omitempty"`
+
 	Version  int               `json:"version,omitempty"`  // of the cluster
 	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
 	Kind     catalog.Kind      `json:"kind,omitempty"`
@@ -57,7 +61,7 @@ const (
 	opClaim   op = "claim"   // bind an added member to the data directory of a joining process
 	opReached op = "reached" // record that group Shard has applied Change
 
-	opAuthChange op = "authChange" // apply Auth if the auth table still has AuthVersion
+	opAuthChange op = "authChange" // apply Auth if the auth tables still have AuthVersion
 	opAuthSeen   op = "authSeen"   // record that a member enforces AuthVersion
 	opAuthSeed   op = "authSeed"   // install AuthSeed, after a restore or a recovery
 
@@ -66,11 +70,15 @@ const (
 
 	opAddLearner op = "addLearner"     // like opAdd, for a member that stays a learner
 	opPromote    op = "promoteLearner" // let a learner become a voter
+
+	opFlatAuthChange op = "flatAuthChange" // like opAuthChange, for FlatAuth
+	opFlatAuthSeed   op = "flatAuthSeed"   // like opAuthSeed, for FlatAuthSeed
 )
 
 // format returns the format of an entry with this operation.
 func (o op) format() int {
-	if o == opRaise || o == opAddGroup || o == opAddLearner || o == opPromote {
+	switch o {
+	case opRaise, opAddGroup, opAddLearner, opPromote, opFlatAuthChange, opFlatAuthSeed:
 		return formats.MetaVersioned
 	}
 	return formats.MetaPlain
@@ -90,7 +98,7 @@ func decodeCommand(data []byte) (*command, error) {
 
 func (c *command) checkOp() error {
 	switch c.Op {
-	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote:
+	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote, opFlatAuthSeed:
 		return nil
 	case opRaise, opAddGroup:
 		return formats.CheckCluster(c.Version)
@@ -104,6 +112,14 @@ func (c *command) checkOp() error {
 			return nil
 		}
 		return fmt.Errorf("the operation %q on users and roles is unknown", c.Auth.Op)
+	case opFlatAuthChange:
+		if c.FlatAuth == nil {
+			return errors.New("a change of users and roles is empty")
+		}
+		if !c.FlatAuth.Op.Known() {
+			return fmt.Errorf("the operation %q on users and roles is unknown", c.FlatAuth.Op)
+		}
+		return nil
 	}
 	return fmt.Errorf("the operation %q is unknown", c.Op)
 }

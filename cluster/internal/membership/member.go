@@ -27,7 +27,7 @@ type Record struct {
 	Boots        uint64 `json:"boots,omitempty"`           // number of starts from that directory
 	ProcessNonce uint64 `json:"boot,omitempty,string"`     // random number of the latest start
 	Leaving      bool   `json:"leaving,omitempty"`         // its removal is in progress
-	AuthSeen     uint64 `json:"authSeen,omitempty"`        // latest auth version that it has confirmed
+	AuthSeen     uint64 `json:"authSeen,omitempty"`        // latest version of the AuthTables that it has confirmed
 }
 
 // Started reports whether the member has ever caught up and published its name.

@@ -11,7 +11,6 @@ import (
 
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
-	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
@@ -30,7 +29,7 @@ type State struct {
 	// founding is derived from the log and is no part of the table: snapshots do not hold it.
 	founding uint64
 
-	auth atomic.Pointer[auth.Table] // table.auth(), for requests to read without mu
+	auth atomic.Pointer[AuthTables] // table.auth(), for requests to read without mu
 }
 
 var _ sm.IStateMachine = (*State)(nil)
@@ -50,7 +49,7 @@ func NewState(id *datadir.Identity) *State {
 		t.Added = append(t.Added, AddedGroup{Entry: catalog.Added(kind, i), Founders: id.FounderIDs(), Replicas: id.FounderIDs()})
 	}
 	s := &State{table: t, changed: make(chan struct{})}
-	s.auth.Store(noAuth)
+	s.auth.Store(&noAuth)
 	return s
 }
 
@@ -127,7 +126,7 @@ func (s *State) Changed() <-chan struct{} {
 }
 
 func (s *State) notifyLocked() {
-	s.auth.Store(s.table.auth())
+	s.auth.Store(new(s.table.auth()))
 	close(s.changed)
 	s.changed = make(chan struct{})
 }

@@ -46,7 +46,7 @@ func TestSnapshotFormats(t *testing.T) {
 		s := NewState(&datadir.Identity{})
 		var halted error
 		_ = s.HaltingStateMachine(func(err error) { halted = err })(0, 0).RecoverFromSnapshot(strings.NewReader(text), nil, nil)
-		if cause == "" && (halted != nil || !s.Auth().Enabled) {
+		if cause == "" && (halted != nil || !s.Auth().Enabled()) {
 			t.Errorf("%s: got %v and %+v", text, halted, s.Auth())
 		}
 		if cause != "" && (!errors.Is(halted, stored.ErrNotUnderstood) || !strings.Contains(halted.Error(), cause)) {

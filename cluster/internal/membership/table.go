@@ -7,13 +7,14 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // Table is the replicated state of the meta group. It describes the desired membership; the
 // Reconcilers make the raft groups match it.
 //
-// Commands replace the lists of ids and URLs, Change and Auth instead of modifying them, so readers
-// may keep those without a lock.
+// Commands replace the lists of ids and URLs, Change and the auth tables instead of modifying them, so
+// readers may keep those without a lock.
 type Table struct {
 	Members map[uint64]Record `json:"members"`
 	// Replicas lists, for each key group, the members that hold a replica. Code must not assume
@@ -23,9 +24,11 @@ type Table struct {
 	Removed []uint64 `json:"removed,omitempty"`
 	// Change is the membership change in progress, or nil. There is at most one at a time.
 	Change *change `json:"change,omitempty"`
-	// Auth holds the users and roles. It is nil before their first change.
+	// Auth holds the users and roles of the v2 API. It is nil before their first change.
 	Auth *auth.Table `json:"auth,omitempty"`
-	// AuthNonces identifies the latest changes of Auth, newest first.
+	// FlatAuth is the same for the v3 API. It is nil below cluster version 2.
+	FlatAuth *flatauth.Table `json:"flatAuth,omitempty"`
+	// AuthNonces identifies the latest changes of both, newest first.
 	AuthNonces []uint64 `json:"authNonces,omitempty"`
 	// Version is 0 until the cluster's version first rises. Use ClusterVersion.
 	Version int `json:"version,omitempty"`
@@ -66,6 +69,8 @@ func (t *Table) apply(cmd *command, index uint64) result {
 		return t.confirmAuth(cmd)
 	case opAuthSeed:
 		return t.seedAuth(cmd)
+	case opFlatAuthChange, opFlatAuthSeed:
+		return t.applyFlatAuth(cmd)
 	case opRaise:
 		return t.raise(cmd)
 	case opAddGroup:
