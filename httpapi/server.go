@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/observe"
@@ -75,6 +76,10 @@ type Config struct {
 	// AuthGuest is what the role guest may do if enabling auth has to create it:
 	// "none", "read" or "all". Empty means all, as in etcd.
 	AuthGuest string
+
+	// UnprotectedAPI is "v2" or "v3" if the keys of that API are meant to stay open to everybody while only
+	// the other has auth enabled. Empty means that they are refused.
+	UnprotectedAPI string
 
 	// BcryptCost is the cost of new password hashes. 0 means 10.
 	BcryptCost int
@@ -212,10 +217,13 @@ func (s *Server) Start(b Backend) {
 	c := &s.config
 	clusterID := []string{strconv.FormatUint(b.Status().ClusterID, 16)}
 	failures, passwords := failure.NewReporter(s.log), password.NewChecker(c.BcryptCost)
+	flatUsers, _ := b.(access.FlatUsers)
 	guard := access.New(access.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID,
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
+		FlatUsers: flatUsers, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI,
 	})
+	context.AfterFunc(s.closing, guard.ReportLoneAuth())
 	keys := v2api.New(b, v2api.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Tracer: c.Observer.Tracer(), LongPolls: s.longPolls, Memory: s.memory,

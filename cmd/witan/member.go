@@ -228,6 +228,8 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		CertUsers:     s.cfg.TLS.Client.CertAuth,
 		Pprof:         s.cfg.EnablePprof,
 
+		UnprotectedAPI: s.cfg.UnprotectedAPI,
+
 		BackendVersion: true, NoJSONAPI: !s.cfg.GRPC.JSON, ElectionTimeout: milliseconds(s.cfg.Election),
 		WatchProgressInterval: s.cfg.Flat.WatchProgress, SlowCall: s.cfg.GRPC.SlowCall,
 

@@ -38,7 +38,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
-	{"httpapi/internal/access", "failure reply route audit httpserver password auth store watch loglimit refusal", "all APIs share it"},
+	{"httpapi/internal/access", "failure reply route token audit httpserver password auth flatauth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
 	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
 	{"httpapi/internal/token", "flatauth pemfile", "it knows neither requests nor passwords"},

@@ -103,7 +103,8 @@ func Clip(text string) string { return clip(text, maxAuditText) }
 
 func clip(text string, limit int) string { return text[:min(len(text), limit)] }
 
-func (a *Record) setUser(name string) {
+// SetUser records the verified user.
+func (a *Record) SetUser(name string) {
 	if a != nil {
 		a.entry.User = name
 	}

@@ -26,10 +26,9 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if table, _ := g.config.Users.LocalAuth(); table.Enabled {
+		if t, current := g.localTables(); !t.open() || !current {
 			c, err := g.admitCaller(r, need)
 			if err != nil {
-				g.logRefusedLogin(r, err)
 				g.refuse(w, r, need, g.explain(r, err))
 				return
 			}
@@ -41,31 +40,45 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 	})
 }
 
+// CheckRoot returns nil if r may administer the cluster through v2's routes now, and else why not. A
+// handler that has waited since Authorize calls it again before it makes a change.
+func (g *Guard) CheckRoot(r *http.Request) error {
+	if _, err := g.admitCaller(r, route.Root); err != nil {
+		return g.explain(r, err)
+	}
+	return nil
+}
+
+func foreignWrite() *refusal.Error {
+	return refusal.New(refusal.Forbidden,
+		"a page of another origin may not make changes while auth is enabled; name the origin in --cors to allow it")
+}
+
 // admitCaller returns the caller of r, or why r is refused.
 func (g *Guard) admitCaller(r *http.Request, need route.Access) (*Caller, error) {
-	table, err := g.config.Users.Auth(r.Context())
-	if err != nil || !table.Enabled {
+	t, err := g.currentTables(r.Context())
+	switch {
+	case err != nil || t.open():
 		return g.guest, err
+	case t.v3 != nil:
+		return g.admitUnderV3(r, need, t.v3)
+	case g.config.CORS.IsForeignWrite(r):
+		return nil, foreignWrite()
 	}
-	if g.config.CORS.IsForeignWrite(r) {
-		return nil, refusal.New(refusal.Forbidden,
-			"a page of another origin may not make changes while auth is enabled; name the origin in --cors to allow it")
-	}
-	who, err := g.authenticate(r, table)
+	who, err := g.authenticate(r, t.v2)
 	if err != nil {
 		return nil, err
 	}
 	c := g.guest
 	if slash := endsKeyWithSlash(r); who.User != "" || slash {
-		c = &Caller{Caller: who, users: g.guest.users, slash: slash}
-		RecordOf(r.Context()).setUser(who.User)
+		c = &Caller{Caller: who, guard: g, slash: slash}
+		RecordOf(r.Context()).SetUser(who.User)
 	}
 	if need == route.Root {
-		grant, err := c.Grant(r.Context()) // table may be stale: authenticate can block
-		if err != nil {
+		if t, err = g.currentTables(r.Context()); err != nil { // t may be stale: authenticate can block
 			return nil, err
 		}
-		if !grant.IsRoot() {
+		if t.v3 != nil || !t.v2.Grant(who).IsRoot() {
 			return nil, Denied()
 		}
 	}

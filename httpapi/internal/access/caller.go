@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -16,8 +17,9 @@ import (
 // each use, because they can change while a request waits.
 type Caller struct {
 	auth.Caller
-	users Users
-	slash bool // the request names its one key with a trailing slash
+	guard  *Guard
+	v3User string // root of v3, who stands in for v2's while only v3 has auth enabled
+	slash  bool   // the request names its one key with a trailing slash
 }
 
 // endsKeyWithSlash reports whether r is for /v2/keys/KEY/.
@@ -51,7 +53,7 @@ type callerKey struct{}
 // guests, on public routes, and while auth is disabled.
 func UserOf(ctx context.Context) string {
 	if c, ok := ctx.Value(callerKey{}).(*Caller); ok {
-		return c.User
+		return cmp.Or(c.User, c.v3User)
 	}
 	return ""
 }
@@ -64,13 +66,16 @@ func (g *Guard) CallerOf(ctx context.Context) *Caller {
 	return g.guest
 }
 
-// Grant returns the caller's current permissions.
+// Grant returns the caller's current permissions on v2's keys, or why those are refused to everybody.
 func (c *Caller) Grant(ctx context.Context) (Grant, error) {
-	table, err := c.users.Auth(ctx)
+	t, err := c.guard.currentTables(ctx)
 	if err != nil {
 		return Grant{}, err
 	}
-	return c.grantUnder(table), nil
+	if c.guard.locks(t) {
+		return Grant{}, v2KeysLocked()
+	}
+	return c.grantUnder(t.v2), nil
 }
 
 func (c *Caller) grantUnder(table *auth.Table) Grant {
@@ -79,10 +84,10 @@ func (c *Caller) grantUnder(table *auth.Table) Grant {
 
 // Check implements watch.Guard.
 func (c *Caller) Check(scope store.Scope) watch.Access {
-	table, current := c.users.LocalAuth()
-	reads := c.grantUnder(table).Reads(scope.Key)
+	t, current := c.guard.localTables()
+	reads := c.grantUnder(t.v2).Reads(scope.Key)
 	switch {
-	case !MayRead(reads, scope.Recursive):
+	case c.guard.locks(t) || !MayRead(reads, scope.Recursive):
 		return watch.Denied
 	case !current:
 		return watch.Undecided
@@ -97,38 +102,48 @@ func (c *Caller) Check(scope store.Scope) watch.Access {
 func (g *Guard) authenticate(r *http.Request, table *auth.Table) (auth.Caller, error) {
 	header := r.Header["Authorization"]
 	if len(header) == 0 || len(header) == 1 && header[0] == "" {
-		return g.certificateUser(r, table), nil
+		name := g.CertificateUser(r)
+		if _, ok := table.Users[name]; !ok {
+			return auth.Caller{}, nil
+		}
+		return auth.Caller{User: name}, nil
 	}
 	name, secret, ok := r.BasicAuth()
 	if !ok || len(header) > 1 {
+		g.logRefusedLogin(r, "", password.ErrWrong)
 		return auth.Caller{}, password.ErrWrong
 	}
 	hash := table.Users[name].Hash
-	err := g.config.Passwords.Check(r.Context(), password.Attempt{
-		User: name, Password: secret, Hash: hash, RemoteAddr: r.RemoteAddr, ForwardedFor: forwardedFor(r),
-	})
-	if err != nil {
-		if hash != "" { // an unknown name may be a password that was typed in the wrong place
-			RecordOf(r.Context()).setClaimedUser(name)
-		}
+	if err := g.CheckPassword(r, name, secret, hash); err != nil {
 		return auth.Caller{}, err
 	}
 	// name shares its memory with the password, which must not be retained.
 	return auth.Caller{User: strings.Clone(name), Hash: hash}, nil
 }
 
-// certificateUser returns the user named by the common name of the client's own
-// verified certificate, if there is one. The certificate of a proxy is not that
-// of its clients, so a forwarded request never has such a user.
-func (g *Guard) certificateUser(r *http.Request, table *auth.Table) auth.Caller {
+// CheckPassword is password.Checker.Check for the sender of r, with the log line and the audit entry of a
+// failure. hash is "" if there is no such user.
+func (g *Guard) CheckPassword(r *http.Request, user, secret, hash string) error {
+	err := g.config.Passwords.Check(r.Context(), password.Attempt{
+		User: user, Password: secret, Hash: hash, RemoteAddr: r.RemoteAddr, ForwardedFor: forwardedFor(r),
+	})
+	if err != nil {
+		if hash == "" {
+			user = "" // an unknown name may be a password that was typed in the wrong place
+		}
+		RecordOf(r.Context()).setClaimedUser(user)
+		g.logRefusedLogin(r, user, err)
+	}
+	return err
+}
+
+// CertificateUser returns the common name of the client's own verified certificate, if such a name counts
+// as a user, or "". The certificate of a proxy is not that of its clients, so a forwarded request has none.
+func (g *Guard) CertificateUser(r *http.Request) string {
 	if !g.config.CertUsers || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 || isForwarded(r) {
-		return auth.Caller{}
+		return ""
 	}
-	name := r.TLS.VerifiedChains[0][0].Subject.CommonName
-	if _, ok := table.Users[name]; !ok {
-		return auth.Caller{}
-	}
-	return auth.Caller{User: name}
+	return r.TLS.VerifiedChains[0][0].Subject.CommonName
 }
 
 // isForwarded reports whether r came through a proxy. A gateway always adds Via.

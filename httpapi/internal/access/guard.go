@@ -14,7 +14,9 @@ import (
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/loglimit"
 )
 
@@ -22,6 +24,13 @@ import (
 type Users interface {
 	Auth(ctx context.Context) (*auth.Table, error)
 	LocalAuth() (t *auth.Table, current bool)
+}
+
+// FlatUsers is the table of the v3 API, and the tables of both APIs at one moment. *cluster.Node implements it.
+type FlatUsers interface {
+	flatauth.Users
+	AuthTables(ctx context.Context) (v2 *auth.Table, v3 *flatauth.Table, err error)
+	LocalAuthTables() (v2 *auth.Table, v3 *flatauth.Table, current bool)
 }
 
 // Config configures a Guard.
@@ -34,6 +43,10 @@ type Config struct {
 	CORS      httpserver.CORS // the origins whose pages may make changes
 	Audit     *audit.Log      // nil turns auditing off
 	ClusterID []string        // the value of X-Etcd-Cluster-Id
+
+	FlatUsers   FlatUsers     // nil if the member has no v3 API
+	Tokens      *token.Signer // of v3's users
+	Unprotected string        // V2, V3 or ""; see httpapi.Config.UnprotectedAPI
 }
 
 // Guard authenticates and audits the requests of one member. It is safe for concurrent use.
@@ -44,4 +57,8 @@ type Guard struct {
 }
 
 // New returns a Guard.
-func New(c Config) *Guard { return &Guard{config: c, guest: &Caller{users: c.Users}} }
+func New(c Config) *Guard {
+	g := &Guard{config: c}
+	g.guest = &Caller{guard: g}
+	return g
+}

@@ -34,14 +34,10 @@ func Sender(r *http.Request) func(*zerolog.Event) {
 
 // logRefusedLogin logs a wrong password or a throttled attempt. Lines are limited per cause, address
 // and user, so that one client with an old password does not hide another that guesses.
-func (g *Guard) logRefusedLogin(r *http.Request, err error) {
+func (g *Guard) logRefusedLogin(r *http.Request, name string, err error) {
 	throttled := errors.Is(err, password.ErrThrottled)
 	if !throttled && !errors.Is(err, password.ErrWrong) {
 		return
-	}
-	name, _, _ := r.BasicAuth()
-	if table, _ := g.config.Users.LocalAuth(); table.Users[name].Hash == "" {
-		name = "" // an unknown name may be a password that was typed in the wrong place
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // "" for a Unix socket
 	switch n, log := g.refusedLogins.Add(strings.Join([]string{err.Error(), host, name}, "\n")); {

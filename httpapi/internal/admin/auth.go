@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -109,7 +110,7 @@ func readAuthBody(r *http.Request, v any) error {
 func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
 	change := describeAuthChange(cmd)
 	access.RecordOf(r.Context()).SetChange(change)
-	before, after, err = s.backend.ChangeAuth(r.Context(), cmd)
+	before, after, err = s.commitAuth(r, cmd)
 	if after != nil {
 		if cmd.Op == auth.OpEnable { // cmd.Grant applies only if there was no role guest
 			change.GrantRead, change.GrantWrite = after.Roles[auth.Guest].Read, after.Roles[auth.Guest].Write
@@ -119,35 +120,24 @@ func (s *Server) changeAuth(r *http.Request, cmd *auth.Command) (before, after *
 	return before, after, err
 }
 
-// showEnabled serves GET /v2/auth/enable. It reads the local table, so it works without a quorum.
-func (s *Server) showEnabled(w http.ResponseWriter, _ *http.Request) error {
-	table, _ := s.backend.LocalAuth()
-	reply.JSON(w, http.StatusOK, map[string]bool{"enabled": table.Enabled}, "\n")
-	return nil
+// conditionalUsers is a Backend that commits a change only to the users, of both APIs, that allow has seen.
+type conditionalUsers interface {
+	ChangeAuthIf(ctx context.Context, cmd *auth.Command, allow func() error) (before, after *auth.Table, err error)
 }
 
-func (s *Server) enableAuth(_ http.ResponseWriter, r *http.Request) error {
-	_, after, err := s.changeAuth(r, &auth.Command{Op: auth.OpEnable, Grant: guestPermissions(s.config.AuthGuest)})
-	if after != nil {
-		s.warnOfOpenGuest(after)
+// commitAuth applies cmd if the caller is still root. Auth may have been enabled while it waited, and a
+// change that was let in before must not make its sender root after that.
+func (s *Server) commitAuth(r *http.Request, cmd *auth.Command) (before, after *auth.Table, err error) {
+	users, ok := s.backend.(conditionalUsers)
+	if !ok {
+		return s.backend.ChangeAuth(r.Context(), cmd)
 	}
-	return err
-}
-
-func (s *Server) disableAuth(_ http.ResponseWriter, r *http.Request) error {
-	_, _, err := s.changeAuth(r, &auth.Command{Op: auth.OpDisable})
-	return err
-}
-
-// guestPermissions returns the permissions for a value of Config.AuthGuest.
-func guestPermissions(setting string) auth.Permissions {
-	switch setting {
-	case "", "all":
-		return auth.Everything()
-	case "read":
-		return auth.Permissions{Read: auth.Everything().Read, Write: []string{}}
-	}
-	return auth.Permissions{Read: []string{}, Write: []string{}}
+	return users.ChangeAuthIf(r.Context(), cmd, func() error {
+		if err := s.config.Guard.CheckRoot(r); err != nil || cmd.Op != auth.OpEnable {
+			return err
+		}
+		return s.checkGuestKeepsLock()
+	})
 }
 
 // showCaller returns the response body of GET /v2/auth/whoami.
@@ -160,6 +150,9 @@ func (s *Server) showCaller(r *http.Request, table *auth.Table) any {
 		method = "certificate"
 	}
 	grant := table.Grant(c.Caller)
+	if s.config.Guard.V2KeysLocked() {
+		grant = auth.Grant{}
+	}
 	return struct {
 		Enabled     bool            `json:"enabled"`
 		User        string          `json:"user"`
