@@ -31,6 +31,7 @@ type member struct {
 	closing     chan struct{} // closed after the listeners; nil before serveClients
 	seam        *seam
 	failure     error // that wait has returned; close does not repeat it
+	tokensError error // see openTokens
 	removed     bool  // from the cluster; set by wait
 
 	stopBackups     context.CancelFunc // nil without scheduled backups
@@ -75,6 +76,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	api := m.seam.api(s.apiConfig(memory))
+	if api.Tokens, err = m.openTokens(); err != nil {
+		return m, err
+	}
 	if api.Audit, m.stopAudit, err = openAudit(s.cfg.AuditLog, s.log); err != nil {
 		return m, err
 	}
@@ -92,6 +96,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	settings.Waiting, settings.PeerTLS = m.server.Waiting, s.credentials.peers
 	if m.node, err = cluster.Open(ctx, settings); err != nil {
 		return m, fmt.Errorf("opening the member: %w", err)
+	}
+	if err := m.checkTokens(); err != nil {
+		return m, err
 	}
 	m.seam.serve(m.node)
 	s.observer.Register(m.node.Metrics())

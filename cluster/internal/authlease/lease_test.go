@@ -9,9 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // The promise of the package, while members are cut off and answers are slow at random.
@@ -182,6 +186,85 @@ func TestOversizedTableMayOnlyShrink(t *testing.T) {
 			g.table.Tree = &auth.Table{Version: 1, Roles: map[string]auth.Permissions{"huge": {Read: []string{huge}}, "small": {}}}
 		})
 		if _, _, err := m.Change(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "small"}, nil); err != nil {
+			t.Errorf("shrinking: %v", err)
+		}
+	})
+}
+
+var enableFlat = &flatauth.Command{Op: flatauth.OpEnable}
+
+func TestLeaseRunsForTheV3APIAlone(t *testing.T) {
+	simulate(t, false, func(t *testing.T, g *group) {
+		m, cut := g.members[0], g.members[2]
+		if table, err := m.ChangeFlat(t.Context(), enableFlat, nil); err != nil || len(table.TokenKey) != 32 {
+			t.Fatalf("enabling: %v", err)
+		}
+		advance(2 * duration)
+		if _, current := cut.Local(); !current {
+			t.Error("the lease is not renewed")
+		}
+		cut.cutOff(true)
+		if _, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: "r"}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, current := cut.Local(); current {
+			t.Error("a member trusts its tables without an acknowledged change")
+		}
+	})
+}
+
+func TestCallerLearnsWhoHasNotConfirmedBeforeItsDeadline(t *testing.T) {
+	simulate(t, false, func(t *testing.T, g *group) {
+		g.members[2].cutOff(true)
+		ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)
+		defer cancel()
+		_, err := g.members[0].ChangeFlat(ctx, enableFlat, nil)
+		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "auth is enabled, but not confirmed by m2.") || ctx.Err() != nil {
+			t.Errorf("got %v, with a context that has %v", err, ctx.Err())
+		}
+	})
+}
+
+func TestOnlyOneAPIIsEnabledFirst(t *testing.T) {
+	errSecond := errors.New("the other API has auth enabled")
+	first := func(m *member) error {
+		if tables, _ := m.Local(); tables.Enabled() {
+			return errSecond
+		}
+		return nil
+	}
+	enable := [2]func(context.Context, *member) error{
+		func(ctx context.Context, m *member) error {
+			_, _, err := m.Change(ctx, &auth.Command{Op: auth.OpEnable}, func() error { return first(m) })
+			return err
+		},
+		func(ctx context.Context, m *member) error {
+			_, err := m.ChangeFlat(ctx, enableFlat, func(*flatauth.Table) error { return first(m) })
+			return err
+		},
+	}
+	for slow := range enable {
+		simulate(t, false, func(t *testing.T, g *group) {
+			var overtaking error
+			g.members[0].before = func() { overtaking = enable[1-slow](t.Context(), g.members[1]) }
+			if err := enable[slow](t.Context(), g.members[0]); overtaking != nil || !errors.Is(err, errSecond) {
+				t.Errorf("v%d has got %v, and the other %v", slow+2, err, overtaking)
+			}
+		})
+	}
+}
+
+func TestOversizedFlatTableMayOnlyShrink(t *testing.T) {
+	simulate(t, false, func(t *testing.T, g *group) {
+		m, huge := g.members[0], flatauth.Role{Permissions: []flatauth.Permission{{Key: make([]byte, flatauth.MaxTableBytes*3/4)}}}
+		g.update(func() {
+			g.table.Flat = &flatauth.Table{Version: 1, Roles: map[string]flatauth.Role{"huge": huge, "small": {}}}
+		})
+		_, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: "more"}, nil)
+		if status.Code(err) != codes.InvalidArgument {
+			t.Errorf("growing: %v", err)
+		}
+		if _, err := m.ChangeFlat(t.Context(), &flatauth.Command{Op: flatauth.OpDeleteRole, Role: "small"}, nil); err != nil {
 			t.Errorf("shrinking: %v", err)
 		}
 	})

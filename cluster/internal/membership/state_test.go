@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -23,6 +24,8 @@ func TestEntriesThatAreNotUnderstood(t *testing.T) {
 		`{"op":"authChange","auth":{"op":"lock"}}`: `"lock" on users and roles is unknown`,
 		`{"op":"authChange","auth":{"op":"putUser","pass":"x"}}`:      `unknown field "pass"`,
 		`{"op":"authSeed","authSeed":{"roles":{"r":{"deny":["/"]}}}}`: `unknown field "deny"`,
+		`{"format":2,"op":"flatAuthChange"}`:                          "is empty",
+		`{"format":2,"op":"flatAuthChange","flatAuth":{"op":"lock"}}`: `"lock" on users and roles is unknown`,
 	} {
 		_, err := NewState(&datadir.Identity{}).Update(sm.Entry{Index: 7, Cmd: []byte(entry)})
 		if !errors.Is(err, stored.ErrNotUnderstood) || !strings.Contains(err.Error(), cause) {
@@ -52,5 +55,42 @@ func TestSnapshotFormats(t *testing.T) {
 		if cause != "" && (!errors.Is(halted, stored.ErrNotUnderstood) || !strings.Contains(halted.Error(), cause)) {
 			t.Errorf("%s: got %v, want the cause %q", text, halted, cause)
 		}
+	}
+}
+
+func TestFlatAuthInLogAndSnapshot(t *testing.T) {
+	const addRole = `{"format":2,"op":"flatAuthChange","flatAuth":{"op":"addRole","role":"r"},`
+	s := NewState(&datadir.Identity{})
+	for _, step := range []struct {
+		entry string
+		want  status
+	}{
+		{addRole + `"nonce":"1"}`, versionTooLow},
+		{`{"format":2,"op":"raise","version":2}`, done},
+		{`{"format":2,"op":"flatAuthSeed","flatAuthSeed":{"version":5,"tokenKey":"a2V5"}}`, done},
+		{`{"format":2,"op":"flatAuthSeed","flatAuthSeed":{"version":9}}`, done}, // and ignored
+		{`{"op":"authChange","nonce":"2","auth":{"op":"createRole","name":"r"}}`, authOutdated},
+		{`{"op":"authChange","nonce":"3","authVersion":5,"auth":{"op":"createRole","name":"r"}}`, done},
+		{addRole + `"nonce":"4","authVersion":5}`, authOutdated},
+		{addRole + `"nonce":"5","authVersion":6}`, done},
+		{addRole + `"nonce":"5","authVersion":6}`, done}, // sent twice
+	} {
+		if res, err := s.Update(sm.Entry{Cmd: []byte(step.entry)}); err != nil || status(res.Value) != step.want {
+			t.Fatalf("%s: status %d, %v; want %d", step.entry, res.Value, err, step.want)
+		}
+	}
+	var saved bytes.Buffer
+	other := NewState(&datadir.Identity{})
+	changed := other.Changed()
+	if err := errors.Join(s.SaveSnapshot(&saved, nil, nil), other.RecoverFromSnapshot(&saved, nil, nil)); err != nil {
+		t.Fatal(err)
+	}
+	if got := other.Auth(); got.Version() != 7 || len(got.Flat.Roles) != 1 || string(got.Flat.TokenKey) != "key" {
+		t.Errorf("the snapshot has version %d and %s", got.Version(), got.Flat.Encode())
+	}
+	select {
+	case <-changed:
+	default:
+		t.Error("nobody is told to enforce the snapshot's users")
 	}
 }

@@ -2,20 +2,18 @@ package token
 
 import (
 	"cmp"
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/rsa"
-	"errors"
 	"fmt"
-	"os"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
-	"github.com/witan-kv/witan/internal/pemfile"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // defaultTTL is etcd's, for both kinds of token.
@@ -28,16 +26,37 @@ type Config struct {
 	// Ignored lists the options of --auth-token that have no effect. etcd starts with those too.
 	Ignored []string
 
-	idle time.Duration
-	jwt  *jsonWeb // nil for simple tokens
+	idle   time.Duration
+	format format // nil for simple tokens
 }
 
-// Parse reads the value of --auth-token, and the key files that it names. idle is the value of
-// --auth-token-ttl, which only simple tokens have; 0 means five minutes.
-func Parse(spec string, idle time.Duration) (Config, error) {
+// Parse reads the values of --auth-token and --auth-token-ttl, and the key files that they name. With an
+// error it returns a Config under which no token is issued or accepted.
+func Parse(spec, ttl string) (Config, error) {
+	c, err := parseKind(spec)
+	if err != nil {
+		return Config{format: unusable{}}, fmt.Errorf("--auth-token: %w", err)
+	}
+	if c.idle, err = parseIdle(ttl); err != nil {
+		return Config{format: unusable{}}, fmt.Errorf("--auth-token-ttl: %w", err)
+	}
+	return c, nil
+}
+
+// parseIdle reads seconds, as etcd has them, or a time with a unit. 0 stands for the default.
+func parseIdle(text string) (time.Duration, error) {
+	if seconds, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 64); err == nil {
+		return time.Duration(min(seconds, uint64(math.MaxInt64/time.Second))) * time.Second, nil
+	}
+	if idle, err := time.ParseDuration(text); err == nil && idle >= time.Second {
+		return idle, nil
+	}
+	return 0, fmt.Errorf("%q is not a number of seconds", text)
+}
+
+func parseKind(spec string) (c Config, err error) {
 	kind, rest, _ := strings.Cut(spec, ",")
 	options, known := map[string]string{}, []string{"sign-method", "pub-key", "priv-key", "ttl"}
-	c := Config{idle: max(idle, 0)}
 	for option := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == ',' }) {
 		name, value, hasValue := strings.Cut(option, "=")
 		name = strings.TrimSpace(name)
@@ -51,11 +70,10 @@ func Parse(spec string, idle time.Duration) (Config, error) {
 		}
 		options[name] = value
 	}
-	var err error
 	switch kind {
 	case "", "simple":
 	case "jwt":
-		c.jwt, err = parseJWT(options)
+		c.format, err = parseJWT(options)
 	default:
 		err = fmt.Errorf("%q is not a kind of token; use simple, or jwt,sign-method=METHOD,priv-key=FILE", kind)
 	}
@@ -80,63 +98,12 @@ func parseJWT(options map[string]string) (j *jsonWeb, err error) {
 	return j, j.checkKeys()
 }
 
-// readSecret takes every byte of the file, as etcd does, because other issuers must have the same.
-func (j *jsonWeb) readSecret(path string) error {
-	if path == "" {
-		return fmt.Errorf("sign-method %s needs priv-key, the file with the secret", j.method.Alg())
-	}
-	secret, err := os.ReadFile(path)
-	if err == nil && len(secret) == 0 {
-		err = errors.New("the file is empty")
-	}
-	if err != nil {
-		return fmt.Errorf("priv-key %s: %w", path, err)
-	}
-	j.private, j.public = secret, secret
-	return nil
+// unusable is the format of a member whose flags are wrong.
+type unusable struct{}
+
+func (unusable) sign(*flatauth.Table, string, time.Time) (string, claims, error) {
+	return "", claims{}, status.Error(codes.FailedPrecondition,
+		"etcdserver: this member issues no tokens, because its --auth-token or --auth-token-ttl is wrong; its log says how")
 }
 
-func (j *jsonWeb) readKeys(privatePath, publicPath string) (err error) {
-	if privatePath == "" && publicPath == "" {
-		return errors.New("jwt needs priv-key, or pub-key if others issue the tokens")
-	}
-	if publicPath != "" {
-		if j.public, err = pemfile.PublicKey(publicPath); err != nil {
-			return fmt.Errorf("pub-key %s: %w", publicPath, err)
-		}
-	}
-	if privatePath == "" {
-		return nil
-	}
-	private, err := pemfile.PrivateKey(privatePath)
-	if err != nil {
-		return fmt.Errorf("priv-key %s: %w", privatePath, err)
-	}
-	own, ok := private.Public().(interface{ Equal(crypto.PublicKey) bool })
-	if j.public != nil && (!ok || !own.Equal(j.public)) {
-		return fmt.Errorf("pub-key %s does not belong to priv-key %s", publicPath, privatePath)
-	}
-	j.private, j.public = private, private.Public()
-	return nil
-}
-
-// checkKeys refuses keys that do not suit the method. Otherwise that would show only at the first login.
-func (j *jsonWeb) checkKeys() error {
-	var suits bool
-	var needs string
-	switch m := j.method.(type) {
-	case *jwt.SigningMethodECDSA:
-		key, ok := j.public.(*ecdsa.PublicKey)
-		suits, needs = ok && key.Params().BitSize == m.CurveBits, fmt.Sprintf("an ECDSA key on the curve P-%d", m.CurveBits)
-	case *jwt.SigningMethodEd25519:
-		_, suits = j.public.(ed25519.PublicKey)
-		needs = "an Ed25519 key"
-	default:
-		key, ok := j.public.(*rsa.PublicKey)
-		suits, needs = ok && key.N.BitLen() >= 1024, "an RSA key of at least 1024 bits"
-	}
-	if !suits {
-		return fmt.Errorf("sign-method %s needs %s, and the key is of another kind", j.method.Alg(), needs)
-	}
-	return nil
-}
+func (unusable) parse(*flatauth.Table, string, time.Time) (claims, bool) { return claims{}, false }

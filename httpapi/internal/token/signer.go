@@ -47,8 +47,8 @@ type Signer struct {
 
 // New returns a Signer that knows no token yet.
 func New(c Config) *Signer {
-	if c.jwt != nil {
-		return &Signer{format: c.jwt, epoch: time.Now()}
+	if c.format != nil {
+		return &Signer{format: c.format, epoch: time.Now()}
 	}
 	idle := cmp.Or(c.idle, defaultTTL)
 	return &Signer{format: simple{life: max(idle, simpleLife)}, idle: idle, epoch: time.Now()}

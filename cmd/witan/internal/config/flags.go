@@ -82,6 +82,9 @@ type Config struct {
 	BcryptCost    int  `flag:"bcrypt-cost" default:"10" validate:"min=4,max=31" help:"cost of new password hashes; one more takes twice as long"`
 	EnablePprof   bool `flag:"enable-pprof" help:"serve /debug/pprof/; only to root while auth is enabled"`
 
+	AuthToken    string `flag:"auth-token" default:"simple" help:"tokens of the v3 API: simple, or jwt,sign-method=METHOD,priv-key=FILE[,pub-key=FILE][,ttl=TIME]"`
+	AuthTokenTTL string `flag:"auth-token-ttl" default:"300" help:"seconds without use after which a simple token ends"`
+
 	_ section `title:"Access" env:"WITAN"`
 
 	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"none, read or all: what guests may do when auth is first enabled"`
@@ -258,7 +261,7 @@ func ignoredFlags() []ignoredGroup {
 		{"distributed-tracing- enable-distributed-tracing", "--trace-endpoint sends traces, by OTLP over HTTP"},
 		{"unsafe-no-fsync", "every write is synced"},
 		{"gRPC- grpc- v3demo", "gRPC is served on --listen-client-urls"},
-		{"auth-token auth-token-", "the v3 API has no users, and v2 has no tokens"},
+		{"auth-token auth-token-", "--auth-token and --auth-token-ttl have all settings of tokens"},
 		{"lease- enable-lease-", "leases always keep their remaining time"},
 		{"enable-v2v3", "the keys of v2 and of v3 are always separate"},
 		{"backend- txn- memory-mlock", "it tunes etcd's storage engine; --memory-limit sizes witan's"},

@@ -66,8 +66,6 @@ func (p *parser) isTypo(name string) bool {
 // spaces. Empty, 0 and false are left out. Files that list every setting contain many of these.
 func etcdDefaults() map[string]string {
 	return map[string]string{
-		"auth-token":                        "simple",
-		"auth-token-ttl":                    "300",
 		"backend-bbolt-freelist-type":       "array map",
 		"compact-hash-check-time":           "1m0s 1m",
 		"compaction-batch-limit":            "1000",
