@@ -151,7 +151,10 @@ func TestLostFlatStoreIsRebuilt(t *testing.T) {
 	c.Restart(0, 1, 2)
 	large := strings.Repeat("0123456789abcdef", 10<<20/16)
 	follower := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return spaceOf(t, n).Leader() != n.Status().ID })
-	spacePut(t, spaceOf(t, c.Nodes[follower]), "k", large, 0)
+	clustertest.Eventually(t, "the large entry is applied", func() bool { // on a busy machine it may outlast a request
+		_, err := spaceOf(t, c.Nodes[follower]).Put(t.Context(), &pb.PutRequest{Key: []byte("k"), Value: []byte(large)})
+		return err == nil
+	})
 
 	c.Stop(follower)
 	if err := os.RemoveAll(filepath.Join(c.Config(follower).DataDir, "group-flat")); err != nil {

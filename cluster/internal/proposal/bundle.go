@@ -55,7 +55,7 @@ type bundle[R any] struct {
 }
 
 func newBundle[R any](now time.Time) *bundle[R] {
-	return &bundle[R]{created: now, entry: takeEntryBuffer(), resendAfter: firstResend}
+	return &bundle[R]{created: now, entry: takeEntryBuffer()}
 }
 
 // pipeline decides which bundle a command joins and when a bundle may be sent. A single writer

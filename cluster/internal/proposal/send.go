@@ -15,6 +15,15 @@ import (
 // leader that fails or steps down is lost without an error (docs/internals/libraries.md §0.10).
 const firstResend = time.Second
 
+// resendBytesPerSecond lengthens that wait for a large entry. Such an entry is late more often than
+// lost, and each copy is sent and synced in full, which delays the first one further.
+const resendBytesPerSecond = 2 << 20
+
+// firstWait returns how long an entry of so many bytes waits before it is first sent again.
+func firstWait(bytes int) time.Duration {
+	return firstResend + time.Duration(bytes)*time.Second/resendBytesPerSecond
+}
+
 // drive sends b until all its proposals have a result or an error. ctx belongs to the first
 // proposal only: if it ends, drive returns and a new goroutine continues for the others.
 func (p *Proposer[C, R]) drive(ctx context.Context, b *bundle[R]) {
@@ -33,7 +42,7 @@ func (p *Proposer[C, R]) send(ctx context.Context, b *bundle[R]) error {
 	}
 	if b.attempts == 0 {
 		p.seal(b)
-		b.term = p.replica.Term()
+		b.term, b.resendAfter = p.replica.Term(), firstWait(len(b.entry.bytes))
 	}
 	deadline := b.created.Add(p.replica.Timeout)
 	for {
