@@ -12,6 +12,16 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PROFILE := cmd/witan/load.pgo
 
 GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
+
+# Half of a first run of the checks is compiling, which is faster without cgo, debug information and inlining.
+# All that is neither shipped nor measured is compiled this way, and so only once.
+QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l'
+QUICK := CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS)"
+
+# Tests run side by side, and one that writes much can stall the fsync of all others for seconds, until
+# their requests time out. So their files are kept in memory if there is room. make e2e and make torture use the disk.
+IN_MEMORY = TMPDIR="$$(scripts/tempdir.sh)"
+
 GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go docs/api.md docs/cli.md docs/configuration.md
 
 # The last release.
@@ -55,20 +65,18 @@ build: ## build static binaries into bin/
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
 # -short draws fewer random cases and skips the longest tests; make race runs it all.
-# Half of a first run is compiling, which is faster without cgo, debug information and inlining.
 # Tests open thousands of databases. GOGC and GODEBUG let them reuse that memory with fewer collections and page faults.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	CGO_ENABLED=0 GOGC=200 GODEBUG=madvdontneed=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l'" \
-	  go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
+	$(QUICK) $(IN_MEMORY) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
-	go test -race -vet=off -p 3 -timeout 25m $(PKG)
+	$(IN_MEMORY) go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
 e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
-	go test -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
+	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
 	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
 
 .PHONY: fuzz
@@ -82,7 +90,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt vet lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
+check: fmt lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -93,25 +101,25 @@ format: $(LINT) ## format all files
 	$(LINT) fmt
 
 .PHONY: vet
-vet: ## run go vet
-	go vet -tags e2e ./...
+vet: ## run go vet, which make lint includes
+	$(QUICK) go vet -tags e2e ./...
 
 .PHONY: lint
 lint: $(LINT) ## run golangci-lint
-	$(LINT) run
+	$(QUICK) $(LINT) run
 
 .PHONY: imports
 imports: ## check which package imports which, and what comments and pages cite
-	go test -count=1 ./scripts/repotest
+	$(QUICK) go test -count=1 -vet=off ./scripts/repotest
 
 .PHONY: spec
 spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI document, and fail if it or a Go name breaks users of a release (BASE=commit for another)
-	go test -count=1 -run '^TestDocument' ./httpapi
-	scripts/apidiff.sh $(BASE)
+	$(QUICK) go test -count=1 -vet=off -run '^TestDocument' ./httpapi
+	$(QUICK) scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
 generated: ## regenerate the Go client, docs/api.md, docs/cli.md and the table of flags, and fail if that changes them
-	@before=$$(cksum $(GENERATED)); go generate ./...; \
+	@before=$$(cksum $(GENERATED)); $(QUICK) go generate ./...; \
 	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 
 .PHONY: protos
@@ -131,9 +139,8 @@ conformance-v2: build bin/conformance ## the v2 API with etcd 3.4 (KEYGROUPS="1 
 conformance-v3: build bin/conformance bin/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
 	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
 
-# scripts/v3test is a module of its own. The flags of make test let it reuse what that has compiled.
-# Most of its time goes into compiling Kubernetes, which is faster without optimisation.
-V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) '-gcflags=all=-dwarf=false -l' '-gcflags=k8s.io/...=-dwarf=false -l -N'"
+# scripts/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
+V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -N'"
 
 .PHONY: v3test
 v3test: build ## run Kubernetes' storage tests and etcd's Go client against witan
@@ -142,7 +149,7 @@ v3test: build ## run Kubernetes' storage tests and etcd's Go client against wita
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
 	$(V3TEST) $(CURDIR)/$(LINT) run
-	cd scripts/protogen && $(CURDIR)/$(LINT) run
+	cd scripts/protogen && $(QUICK) $(CURDIR)/$(LINT) run
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
@@ -202,10 +209,10 @@ bin/witan-$(RELEASE):
 	cp "$$old/bin/witan" $@
 
 bin/tools/oasdiff:
-	GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
+	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
 
 bin/tools/apidiff:
-	GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
 $(LINT):
 	@mkdir -p $(@D)
@@ -213,5 +220,5 @@ $(LINT):
 	if [ -n "$$found" ] && "$$found" version | grep -qF "version $(LINT_VERSION) "; then \
 	  ln -sf "$$found" $@; \
 	else \
-	  GOBIN=$(CURDIR)/$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION); \
+	  $(QUICK) GOBIN=$(CURDIR)/$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION); \
 	fi

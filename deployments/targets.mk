@@ -41,7 +41,7 @@ release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a 
 
 .PHONY: manifests
 manifests: ## check the Kubernetes manifests against the types of k8s.io/api
-	go -C scripts/kubeschema test -count=1 .
+	$(QUICK) go -C scripts/kubeschema test -count=1 -vet=off .
 
 .PHONY: $(PLATFORMS)
 $(PLATFORMS): bin/%:
@@ -65,14 +65,14 @@ bin/share: build
 .PHONY: bin/doc
 bin/doc:
 	rm -rf $@
-	umask 022; go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT)) $@
+	umask 022; $(QUICK) go run ./scripts/packdocs $(subst unknown,HEAD,$(COMMIT)) $@
 
 # Dates in packages and manual pages are those of the commit, so that builds are reproducible.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || date +%s)
 packages bin/share: export SOURCE_DATE_EPOCH := $(SOURCE_DATE_EPOCH)
 
 bin/tools/nfpm:
-	GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
+	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.43.4
 
 bin/tools/goreleaser:
 	GOBIN="$(CURDIR)/$(@D)" go install github.com/goreleaser/goreleaser/v2@v2.12.7

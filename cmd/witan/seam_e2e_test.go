@@ -18,7 +18,7 @@ func TestE2EReleaseHasNoSeam(t *testing.T) {
 		want bool
 	}{{"", false}, {"torture", true}} {
 		path := filepath.Join(t.TempDir(), "witan")
-		if out, err := exec.Command("go", "build", "-tags", build.tags, "-o", path, ".").CombinedOutput(); err != nil {
+		if out, err := exec.Command("go", "build", "-trimpath", "-tags", build.tags, "-o", path, ".").CombinedOutput(); err != nil {
 			t.Fatalf("build: %v\n%s", err, out)
 		}
 		text, err := os.ReadFile(path)

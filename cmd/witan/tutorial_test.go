@@ -25,7 +25,9 @@ func TestTutorial(t *testing.T) {
 	t.Parallel()
 	needCurl(t)
 	dir := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "../witanctl").CombinedOutput(); err != nil {
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", dir, "../witanctl")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as other checks compile, whose work it can use
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building witanctl: %v\n%s", err, out)
 	}
 	ports := newTutorialPorts(t)
