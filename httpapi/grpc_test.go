@@ -157,7 +157,7 @@ func testNoFlatSpace(t *testing.T, node *cluster.Node) {
 
 func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	t.Parallel()
-	const locked = "PermissionDenied auth is enabled in the v2 API"
+	const locked = "PermissionDenied auth is enabled only in the v2 API"
 	address := serve(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{})
 	c := dialGRPC(t, address)
 	v2 := func(method, target, body string) {
@@ -175,7 +175,8 @@ func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	expectStatus(t, "an open watch", errOf(open.Recv()), locked)
 	expectOnlyChecks(c, locked)
 	for _, rt := range route.Table {
-		if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName {
+		if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName ||
+			rt.Pattern == pb.Auth_Authenticate_FullMethodName {
 			continue
 		}
 		expectStatus(t, rt.Pattern, c.Invoke(c.ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
@@ -197,7 +198,6 @@ func testUsersOfV3(t *testing.T, node *cluster.Node) {
 	c := dialGRPC(t, serve(t, node, httpapi.Config{}))
 	auth := pb.NewAuthClient(c)
 	expectStatus(t, "login", errOf(auth.Authenticate(c.ctx, &pb.AuthenticateRequest{Name: "a"})), "FailedPrecondition etcdserver: authentication is not enabled")
-	expectStatus(t, "user add", errOf(auth.UserAdd(c.ctx, &pb.AuthUserAddRequest{Name: "a"})), "Unimplemented the v3 API has no users")
 	if r, err := auth.AuthStatus(c.ctx, &pb.AuthStatusRequest{}); err != nil || r.Enabled || r.Header.MemberId == 0 {
 		t.Errorf("auth status: %v, %v", r, err)
 	}

@@ -235,7 +235,7 @@ func (s *Server) Start(b Backend) {
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers(), s.startV3(b, guard, failures)))
+	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 }
 
 // versionOf returns the source of the version in /version.

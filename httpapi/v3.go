@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/internal/v3json"
 	"github.com/witan-kv/witan/httpapi/internal/v3rest"
+	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 	"github.com/witan-kv/witan/internal/refusal"
 )
@@ -25,7 +26,7 @@ import (
 
 // startV3 begins to serve gRPC, and returns the handlers of the v3 API over HTTP/1. If b has no flat key
 // space at all, HTTP/2 is left to net/http and package v3compat from now on.
-func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Reporter) route.Handlers {
+func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Reporter, passwords *password.Checker) route.Handlers {
 	member, ok := b.(v3api.Member)
 	if !ok {
 		s.withoutV3.Store(true)
@@ -41,7 +42,7 @@ func (s *Server) startV3(b Backend, guard *access.Guard, failures *failure.Repor
 	c := &s.config
 	services := v3api.New(member, v3api.Config{
 		Logger: s.log, Memory: s.memory, Closing: s.closing,
-		Failures: failures, Users: b, Healthy: b.Healthy, Audited: c.Audit != nil,
+		Guard: guard, Passwords: passwords, Failures: failures, Healthy: b.Healthy, Audited: c.Audit != nil,
 		MaxRequestBytes: c.Limits.MaxRequestBytes, ElectionTimeout: c.ElectionTimeout, SlowCall: c.SlowCall,
 		MaxResponseBytes: int(cmp.Or(c.MemoryLimit, 1<<30) / 4), // it exists twice while it is encoded
 		Watches:          s.limiter, WatchProgressInterval: c.WatchProgressInterval,
@@ -101,8 +102,8 @@ func audited(guard *access.Guard, next grpcserver.Handler) grpcserver.Handler {
 	}
 }
 
-// auditClass returns the class by which a request is audited. The v3 API over HTTP/1 takes no credentials
-// of v2, so its rows are public, but its requests are audited as the calls that they stand for.
+// auditClass returns the class by which a request is audited. The services of the v3 API check their
+// callers themselves, so its rows for HTTP/1 are public. Those requests are audited as the calls that they stand for.
 func auditClass(rt *route.Route, need route.Access) route.Access {
 	switch {
 	case rt.Call != "":

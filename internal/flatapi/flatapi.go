@@ -52,6 +52,9 @@ type Leases interface {
 	LeaseKeepAlive(_ context.Context, ids ...int64) ([]*pb.LeaseKeepAliveResponse, error)
 	LeaseTimeToLive(context.Context, *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error)
 	LeaseLeases(context.Context, *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error)
+	// FirstLeaseKey returns the lowest key of a lease that is not below from, or nil. It reads this
+	// member's replica, and needs no leader.
+	FirstLeaseKey(id int64, from []byte) ([]byte, error)
 }
 
 // Maintenance looks after the store.

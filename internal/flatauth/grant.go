@@ -48,6 +48,19 @@ func (g Grant) Reads(key, rangeEnd []byte) bool { return g.root || g.read.cover(
 // Writes is like Reads, for writing.
 func (g Grant) Writes(key, rangeEnd []byte) bool { return g.root || g.write.cover(key, rangeEnd) }
 
+// ReadsUntil reports whether key may be read, and returns the first key after it that may not, or nil.
+func (g Grant) ReadsUntil(key []byte) (end []byte, ok bool) { return g.until(g.read, key) }
+
+// WritesUntil is like ReadsUntil, for writing.
+func (g Grant) WritesUntil(key []byte) (end []byte, ok bool) { return g.until(g.write, key) }
+
+func (g Grant) until(s spans, key []byte) (end []byte, ok bool) {
+	if g.root {
+		return nil, true
+	}
+	return s.endAfter(key)
+}
+
 // isOpenEnd reports whether a range goes on to the last key.
 func isOpenEnd(rangeEnd []byte) bool { return len(rangeEnd) == 1 && rangeEnd[0] == 0 }
 
@@ -90,15 +103,20 @@ func (s spans) merged() spans {
 	return out
 }
 
-// cover reports whether one of the merged spans has all keys of a range as in a request.
-func (s spans) cover(key, rangeEnd []byte) bool {
+// endAfter returns the end of the merged span that has key, and whether there is one.
+func (s spans) endAfter(key []byte) (end []byte, ok bool) {
 	i, found := slices.BinarySearchFunc(s, key, func(s span, key []byte) int { return bytes.Compare(s.begin, key) })
 	if !found {
 		i--
 	}
-	if i < 0 {
-		return false
+	if i < 0 || s[i].end != nil && bytes.Compare(key, s[i].end) >= 0 {
+		return nil, false
 	}
-	end := s[i].end
-	return end == nil || bytes.Compare(key, end) < 0 && !isOpenEnd(rangeEnd) && s[i].reaches(rangeEnd)
+	return s[i].end, true
+}
+
+// cover reports whether one of the merged spans has all keys of a range as in a request.
+func (s spans) cover(key, rangeEnd []byte) bool {
+	end, ok := s.endAfter(key)
+	return ok && (end == nil || !isOpenEnd(rangeEnd) && bytes.Compare(end, rangeEnd) >= 0)
 }

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/store/internal/mvcc"
 )
 
 // maxTTL is the longest TTL of a lease in seconds (docs/internals/v3-contract.md §7).
@@ -147,6 +148,23 @@ func (s *Store) TimeToLive(r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveRes
 		return nil, s.base.FailIfDamaged(err)
 	}
 	return resp, nil
+}
+
+// FirstLeaseKey returns the lowest key of a lease that is not below from, or nil.
+func (s *Store) FirstLeaseKey(id int64, from []byte) (key []byte, _ error) {
+	var v view
+	if _, err := s.viewAt(&v, 0); err != nil {
+		return nil, err
+	}
+	defer v.Release()
+	err := v.Scan(leaseKey(id, string(from)), leaseSpan(id).to, v.head.Frontier, 0, func(indexKey string, _ mvcc.Version) bool {
+		key = []byte(indexKey[leasePrefixBytes:])
+		return false
+	})
+	if err != nil {
+		return nil, s.base.FailIfDamaged(err)
+	}
+	return key, nil
 }
 
 // Leases lists all leases, those that end first at the start.

@@ -77,3 +77,12 @@ func (s *Space) LeaseLeases(ctx context.Context, _ *pb.LeaseLeasesRequest) (*pb.
 	s.sign(resp.Header)
 	return resp, nil
 }
+
+// FirstLeaseKey implements flatapi.Leases.
+func (s *Space) FirstLeaseKey(id int64, from []byte) ([]byte, error) {
+	key, err := s.Store.FirstLeaseKey(id, from)
+	if err != nil {
+		return nil, memberError(err)
+	}
+	return key, nil
+}

@@ -22,9 +22,10 @@ const maxAuditText = 512
 // It is nil for a request that is not audited; the methods that set fields then do nothing.
 type Record struct {
 	http.ResponseWriter
-	log   *audit.Log
-	entry audit.Entry
-	code  codes.Code // of a call of the v3 API
+	log    *audit.Log
+	entry  audit.Entry
+	code   codes.Code // of a call of the v3 API
+	denied bool       // the call was refused for its credentials, whatever its code
 }
 
 type auditKey struct{}
@@ -74,12 +75,12 @@ func (g *Guard) newRecord(w http.ResponseWriter, r *http.Request) *Record {
 // setOutcome sums up the response. A gRPC code goes first: a stream over HTTP/1 has sent its status long
 // before it ends.
 func (a *Record) setOutcome() {
-	switch a.code {
-	case codes.OK:
+	switch {
+	case a.code == codes.OK:
 		a.entry.Outcome = outcomeOf(a.entry.Status)
-	case codes.Canceled:
+	case a.code == codes.Canceled:
 		a.entry.Outcome = "aborted"
-	case codes.PermissionDenied, codes.Unauthenticated:
+	case a.denied || a.code == codes.PermissionDenied || a.code == codes.Unauthenticated:
 		a.entry.Outcome = "denied"
 	default:
 		a.entry.Outcome = outcomeOf(reply.HTTPStatusOf(a.code))

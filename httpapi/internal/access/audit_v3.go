@@ -2,12 +2,15 @@ package access
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strconv"
 	"time"
 	"unicode/utf8"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
@@ -29,11 +32,18 @@ func (g *Guard) AuditCall(r *http.Request, serve func(context.Context) codes.Cod
 
 // SetCall records a method of the v3 API, its result, and the revision of its response or 0. Of several
 // calls, which a request for a raw value may make, the last counts.
-func (a *Record) SetCall(method string, code codes.Code, revision int64) {
+func (a *Record) SetCall(method string, err error, revision int64) {
 	if a != nil {
+		code := status.Code(err)
+		a.denied = isV3Denial(err)
 		a.code, a.entry.Call, a.entry.Code, a.entry.Revision = code, method, code.String(), revision
 		a.entry.Keys, a.entry.Change = nil, nil
 	}
+}
+
+// isV3Denial reports whether err refuses a call for its credentials. The codes of some do not say so.
+func isV3Denial(err error) bool {
+	return errors.Is(err, rpctypes.ErrGRPCUserEmpty) || errors.Is(err, rpctypes.ErrGRPCAuthFailed) || errors.Is(err, errNoPassword)
 }
 
 // SetRange records the key of a v3 request, and the end of its range if it has one.
@@ -43,19 +53,23 @@ func (a *Record) SetRange(key, end []byte) {
 	}
 }
 
-// AddRange records a key of a transaction. A range is written "KEY..END". A key that repeats the
-// previous one is left out.
+// AddRange records a key of a transaction. A key that repeats the previous one is left out.
 func (a *Record) AddRange(key, end []byte) {
 	if a == nil || len(a.entry.Keys) >= maxAuditedKeys {
 		return
 	}
-	text := keyText(key)
-	if len(end) > 0 {
-		text += ".." + keyText(end)
-	}
+	text := RangeText(key, end)
 	if n := len(a.entry.Keys); n == 0 || a.entry.Keys[n-1] != text {
 		a.entry.Keys = append(a.entry.Keys, text)
 	}
+}
+
+// RangeText returns a key as text, or a range as "KEY..END".
+func RangeText(key, end []byte) string {
+	if len(end) == 0 {
+		return keyText(key)
+	}
+	return keyText(key) + ".." + keyText(end)
 }
 
 // keyText returns a key of the flat key space as text. JSON would lose bytes that are not UTF-8, so such a
@@ -85,9 +99,12 @@ func (a *Record) Stream(method string) *StreamRecord {
 	return s
 }
 
-// Watch records that a watch was asked for.
-func (s *StreamRecord) Watch(key, end []byte) {
+// Watch records that a watch was asked for. forbidden is why the caller may not have it, or nil.
+func (s *StreamRecord) Watch(key, end []byte, forbidden error) {
 	entry := s.entry
+	if forbidden != nil {
+		entry.Outcome, entry.Code = "denied", status.Code(forbidden).String()
+	}
 	entry.Time, entry.Key, entry.RangeEnd = time.Now().UTC(), keyText(key), keyText(end)
 	s.log.Record(&entry)
 }

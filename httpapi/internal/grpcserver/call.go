@@ -75,7 +75,7 @@ func (c *Call) Request() *http.Request {
 		}
 		c.request = &http.Request{
 			Method: http.MethodPost, URL: &url.URL{Path: c.Method}, ProtoMajor: 2,
-			Header: header, RemoteAddr: c.conn.remote, TLS: c.conn.tlsState(),
+			Header: header, RemoteAddr: c.conn.remote, TLS: c.conn.TLSState(),
 		}
 	}
 	return c.request.WithContext(c.ctx)

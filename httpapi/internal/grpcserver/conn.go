@@ -23,6 +23,8 @@ type conn struct {
 	remote string // the client's address
 	host   string // the same without the port
 
+	tlsState func() *tls.ConnectionState // computed once
+
 	opening *opening // nil once the first request has been read; owned by the reader
 	unsent  unsent
 
@@ -42,6 +44,7 @@ type conn struct {
 func newConn(s *Server, nc net.Conn, read []byte) *conn {
 	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
 	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
+	c.tlsState = sync.OnceValue(func() *tls.ConnectionState { return tlsStateOf(nc) })
 	c.opening = newOpening(c, bytes.Clone(read))
 	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
 	c.mu.Lock()
@@ -113,9 +116,11 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// tlsState returns the state of an encrypted connection, or nil.
-func (c *conn) tlsState() *tls.ConnectionState {
-	if secure, ok := c.Conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
+// TLSState returns the state of an encrypted connection, or nil. It implements access.TLSPeer.
+func (c *conn) TLSState() *tls.ConnectionState { return c.tlsState() }
+
+func tlsStateOf(nc net.Conn) *tls.ConnectionState {
+	if secure, ok := nc.(interface{ ConnectionState() tls.ConnectionState }); ok {
 		return new(secure.ConnectionState())
 	}
 	return nil

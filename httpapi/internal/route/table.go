@@ -54,7 +54,7 @@ var Table = numbered(append([]*Route{
 	{Pattern: "/config/local/log", Methods: "PUT", Read: Root, Write: Root, Label: "/config"},
 	{Pattern: "/debug/pprof/*", Methods: "GET", Read: Root, Write: Root, Label: "/debug"},
 
-	// etcd's v3 API over gRPC. Until it has users, the class of a method only decides whether it is audited.
+	// etcd's v3 API over gRPC. Package v3api enforces the classes, for JSON too, and has the few exceptions.
 	method("/etcdserverpb.KV/Range", ByKey, Reads),
 	method("/etcdserverpb.KV/RangeStream", ByKey, Reads).streamingResponses(),
 	method("/etcdserverpb.KV/Put", ByKey, Writes),

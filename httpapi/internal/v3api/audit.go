@@ -1,14 +1,15 @@
 package v3api
 
 import (
+	"cmp"
 	"strconv"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // auditCall adds to record, which may be nil, what a call was about and how it ended. It adds no value.
@@ -20,7 +21,11 @@ func auditCall(record *access.Record, method string, req, resp any, err error) {
 	if r, ok := resp.(interface{ GetHeader() *pb.ResponseHeader }); ok {
 		revision = r.GetHeader().GetRevision()
 	}
-	record.SetCall(method, status.Code(err), revision)
+	record.SetCall(method, err, revision)
+	if change := describeChange(req); change != nil {
+		record.SetChange(change)
+		return
+	}
 	switch r := req.(type) {
 	case *pb.TxnRequest:
 		auditTxn(record, r)
@@ -45,6 +50,31 @@ func auditCall(record *access.Record, method string, req, resp any, err error) {
 	}:
 		record.SetRange(r.GetLeader().GetKey(), nil)
 	}
+}
+
+// describeChange returns what a request asks of users or roles, without the password. It is nil for other requests.
+func describeChange(req any) *audit.Change {
+	cmd := commandOf(req)
+	if cmd == nil {
+		return nil
+	}
+	change := &audit.Change{Op: string(cmd.Op), Name: access.Clip(cmp.Or(cmd.User, cmd.Role)), NewPassword: newPasswordOf(req) != nil}
+	role, keys := []string{access.Clip(cmd.Role)}, []string{access.RangeText(cmd.Permission.Key, cmd.Permission.RangeEnd)}
+	switch cmd.Op {
+	case flatauth.OpGrantRole:
+		change.GrantRoles = role
+	case flatauth.OpRevokeRole:
+		change.RevokeRoles = role
+	case flatauth.OpRevokePermission:
+		change.RevokeRead, change.RevokeWrite = keys, keys
+	}
+	if cmd.Permission.Read {
+		change.GrantRead = keys
+	}
+	if cmd.Permission.Write {
+		change.GrantWrite = keys
+	}
+	return change
 }
 
 type keyRange interface {

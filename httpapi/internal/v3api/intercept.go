@@ -2,7 +2,7 @@ package v3api
 
 import (
 	"context"
-	"sync/atomic"
+	"errors"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -20,7 +20,7 @@ func (s *Services) Unary(ctx context.Context, req any, info *grpc.UnaryServerInf
 	began := s.slow.now()
 	resp, err := s.unary(ctx, req, info.FullMethod, handler)
 	if err != nil {
-		resp, err = nil, s.statusOf(ctx, info.FullMethod, explainAuth(info, err))
+		resp, err = nil, s.statusOf(ctx, info.FullMethod, err)
 	}
 	s.slow.check(ctx, began, info.FullMethod, req, resp)
 	if s.config.Audited {
@@ -31,110 +31,106 @@ func (s *Services) Unary(ctx context.Context, req any, info *grpc.UnaryServerInf
 
 func (s *Services) unary(ctx context.Context, req any, method string, handler grpc.UnaryHandler) (any, error) {
 	space, noSpace := s.member.Flat()
-	locked := s.locked()
-	if locked || noSpace != nil {
-		if resp, answered, err := s.answerProbe(ctx, req, noSpace == nil); answered {
+	if noSpace != nil {
+		if resp, answered, err := s.answerProbe(ctx, req, false); answered {
 			return resp, err
 		}
 	}
+	rt := route.OfCall(method)
 	switch {
-	case locked && !isPublic(req):
-		return nil, errAuthEnabled
 	case s.tooLarge(req):
 		return nil, rpctypes.ErrGRPCRequestTooLarge
 	case noSpace == nil && space.Leader() == 0 && needsLeader(ctx):
 		return nil, rpctypes.ErrGRPCNoLeader
-	case route.OfCall(method).Waits == route.Never:
+	case isPublic(rt, req):
 		return handler(ctx, req)
 	}
-	w := s.open.add(ctx, needsLeader(ctx))
-	defer s.open.remove(w)
-	resp, err := handler(w.ctx, req)
-	return resp, w.outcome(err)
+	caller, rights, err := s.config.Guard.IdentifyV3(ctx)
+	if err == nil {
+		err = s.permit(ctx, &rights, rt, req)
+	}
+	switch {
+	case err != nil:
+		return s.refuse(ctx, req, err)
+	case rt.Waits != route.Never:
+		return s.wait(s.open.add(ctx, &openCall{route: rt, caller: caller, needsLeader: needsLeader(ctx)}), req, handler)
+	case rt.Write == route.Root:
+		ctx = context.WithValue(ctx, callerKey{}, new(caller))
+	}
+	resp, err := handler(ctx, req)
+	if err == nil {
+		err = s.permitResponse(&rights, resp)
+	}
+	return resp, err
+}
+
+// refuse returns why a call is not permitted, unless it is a probe, which needs no credentials.
+func (s *Services) refuse(ctx context.Context, req any, why error) (any, error) {
+	if errors.Is(why, rpctypes.ErrGRPCUserEmpty) || errors.Is(why, access.ErrV3KeysLocked) {
+		if resp, answered, err := s.answerProbe(ctx, req, true); answered {
+			return resp, err
+		}
+	}
+	return nil, why
+}
+
+// wait serves a unary call that waits without a bound, and ends it if its permission goes.
+func (s *Services) wait(call *openCall, req any, handler grpc.UnaryHandler) (any, error) {
+	defer s.open.remove(call)
+	call.keepNeeding(req)
+	call.enforce() // for a change since the call was permitted
+	if err := call.outcome(nil); err != nil {
+		return nil, err
+	}
+	resp, err := handler(call.ctx, req)
+	return resp, call.outcome(err)
 }
 
 // Stream is like Unary, for a method with a stream. It ends the handler by canceling the stream's context.
 func (s *Services) Stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	ctx := stream.Context()
-	guarded := &guardedStream{ServerStream: stream, services: s}
-	if s.config.Audited {
-		guarded.audit = access.RecordOf(ctx).Stream(info.FullMethod)
-	}
-	err := s.stream(srv, guarded, handler)
+	guarded := &guardedStream{ServerStream: stream, services: s, manyRequests: info.IsClientStream}
+	err := s.stream(srv, guarded, info.FullMethod, handler)
 	if err != nil {
 		err = s.statusOf(ctx, info.FullMethod, err)
 	}
 	if s.config.Audited {
-		auditCall(access.RecordOf(ctx), info.FullMethod, guarded.only(info), nil, err)
+		auditCall(access.RecordOf(ctx), info.FullMethod, guarded.request(), nil, err)
 	}
 	return err
 }
 
-func (s *Services) stream(srv any, stream *guardedStream, handler grpc.StreamHandler) error {
+func (s *Services) stream(srv any, stream *guardedStream, method string, handler grpc.StreamHandler) (err error) {
 	ctx := stream.ServerStream.Context()
-	needs := needsLeader(ctx)
-	switch {
-	case s.locked():
-		return errAuthEnabled
-	case needs && s.leaderless():
+	call := &openCall{route: route.OfCall(method), needsLeader: needsLeader(ctx)}
+	call.checksWatches = method == pb.Watch_Watch_FullMethodName && stream.manyRequests
+	if call.needsLeader && s.leaderless() {
 		return rpctypes.ErrGRPCNoLeader
 	}
-	stream.call = s.open.add(ctx, needs)
-	defer s.open.remove(stream.call)
+	if call.caller, _, err = s.config.Guard.IdentifyV3(ctx); err != nil {
+		return err
+	}
+	if s.config.Audited {
+		stream.audit = access.RecordOf(ctx).Stream(method)
+	}
+	stream.call = s.open.add(ctx, call)
+	defer s.open.remove(call)
+	call.enforce()
+	if err := call.outcome(nil); err != nil {
+		return err
+	}
 	if a, ok := stream.ServerStream.(aborter); ok { // a handler may be blocked by a client that does not read
-		defer context.AfterFunc(stream.call.ctx, func() {
-			if err := stream.call.outcome(nil); err != nil {
+		defer context.AfterFunc(call.ctx, func() {
+			if err := call.outcome(nil); err != nil {
 				a.Abort(err)
 			}
 		})()
 	}
-	return stream.call.outcome(handler(srv, stream))
+	return call.outcome(handler(srv, stream))
 }
 
 // aborter is a stream that can be ended with a status while its handler runs.
 type aborter interface{ Abort(error) }
-
-// guardedStream lets no message pass once v2's auth is enabled, and audits the watches of a stream.
-type guardedStream struct {
-	grpc.ServerStream
-	services *Services
-	call     *openCall
-	audit    *access.StreamRecord // nil if the stream is not audited
-	last     atomic.Pointer[any]  // the latest request, if the stream is audited
-}
-
-func (g *guardedStream) Context() context.Context { return g.call.ctx }
-
-func (g *guardedStream) SendMsg(m any) error {
-	if g.services.locked() {
-		return g.call.end(errAuthEnabled)
-	}
-	return g.ServerStream.SendMsg(m)
-}
-
-func (g *guardedStream) RecvMsg(m any) error {
-	if err := g.ServerStream.RecvMsg(m); err != nil {
-		return err
-	}
-	if g.services.locked() {
-		return g.call.end(errAuthEnabled)
-	}
-	if g.audit != nil {
-		g.last.Store(new(m))
-		if r, ok := m.(*pb.WatchRequest); ok && r.GetCreateRequest() != nil {
-			g.audit.Watch(r.GetCreateRequest().Key, r.GetCreateRequest().RangeEnd)
-		}
-	}
-	return nil
-}
-
-// only returns the request of an audited stream that has just one, or nil.
-func (g *guardedStream) only(info *grpc.StreamServerInfo) any {
-	if last := g.last.Load(); last != nil && !info.IsClientStream {
-		return *last
-	}
-	return nil
-}
 
 // tooLarge reports whether req is above --max-request-bytes. As in etcd, that does not limit a range.
 func (s *Services) tooLarge(req any) bool {

@@ -37,6 +37,9 @@ func newQueue(space flatapi.Space, name []byte) queue {
 	return queue{space: space, prefix: fmt.Appendf(nil, "%s/", name), end: fmt.Appendf(nil, "%s%c", name, '/'+1)}
 }
 
+// keyOf returns the key of the waiter that has a lease.
+func (q queue) keyOf(lease int64) []byte { return fmt.Appendf(nil, "%s%x", q.prefix, lease) }
+
 // place is one key of a queue. A key that was deleted and put again is another place.
 type place struct {
 	key            []byte
@@ -82,7 +85,7 @@ func (q queue) acquire(ctx context.Context, lease int64, value []byte, replace b
 		}
 		lease = granted.ID
 	}
-	p := place{key: fmt.Appendf(nil, "%s%x", q.prefix, lease), lease: lease}
+	p := place{key: q.keyOf(lease), lease: lease}
 
 	// The write is awaited even if the caller gives up, or nobody would know of the key to remove it.
 	joined, err := q.space.Txn(context.WithoutCancel(ctx), &pb.TxnRequest{

@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 const (
@@ -17,8 +21,8 @@ const (
 	leaderlessElections = 3
 )
 
-// openCalls are the streams and the calls that wait without a bound. It ends them when v2's auth is enabled,
-// and those with hasleader when the leader stays away.
+// openCalls are the streams and the calls that wait without a bound. It ends those that lose their
+// permission, and those with hasleader when the leader stays away.
 type openCalls struct {
 	services *Services
 
@@ -33,18 +37,27 @@ type openCall struct {
 	ctx         context.Context
 	cancel      context.CancelCauseFunc
 	needsLeader bool
+
+	route  *route.Route
+	caller access.V3Caller
+	need   atomic.Pointer[need] // of its only request, once that is known
+
+	// checksWatches marks a call of the service Watch, which checks the permission of each watch itself.
+	// wake tells it of a change.
+	checksWatches bool
+	wake          wakeup
 }
+
+// openCallKey is the context key of an *openCall.
+type openCallKey struct{}
 
 // endedError is the cause with which an openCall was ended.
 type endedError struct{ error }
 
 func (e endedError) Unwrap() error { return e.error }
 
-// end cancels the call with a status, and returns that.
-func (c *openCall) end(err error) error {
-	c.cancel(endedError{err})
-	return err
-}
+// end cancels the call with a status.
+func (c *openCall) end(err error) { c.cancel(endedError{err}) }
 
 // outcome returns the status with which the call was ended, or else err.
 func (c *openCall) outcome(err error) error {
@@ -54,9 +67,10 @@ func (c *openCall) outcome(err error) error {
 	return err
 }
 
-func (o *openCalls) add(ctx context.Context, needsLeader bool) *openCall {
-	c := &openCall{needsLeader: needsLeader}
-	c.ctx, c.cancel = context.WithCancelCause(ctx)
+// add gives c its context, and returns it.
+func (o *openCalls) add(ctx context.Context, c *openCall) *openCall {
+	c.wake = make(wakeup, 1)
+	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(ctx, openCallKey{}, c))
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.calls == nil {
@@ -77,9 +91,18 @@ func (o *openCalls) remove(c *openCall) {
 	delete(o.calls, c)
 }
 
+// enforce runs after each change of users or roles, before the member confirms it.
+func (o *openCalls) enforce() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for c := range o.calls {
+		c.enforce()
+	}
+}
+
 func (o *openCalls) check() {
 	s := o.services
-	locked, leaderless := s.locked(), s.leaderless()
+	leaderless := s.leaderless()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !leaderless {
@@ -87,12 +110,10 @@ func (o *openCalls) check() {
 	} else if o.since.IsZero() {
 		o.since = time.Now()
 	}
-	if lost := leaderless && time.Since(o.since) >= leaderlessElections*s.config.ElectionTimeout; locked || lost {
+	if leaderless && time.Since(o.since) >= leaderlessElections*s.config.ElectionTimeout {
 		for c := range o.calls {
-			if locked {
-				_ = c.end(errAuthEnabled)
-			} else if c.needsLeader {
-				_ = c.end(rpctypes.ErrGRPCNoLeader)
+			if c.needsLeader {
+				c.end(rpctypes.ErrGRPCNoLeader)
 			}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
+	"github.com/witan-kv/witan/httpapi/password"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/refusal"
 )
@@ -25,6 +26,8 @@ import (
 type Member interface {
 	// Flat returns the flat key space. Its error says why the member has none yet.
 	Flat() (flatapi.Space, error)
+
+	access.FlatUsers
 }
 
 // Config configures the services.
@@ -35,8 +38,10 @@ type Config struct {
 	// Closing is canceled when the server begins to close. It ends streams and waits.
 	Closing context.Context
 
+	Guard     *access.Guard     // knows who is calling
+	Passwords *password.Checker // hashes new passwords
+
 	Failures *failure.Reporter
-	Users    access.Users                // of the v2 API; nil means none
 	Healthy  func(context.Context) error // returns nil if the member reaches a quorum
 	Audited  bool                        // a call's context may have an access.Record
 
@@ -67,8 +72,12 @@ type Services struct {
 func New(m Member, c Config) *Services {
 	s := &Services{member: m, config: c, slow: newSlowLog(&c)}
 	s.open.services = s
+	context.AfterFunc(c.Closing, m.OnAuthChange(s.open.enforce))
 	return s
 }
+
+// AuthEnabled reports whether either API has auth enabled, as far as this member knows.
+func (s *Services) AuthEnabled() bool { return s.config.Guard.AnyAuthEnabled() }
 
 // Register gives all services to an encoding.
 func (s *Services) Register(r grpc.ServiceRegistrar) {

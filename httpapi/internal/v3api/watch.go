@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/internal/flatapi"
 )
 
@@ -33,9 +34,10 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) error {
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
+	call := ctx.Value(openCallKey{}).(*openCall)
 	ws := &watchStream{
-		config: &s.config, space: space, stream: stream, watches: map[int64]*watch{},
-		requests: make(chan *pb.WatchRequest, unreadRequests), wake: make(wakeup, 1),
+		config: &s.config, space: space, stream: stream, call: call, watches: map[int64]*watch{},
+		requests: make(chan *pb.WatchRequest, unreadRequests), wake: call.wake,
 	}
 	if s.config.Memory != nil {
 		ws.memory = s.config.Memory.Share()
@@ -73,6 +75,7 @@ type watchStream struct {
 	config   *Config
 	space    flatapi.Space
 	stream   pb.Watch_WatchServer
+	call     *openCall
 	requests chan *pb.WatchRequest
 	wake     wakeup // starts a round
 
@@ -82,8 +85,9 @@ type watchStream struct {
 	watches   map[int64]*watch
 	compacted map[int64]bool // ids of watches that a compaction has ended, and the client has not
 	nextID    int64
-	memory    budget.Share // for long keys
-	lagging   []*watch     // due and far behind; they take turns
+	rights    access.V3Rights // which allow all of watches
+	memory    budget.Share    // for long keys
+	lagging   []*watch        // due and far behind; they take turns
 	progress  progress
 	stall     stall
 	closed    bool
@@ -104,6 +108,7 @@ type watch struct {
 	flatapi.Watcher
 	stream *watchStream
 	id     int64
+	need   need
 	floor  int64 // the revision before its start
 	memory int   // its part of stream.memory
 

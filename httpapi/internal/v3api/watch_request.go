@@ -36,9 +36,12 @@ func (s *watchStream) handle(r *pb.WatchRequest) error {
 // objection returns why no watch can be created for r, in etcd's words, or "".
 func (s *watchStream) objection(r *pb.WatchCreateRequest) string {
 	bounded := len(r.RangeEnd) > 0 && string(r.RangeEnd) != "\x00"
-	switch {
+	n := watchNeed(r)
+	switch forbidden := n.permit(&s.rights); {
 	case r.StartRevision < 0:
 		return rpctypes.ErrCompacted.Error()
+	case forbidden != nil:
+		return forbidden.Error() // with gRPC's prefix: clients compare the whole text before they log in again
 	case bounded && bytes.Compare(r.Key, r.RangeEnd) >= 0:
 		return "mvcc: watcher range is empty"
 	case r.WatchId != 0 && s.watches[r.WatchId] != nil:
@@ -76,7 +79,7 @@ func (s *watchStream) create(r *pb.WatchCreateRequest) error {
 // open adds a watch to the stream. A limit ends the whole stream with Unavailable, because only
 // then do clients try again.
 func (s *watchStream) open(id int64, r *pb.WatchCreateRequest) (*watch, error) {
-	w := &watch{stream: s, id: id, fragment: r.Fragment, notify: r.ProgressNotify}
+	w := &watch{stream: s, id: id, need: watchNeed(r), fragment: r.Fragment, notify: r.ProgressNotify}
 	if refused := s.config.Watches.OpenWatch(); refused != nil {
 		return nil, refused
 	}

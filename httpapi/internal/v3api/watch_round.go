@@ -16,6 +16,9 @@ func (s *watchStream) round() error {
 	requests := len(s.requests) // before the header, whose revision must not be older than a request
 	s.header = s.space.Header()
 	s.present = s.header.Revision
+	if err := s.authorize(); err != nil {
+		return err
+	}
 	for range requests {
 		if err := s.handle(<-s.requests); err != nil {
 			return err
@@ -100,6 +103,10 @@ func (s *watchStream) serve(w *watch) error {
 	}
 	if len(events) == 0 {
 		return s.notifyIdle(w)
+	}
+	if err := s.authorize(); err != nil || w.ended {
+		clear(events)
+		return err
 	}
 	w.active, w.idle = true, false
 	err = s.sendEvents(w, events, max(revision, events[len(events)-1].Kv.ModRevision))

@@ -7,7 +7,8 @@ import (
 )
 
 // Watcher returns a watcher for an encoding that follows one range, and needs none of the Watch
-// service's messages. Call it in a handler of [Services.Stream].
+// service's messages. Call it in a handler of [Services.Stream], and pass events to the stream's
+// SendMsg before they go out: that checks the permission.
 func (s *Services) Watcher(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
 	space, err := s.member.Flat()
 	if err != nil {

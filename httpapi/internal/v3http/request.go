@@ -5,13 +5,13 @@ package v3http
 
 import (
 	"context"
+	"crypto/tls"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
@@ -23,11 +23,7 @@ import (
 // Context returns the context of the call that r stands for, with its metadata, its peer and the deadline
 // of a Grpc-Timeout header. The caller must call cancel unless there is an error.
 func Context(r *http.Request) (_ context.Context, cancel context.CancelFunc, _ error) {
-	from := &peer.Peer{Addr: address(r.RemoteAddr)}
-	if r.TLS != nil {
-		from.AuthInfo = credentials.TLSInfo{State: *r.TLS}
-	}
-	ctx := peer.NewContext(r.Context(), from)
+	ctx := peer.NewContext(r.Context(), &peer.Peer{Addr: address(r.RemoteAddr), AuthInfo: connection{r.TLS}})
 	if md := metadataOf(r.Header); md != nil {
 		ctx = metadata.NewIncomingContext(ctx, md)
 	}
@@ -50,10 +46,19 @@ type address string
 func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
 
+// connection is the AuthInfo of a request. It implements access.TLSPeer.
+type connection struct{ state *tls.ConnectionState }
+
+func (connection) AuthType() string                 { return "witan" }
+func (c connection) TLSState() *tls.ConnectionState { return c.state }
+
+// passedHeaders are metadata as they are. All but the first show that a proxy has sent the request.
+var passedHeaders = []string{"Authorization", "Via", "Forwarded", "X-Forwarded-For"}
+
 // metadataOf returns the metadata in a request's header, or nil.
 func metadataOf(h http.Header) (md metadata.MD) {
 	for name, values := range h {
-		if key, ok := strings.CutPrefix(name, "Grpc-Metadata-"); ok || name == "Authorization" {
+		if key, ok := strings.CutPrefix(name, "Grpc-Metadata-"); ok || slices.Contains(passedHeaders, name) {
 			if md == nil {
 				md = metadata.MD{}
 			}
@@ -81,11 +86,15 @@ func parseTimeout(text string) (_ time.Duration, ok bool) {
 // CheckOrigin refuses a POST, PUT, DELETE or WebSocket that a browser sends for a page of an origin that
 // cors does not allow. v2 does so only while auth is enabled. But here one POST of any Content-Type,
 // which needs no preflight request, can delete all keys or remove a member.
-func CheckOrigin(r *http.Request, cors httpserver.CORS) error {
+//
+// While auth is enabled, "*" does not allow a POST with a password or a certificate, which browsers add by themselves.
+func CheckOrigin(r *http.Request, cors httpserver.CORS, authEnabled func() bool) error {
+	_, _, basic := r.BasicAuth()
+	ambient := basic || r.TLS != nil && len(r.TLS.VerifiedChains) > 0
 	if IsWebSocket(r) { // a GET, to which browsers apply no rules of origin
 		r = &http.Request{Method: http.MethodPost, Host: r.Host, URL: r.URL, Header: r.Header}
 	}
-	if !cors.IsForeignWrite(r) || slices.Contains(cors, "*") {
+	if !cors.IsForeignWrite(r) || slices.Contains(cors, "*") && (!ambient || !authEnabled()) {
 		return nil
 	}
 	return reply.V3(refusal.New(refusal.Forbidden, "a page of another origin may not call the v3 API; name the origin in --cors to allow it"))

@@ -102,7 +102,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, rt *route.Route, 
 	if m.service == nil {
 		return status.Errorf(codes.Unimplemented, "this server does not have the method %s", rt.Call)
 	}
-	if err := v3http.CheckOrigin(r, s.config.CORS); err != nil {
+	if err := v3http.CheckOrigin(r, s.config.CORS, s.services.AuthEnabled); err != nil {
 		return err
 	}
 	if httpserver.IsWatch(r) {

@@ -67,7 +67,8 @@ func (q *request) releaseLease(id int64) {
 // isRefusal reports whether a write has failed so that it certainly is not applied, now or later.
 func isRefusal(err error) bool {
 	switch errorOf(err).Status {
-	case http.StatusBadRequest, http.StatusForbidden, http.StatusPreconditionFailed, http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage:
+	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusPreconditionFailed,
+		http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage:
 		return true
 	}
 	return false

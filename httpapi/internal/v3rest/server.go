@@ -93,7 +93,7 @@ type request struct {
 
 // serve responds to r, unless it returns an error.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
-	if err := v3http.CheckOrigin(r, s.config.CORS); err != nil {
+	if err := v3http.CheckOrigin(r, s.config.CORS, s.services.AuthEnabled); err != nil {
 		return err
 	}
 	p, err := parseParams(r)
@@ -105,7 +105,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	defer cancel()
-	q := &request{Server: s, params: p, w: w, r: r, ctx: ctx}
+	q := &request{Server: s, params: p, w: w, r: r, ctx: v3api.HidingPrevValues(ctx)}
 	if p.op == opWait {
 		defer context.AfterFunc(s.config.Closing, cancel)()
 		defer clientconn.OnDisconnect(r, cancel)()
@@ -129,6 +129,10 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 func errorOf(err error) *reply.V3Error {
 	e := v3http.ErrorOf(err)
 	switch {
+	case errors.Is(err, rpctypes.ErrGRPCUserEmpty):
+		e.Status, e.Text = http.StatusUnauthorized, e.Text+": auth is enabled, so send a user and a password, or a token"
+	case errors.Is(err, rpctypes.ErrGRPCAuthFailed):
+		e.Status = http.StatusUnauthorized
 	case errors.Is(err, rpctypes.ErrGRPCCompacted):
 		e.Status = http.StatusGone
 	case errors.Is(err, rpctypes.ErrGRPCRequestTooLarge):

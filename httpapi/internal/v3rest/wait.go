@@ -24,6 +24,7 @@ import (
 // waiter serves a request with wait=true.
 type waiter struct {
 	*request
+	stream  grpc.ServerStream
 	watcher flatapi.Watcher
 	share   budget.Share // for the events that are being sent
 	begun   bool         // the response's header is written
@@ -39,6 +40,7 @@ func (q *request) wait() error {
 	var compacted *flatapi.CompactedError
 	r := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 	err := callStream(q, pb.Watch_Watch_FullMethodName, r, func(stream grpc.ServerStream, r *pb.WatchRequest) error {
+		t.stream = stream
 		err := t.follow(stream.Context(), r.GetCreateRequest())
 		if errors.Is(err, flatapi.ErrWatchEnded) {
 			return rpctypes.ErrGRPCStopped
@@ -82,6 +84,14 @@ var errTimeout = errors.New("the request's timeout is over")
 
 func isOver(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errTimeout) }
 
+// permit returns nil if the caller may still be sent events.
+func (t *waiter) permit(events []*mvccpb.Event) error {
+	if len(events) == 0 {
+		return nil
+	}
+	return t.stream.SendMsg(events)
+}
+
 // hold accounts for events, in place of those before them.
 func (t *waiter) hold(ctx context.Context, events []*mvccpb.Event) error {
 	const eventBytes = 200 // without the key and the value
@@ -100,6 +110,9 @@ func (t *waiter) hold(ctx context.Context, events []*mvccpb.Event) error {
 func (t *waiter) longPoll(ctx context.Context) error {
 	events, err := t.watcher.Next(ctx)
 	if timedOut := errors.Is(err, context.DeadlineExceeded) && isOver(ctx); err != nil && !timedOut {
+		return err
+	}
+	if err := t.permit(events); err != nil {
 		return err
 	}
 	revision := t.watcher.Position()
@@ -142,6 +155,9 @@ func (t *waiter) sendEvents(ctx context.Context) error {
 		untilHeartbeat, cancel := context.WithTimeout(ctx, heartbeat)
 		events, err := t.watcher.Next(untilHeartbeat)
 		cancel()
+		if err == nil {
+			err = t.permit(events)
+		}
 		if err == nil {
 			err = t.hold(ctx, events)
 		}

@@ -1,0 +1,62 @@
+package access
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/auth"
+)
+
+// While only v2 has auth enabled, its root needs a token for the v3 API. The only secret that all members
+// share then is the hash of the password. Backups hold that too, so a mere signature by it would make root of
+// everybody who has a backup. Instead the token is the password itself, encrypted under the hash, and is checked
+// like any password. Making one needs the password, and reading one needs the hash.
+//
+//	v2.NAME.SEALED    both in base64; SEALED holds the end in Unix seconds, and the padded password
+
+const (
+	rootTokenPrefix = "v2."
+	rootTokenTTL    = 5 * time.Minute
+	endBytes        = 8
+	paddedBytes     = 72 // the longest password; none has a zero byte
+)
+
+var tokenText = base64.RawURLEncoding
+
+func rootTokenCipher(hash string) cipher.AEAD {
+	key := sha256.Sum256([]byte("witan: token of v2's root\x00" + hash))
+	block, _ := aes.NewCipher(key[:])              // fails only for another length of key
+	aead, _ := cipher.NewGCMWithRandomNonce(block) // fails only for another cipher
+	return aead
+}
+
+// sealRootToken returns the token of a user whose password was accepted.
+func sealRootToken(root auth.Caller, secret string) string {
+	plain := make([]byte, endBytes+paddedBytes)
+	binary.BigEndian.PutUint64(plain, uint64(time.Now().Add(rootTokenTTL).Unix()))
+	copy(plain[endBytes:], secret)
+	sealed := rootTokenCipher(root.Hash).Seal(nil, nil, plain, nil)
+	return rootTokenPrefix + tokenText.EncodeToString([]byte(root.User)) + "." + tokenText.EncodeToString(sealed)
+}
+
+// openRootToken returns the user and the password in a token that has not ended. The caller must check them.
+func openRootToken(table *auth.Table, token string) (name, secret string, ok bool) {
+	rest, marked := strings.CutPrefix(token, rootTokenPrefix)
+	nameText, sealedText, _ := strings.Cut(rest, ".")
+	user, nameErr := tokenText.DecodeString(nameText)
+	sealed, sealedErr := tokenText.DecodeString(sealedText)
+	hash := table.Users[string(user)].Hash
+	if !marked || nameErr != nil || sealedErr != nil || hash == "" {
+		return "", "", false
+	}
+	plain, err := rootTokenCipher(hash).Open(nil, nil, sealed, nil)
+	if err != nil || len(plain) != endBytes+paddedBytes || time.Now().Unix() > int64(binary.BigEndian.Uint64(plain)) {
+		return "", "", false
+	}
+	return string(user), strings.TrimRight(string(plain[endBytes:]), "\x00"), true
+}

@@ -1,0 +1,194 @@
+package access
+
+import (
+	"context"
+	"crypto/tls"
+	"net/http"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/internal/flatauth"
+)
+
+// This file finds out who makes a call of the v3 API. Every encoding gives the call a context with
+// gRPC's metadata and peer.
+
+// V3Caller is the sender of a call of the v3 API. Like Caller, it holds no permissions. It outlives
+// the token that proved it, but not the password.
+type V3Caller struct {
+	guard *Guard
+
+	user        string // of v3
+	since       uint64 // flatauth.User.Since when the user proved to have the password
+	certificate bool   // user is a common name, so since does not count
+
+	v2 auth.Caller // who stands in for v3's root while only v2 has auth enabled
+
+	refused error // why the credentials were not accepted
+}
+
+// bothTables are the users and roles of both APIs at one moment.
+type bothTables struct {
+	v2 *auth.Table
+	v3 *flatauth.Table
+}
+
+// localBoth returns the tables without waiting. Nothing may be granted from them unless current is true.
+func (g *Guard) localBoth() (t bothTables, current bool) {
+	t.v2, t.v3, current = g.config.FlatUsers.LocalAuthTables()
+	return t, current
+}
+
+// currentBoth returns the tables with every change acknowledged so far. It may need a quorum.
+func (g *Guard) currentBoth(ctx context.Context) (t bothTables, err error) {
+	t.v2, t.v3, err = g.config.FlatUsers.AuthTables(ctx)
+	return t, err
+}
+
+// AnyAuthEnabled reports whether either API has auth enabled, as far as this member knows.
+func (g *Guard) AnyAuthEnabled() bool {
+	t, _ := g.localBoth()
+	return t.v3.Enabled || t.v2.Enabled
+}
+
+// IdentifyV3 returns the sender of a call, and what it may do now. Bad credentials are no error: they
+// give rights that say why they allow nothing. The error is that of a member without a quorum.
+func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
+	c := V3Caller{guard: g}
+	t, err := g.currentBoth(ctx)
+	if err != nil {
+		return c, V3Rights{}, err
+	}
+	if !t.v3.Enabled && !t.v2.Enabled {
+		return c, c.rightsUnder(t), nil
+	}
+	switch credential := credentialOf(ctx); {
+	case credential == "":
+		c.useCertificate(ctx, t)
+	case t.v3.Enabled && !isBasic(credential):
+		c.user, c.refused = g.config.Tokens.Verify(t.v3, credential)
+		c.since = t.v3.Users[c.user].Since
+	default:
+		c.refused = c.usePassword(ctx, t, credential)
+		if t, err = g.currentBoth(ctx); err != nil { // checking a password can block
+			return c, V3Rights{}, err
+		}
+	}
+	if g.config.Audit != nil && c.refused == nil {
+		RecordOf(ctx).SetUser(c.Name())
+	}
+	return c, c.rightsUnder(t), nil
+}
+
+// Name returns the verified user of either API, or "".
+func (c *V3Caller) Name() string {
+	if c.user != "" {
+		return c.user
+	}
+	return c.v2.User
+}
+
+// credentialOf returns the token of a call, or the whole of a Basic authorization, or "".
+func credentialOf(ctx context.Context) string {
+	for _, name := range [...]string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
+		if values := metadata.ValueFromIncomingContext(ctx, name); len(values) > 0 && values[0] != "" {
+			return strings.TrimPrefix(values[0], "Bearer ")
+		}
+	}
+	return ""
+}
+
+func isBasic(credential string) bool {
+	const scheme = "Basic "
+	return len(credential) >= len(scheme) && strings.EqualFold(credential[:len(scheme)], scheme)
+}
+
+// useCertificate takes the common name of the client's certificate for a user of the API that decides.
+func (c *V3Caller) useCertificate(ctx context.Context, t bothTables) {
+	if !c.guard.config.CertUsers {
+		return
+	}
+	var r http.Request
+	describe(ctx, &r)
+	name := c.guard.CertificateUser(&r)
+	if t.v3.Enabled {
+		if _, ok := t.v3.Users[name]; ok {
+			c.user, c.certificate = name, true
+		} else if name != "" {
+			c.refused = rpctypes.ErrGRPCPermissionDenied
+		}
+	} else if _, ok := t.v2.Users[name]; ok {
+		c.v2.User = name
+	}
+}
+
+// TLSPeer is the AuthInfo of a peer whose connection may be encrypted.
+type TLSPeer interface {
+	// TLSState returns nil for a plain connection.
+	TLSState() *tls.ConnectionState
+}
+
+// proxyHeaders are the headers by which a proxy shows itself, and their names as metadata.
+var proxyHeaders = [...][2]string{{"Via", "via"}, {"Forwarded", "forwarded"}, {"X-Forwarded-For", "x-forwarded-for"}}
+
+// describe fills in what r would say about the connection and the proxies of a call.
+func describe(ctx context.Context, r *http.Request) {
+	if p, ok := peer.FromContext(ctx); ok {
+		if secure, ok := p.AuthInfo.(TLSPeer); ok {
+			r.TLS = secure.TLSState()
+		}
+	}
+	for _, names := range proxyHeaders {
+		if values := metadata.ValueFromIncomingContext(ctx, names[1]); values != nil {
+			if r.Header == nil {
+				r.Header = http.Header{}
+			}
+			r.Header[names[0]] = values
+		}
+	}
+}
+
+// RequestOf describes the sender of a call as a request, for checks of passwords and for the log.
+func RequestOf(ctx context.Context) *http.Request {
+	var r http.Request
+	describe(ctx, &r)
+	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
+		r.RemoteAddr = p.Addr.String()
+	}
+	return r.WithContext(ctx)
+}
+
+// LocalRights returns what c may do, without waiting. Nothing may be granted from it unless current is true.
+func (c *V3Caller) LocalRights() (r V3Rights, current bool) {
+	t, current := c.guard.localBoth()
+	return c.rightsUnder(t), current
+}
+
+// renewalPause is how often AwaitRights looks whether the member has renewed its lease on the tables.
+const renewalPause = 50 * time.Millisecond
+
+// AwaitRights returns what c may do now. Without a quorum it waits until there is one, or until ctx ends.
+func (c *V3Caller) AwaitRights(ctx context.Context) (V3Rights, error) {
+	for {
+		if r, current := c.LocalRights(); current {
+			return r, nil
+		}
+		select {
+		case <-time.After(renewalPause):
+		case <-ctx.Done():
+			return V3Rights{}, ctx.Err()
+		}
+	}
+}
+
+// MayChange returns nil if c may change this very table of v3's users and roles. It is the argument
+// allow of flatauth.Users.ChangeFlatAuth, which starts over if either table has changed.
+func (c *V3Caller) MayChange(table *flatauth.Table) error {
+	t, _ := c.guard.localBoth()
+	return c.rightsUnder(bothTables{t.v2, table}).NotRoot
+}

@@ -1,0 +1,117 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/password"
+)
+
+// This file checks the passwords that come with calls of the v3 API.
+
+var (
+	errThrottled  = status.Error(codes.ResourceExhausted, password.ErrThrottled.Error())
+	errNoPassword = status.Error(codes.Unknown, "auth: authentication failed, password was given for no password user")
+)
+
+// LogInV3 returns a token for a user's password, as the method Authenticate does.
+func (g *Guard) LogInV3(ctx context.Context, name, secret string) (token string, _ error) {
+	t, err := g.currentBoth(ctx)
+	switch {
+	case err != nil:
+		return "", err
+	case !t.v3.Enabled:
+		return g.logInV2Root(ctx, t.v2, name, secret)
+	}
+	user, exists := t.v3.Users[name]
+	if err := g.checkLogin(ctx, name, secret, user.Hash); err != nil {
+		if exists && user.Hash == "" && errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
+			return "", errNoPassword
+		}
+		return "", err
+	}
+	RecordOf(ctx).SetUser(name)
+	return g.config.Tokens.Issue(t.v3, name) // if the password has changed meanwhile, the token is void
+}
+
+// logInV2Root is LogInV3 while v3 has auth disabled. Everybody but v2's root is told so, and etcd's
+// clients then go on without a token.
+func (g *Guard) logInV2Root(ctx context.Context, table *auth.Table, name, secret string) (token string, _ error) {
+	if !table.Enabled {
+		return "", rpctypes.ErrGRPCAuthNotEnabled
+	}
+	switch root, err := g.checkV2Root(ctx, table, name, secret); {
+	case err == nil:
+		RecordOf(ctx).SetUser(name)
+		return sealRootToken(root, secret), nil
+	case errors.Is(err, errNotV2Root) || g.Unprotected(V3):
+		return "", rpctypes.ErrGRPCAuthNotEnabled
+	default:
+		return "", err
+	}
+}
+
+// checkV2Root returns the user of v2 who has this password and the role root, or errNotV2Root.
+func (g *Guard) checkV2Root(ctx context.Context, table *auth.Table, name, secret string) (auth.Caller, error) {
+	who := auth.Caller{User: strings.Clone(name), Hash: table.Users[name].Hash} // name may share its memory with the password
+	var err error
+	if who.Hash != "" && table.Grant(who).IsRoot() {
+		err = g.checkLogin(ctx, name, secret, who.Hash)
+	} else { // it takes as long, but is not logged: the password may be meant for another cluster
+		r := RequestOf(ctx)
+		err = loginStatus(g.config.Passwords.Check(ctx, password.Attempt{
+			User: name, Password: secret, RemoteAddr: r.RemoteAddr, ForwardedFor: forwardedFor(r),
+		}))
+	}
+	switch {
+	case err == nil:
+		return who, nil
+	case errors.Is(err, rpctypes.ErrGRPCAuthFailed):
+		return auth.Caller{}, errNotV2Root
+	}
+	return auth.Caller{}, err
+}
+
+// usePassword identifies c by a credential that holds a password: Basic, or the token of v2's root.
+func (c *V3Caller) usePassword(ctx context.Context, t bothTables, credential string) (err error) {
+	name, secret, ok := (&http.Request{Header: http.Header{"Authorization": {credential}}}).BasicAuth()
+	if t.v3.Enabled {
+		if !ok {
+			return rpctypes.ErrGRPCAuthFailed
+		}
+		user := t.v3.Users[name]
+		if err = c.guard.checkLogin(ctx, name, secret, user.Hash); err == nil {
+			c.user, c.since = strings.Clone(name), user.Since // name shares its memory with the password
+		}
+		return err
+	}
+	if !ok {
+		if name, secret, ok = openRootToken(t.v2, credential); !ok {
+			return rpctypes.ErrGRPCInvalidAuthToken
+		}
+	}
+	c.v2, err = c.guard.checkV2Root(ctx, t.v2, name, secret)
+	return err
+}
+
+// checkLogin is CheckPassword for a call. Its error is a gRPC status, or the context's.
+func (g *Guard) checkLogin(ctx context.Context, name, secret, hash string) error {
+	return loginStatus(g.CheckPassword(RequestOf(ctx), name, secret, hash))
+}
+
+func loginStatus(err error) error {
+	switch {
+	case errors.Is(err, password.ErrWrong):
+		return rpctypes.ErrGRPCAuthFailed
+	case errors.Is(err, password.ErrThrottled):
+		return errThrottled
+	}
+	return err
+}

@@ -1,0 +1,154 @@
+package v3api
+
+import (
+	"context"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+)
+
+// This file decides who may make a call (docs/internals/v3-contract.md §9). The class in the method's row of
+// route.Table comes first, and then what the request needs. Whatever has no rule is refused.
+
+// isPublic reports whether everybody may make a call, so that its credentials are not looked at.
+func isPublic(rt *route.Route, req any) bool {
+	switch r := req.(type) {
+	case *pb.AuthenticateRequest:
+		return true
+	case *pb.AlarmRequest:
+		return r.Action == pb.AlarmRequest_GET
+	}
+	return rt.Write == route.Public && rt.Pattern != ""
+}
+
+// permitClass returns nil if the caller is of the class that a method is for.
+func permitClass(r *access.V3Rights, rt *route.Route) error {
+	switch rt.Write {
+	case route.Root:
+		return r.NotRoot
+	case route.ByKey, route.AnyCaller:
+		return r.NoKeys
+	default: // the method has no row
+		return rpctypes.ErrGRPCPermissionDenied
+	}
+}
+
+// permit returns nil if the caller may make a request.
+func (s *Services) permit(ctx context.Context, r *access.V3Rights, rt *route.Route, req any) error {
+	switch req := req.(type) {
+	case *pb.AuthUserGetRequest:
+		if r.IsUser(req.Name) {
+			return nil
+		}
+	case *pb.AuthRoleGetRequest:
+		if r.HasRole(req.Role) {
+			return nil
+		}
+	}
+	if err := permitClass(r, rt); err != nil || rt.Write != route.ByKey || r.AllKeys {
+		return err
+	}
+	return s.permitKeys(ctx, r, req)
+}
+
+// permitKeys is permit for a user who may not use all keys.
+func (s *Services) permitKeys(ctx context.Context, r *access.V3Rights, req any) error {
+	switch req := req.(type) {
+	case *pb.TxnRequest:
+		return s.permitTxn(ctx, r, req)
+	case *pb.LeaseTimeToLiveRequest, *pb.LeaseLeasesRequest:
+		return nil // see permitResponse
+	case *pb.LeaseRevokeRequest: // it deletes keys, so this member must know all that the lease has
+		if _, err := (leaseService{Services: s}).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: req.ID}); err != nil {
+			return err
+		}
+	}
+	n, known := needOf(ctx, req)
+	if !known {
+		return rpctypes.ErrGRPCPermissionDenied
+	}
+	if err := n.permit(r); err != nil || n.lease == 0 {
+		return err
+	}
+	return s.permitLease(n.lease, r.Grant.WritesUntil)
+}
+
+// permitTxn checks all compares and both branches, whichever would run.
+func (s *Services) permitTxn(ctx context.Context, r *access.V3Rights, txn *pb.TxnRequest) error {
+	for _, c := range txn.GetCompare() {
+		if err := s.permitKeys(ctx, r, c); err != nil {
+			return err
+		}
+	}
+	for _, branch := range [...][]*pb.RequestOp{txn.GetSuccess(), txn.GetFailure()} {
+		for _, op := range branch {
+			if req := requestOf(op); req != nil { // the store refuses an empty operation
+				if err := s.permitKeys(ctx, r, req); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// requestOf returns the request in an operation of a transaction, or nil if it has none.
+func requestOf(op *pb.RequestOp) any {
+	switch op := op.GetRequest().(type) {
+	case *pb.RequestOp_RequestRange:
+		return op.RequestRange
+	case *pb.RequestOp_RequestPut:
+		return op.RequestPut
+	case *pb.RequestOp_RequestDeleteRange:
+		return op.RequestDeleteRange
+	case *pb.RequestOp_RequestTxn:
+		return op.RequestTxn
+	default:
+		return op
+	}
+}
+
+// permitResponse checks the responses whose keys cannot be told from the request.
+func (s *Services) permitResponse(r *access.V3Rights, resp any) error {
+	if r.AllKeys {
+		return nil
+	}
+	switch resp := resp.(type) {
+	case *pb.LeaseTimeToLiveResponse:
+		for _, key := range resp.Keys {
+			if !r.Grant.Reads(key, nil) {
+				return rpctypes.ErrGRPCPermissionDenied
+			}
+		}
+	case *pb.LeaseLeasesResponse:
+		for _, l := range resp.Leases {
+			if err := s.permitLease(l.ID, r.Grant.ReadsUntil); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// permitLease returns nil if all keys of a lease are covered. It skips to the end of each range that is,
+// so it costs a seek for each permission at most, however many keys there are.
+func (s *Services) permitLease(id int64, coveredUntil func(key []byte) (end []byte, ok bool)) error {
+	space, err := s.member.Flat()
+	if err != nil {
+		return err
+	}
+	for from := []byte{}; from != nil; {
+		key, err := space.FirstLeaseKey(id, from)
+		if key == nil {
+			return err
+		}
+		var covered bool
+		if from, covered = coveredUntil(key); !covered {
+			return rpctypes.ErrGRPCPermissionDenied
+		}
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package v3api
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+
+	"github.com/witan-kv/witan/httpapi/internal/access"
+)
+
+// guardedStream checks the caller's permissions for each message, and audits the watches of a stream.
+// While the member cannot trust its users and roles, messages wait.
+type guardedStream struct {
+	grpc.ServerStream
+	services     *Services
+	call         *openCall
+	manyRequests bool
+	audit        *access.StreamRecord // nil if the stream is not audited
+	only         atomic.Pointer[any]  // the request of an audited stream that has just one
+}
+
+func (g *guardedStream) Context() context.Context { return g.call.ctx }
+
+func (g *guardedStream) SendMsg(m any) error {
+	if !g.call.checksWatches {
+		rights, err := g.call.caller.AwaitRights(g.call.ctx)
+		if err == nil {
+			err = g.call.permit(&rights)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return g.ServerStream.SendMsg(m)
+}
+
+func (g *guardedStream) RecvMsg(m any) error {
+	if err := g.ServerStream.RecvMsg(m); err != nil {
+		return err
+	}
+	if g.audit != nil {
+		g.record(m)
+	}
+	if g.call.checksWatches {
+		return nil
+	}
+	if !g.manyRequests { // before the check, so that no change of permissions falls between the two
+		g.call.keepNeeding(m)
+	}
+	rights, err := g.call.caller.AwaitRights(g.call.ctx)
+	if err != nil {
+		return err
+	}
+	return g.services.permit(g.call.ctx, &rights, g.call.route, m)
+}
+
+// record notes a request for the audit log.
+func (g *guardedStream) record(m any) {
+	if !g.manyRequests {
+		g.only.Store(new(m))
+	}
+	if r, ok := m.(*pb.WatchRequest); ok && r.GetCreateRequest() != nil {
+		create := r.GetCreateRequest()
+		rights, _ := g.call.caller.LocalRights()
+		n := watchNeed(create)
+		g.audit.Watch(create.Key, create.RangeEnd, n.permit(&rights))
+	}
+}
+
+// request returns the request of an audited stream that has just one, or nil.
+func (g *guardedStream) request() any {
+	if only := g.only.Load(); only != nil {
+		return *only
+	}
+	return nil
+}
+
+// keepNeeding makes the call depend on the keys of its only request for as long as it is open.
+func (c *openCall) keepNeeding(req any) {
+	if n, known := needOf(c.ctx, req); known {
+		c.need.Store(&n)
+	}
+}
+
+// permit returns nil if the call may stay open.
+func (c *openCall) permit(r *access.V3Rights) error {
+	if c.checksWatches && !errors.Is(r.NoKeys, access.ErrV3KeysLocked) {
+		return nil // as in etcd, it is each watch that is refused
+	}
+	if err := permitClass(r, c.route); err != nil {
+		return err
+	}
+	if n := c.need.Load(); n != nil {
+		return n.permit(r)
+	}
+	return nil
+}
+
+// enforce ends the call if the caller may no longer make it. It does not block.
+func (c *openCall) enforce() {
+	rights, _ := c.caller.LocalRights()
+	if err := c.permit(&rights); err != nil {
+		c.end(err)
+	}
+	c.wake.Wake()
+}
