@@ -155,6 +155,10 @@ lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scr
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
 	bin/torture quick $(ARGS)
 
+.PHONY: soak
+soak: bin/torture bin/witan-torture ## an hour of faults on one cluster, with TLS and the users of both APIs
+	bin/torture soak $(ARGS)
+
 .PHONY: bench
 bench: build bin/bench bin/witan-$(RELEASE) ## compare performance with etcd 3.4 and the last release, in about ten minutes
 	bin/bench --against bin/witan-$(RELEASE) $(ARGS)

@@ -50,8 +50,8 @@ func (p *process) killWhen(cancelled <-chan struct{}) {
 	}
 }
 
-// signalTimeout limits the wait for a signal to take effect.
-const signalTimeout = 30 * time.Second
+// signalTimeout limits the wait for a signal to take effect. A process cannot end while its disk stalls.
+const signalTimeout = 2 * time.Minute
 
 // Start starts the member's process. It does not wait until the member serves.
 func (m *Member) Start() error {

@@ -2,7 +2,9 @@ package procs
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -65,4 +67,17 @@ func (m *Member) Usage() (Usage, error) {
 		}
 	}
 	return u, nil
+}
+
+// DiskUsage returns the bytes that the data directory occupies. It counts blocks, because some files are
+// sparse, and leaves out the files that the member removes meanwhile.
+func (m *Member) DiskUsage() (bytes int) {
+	_ = filepath.WalkDir(m.DataDir, func(path string, _ fs.DirEntry, _ error) error {
+		var stat unix.Stat_t
+		if unix.Lstat(path, &stat) == nil {
+			bytes += int(stat.Blocks) * 512
+		}
+		return nil
+	})
+	return bytes
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
 
+// SetToken sets the token for the requests of this file, once v3's auth is enabled.
+func (c *Cluster) SetToken(token string) { c.config.Token = token }
+
 // ReadyV3 waits until the member answers a linearizable read of the v3 API. It fails like Await.
 func (m *Member) ReadyV3(ctx context.Context) error {
 	return m.Await(ctx, 10*time.Millisecond, func(ctx context.Context) error {
@@ -59,6 +62,9 @@ func (m *Member) PostJSON(ctx context.Context, path, body string, into any) erro
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.Client+path, strings.NewReader(body))
 	if err != nil {
 		return err
+	}
+	if m.config.Token != "" {
+		req.Header.Set("Authorization", m.config.Token)
 	}
 	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {

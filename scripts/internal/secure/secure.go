@@ -20,11 +20,14 @@ import (
 	"time"
 )
 
-// The credentials of the workload. The harness itself authenticates as root, by certificate.
+// The credentials of v2's workload. On that API the harness itself authenticates as root, by certificate.
 const (
 	User     = "worker"
 	Password = "torture"
 )
+
+// RootPassword returns the password of root, which is the same for both APIs.
+var RootPassword = sync.OnceValue(rand.Text)
 
 // Each certificate is its own CA, and comes with its key, in PEM.
 var (
@@ -56,10 +59,10 @@ func Flags(dir string) ([]string, error) {
 	return flags, nil
 }
 
-// EnableAuth makes the users and turns authentication on, through the member at base.
+// EnableAuth makes the users and turns v2's authentication on, through the member at base.
 func EnableAuth(ctx context.Context, base string) error {
 	for _, step := range [][2]string{
-		{"users/root", `{"user":"root","password":"` + rand.Text() + `"}`},
+		{"users/root", `{"user":"root","password":"` + RootPassword() + `"}`},
 		{"roles/keys", `{"role":"keys","permissions":{"kv":{"read":["/*"],"write":["/*"]}}}`},
 		{"users/" + User, `{"user":"` + User + `","password":"` + Password + `","roles":["keys"]}`},
 		{"enable", ""},

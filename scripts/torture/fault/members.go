@@ -66,6 +66,9 @@ func injectReplace(ctx context.Context, nem *Nemesis) (healFunc, error) {
 		if err != nil || id == "" || id == old || !nem.VotesEverywhere(ctx, m, id) {
 			return errNotYet
 		}
+		if nem.network != nil {
+			nem.network.known = 0 // the links must learn the new ID
+		}
 		nem.recovering = nil
 		nem.release(m)
 		return nil
@@ -117,7 +120,7 @@ func (nem *Nemesis) removeExtraMember(ctx context.Context, m *procs.Member, id s
 	nem.Cluster.Drop(m)
 	nem.release(m)
 	nem.extraMember = nil
-	return nil
+	return m.Wipe()
 }
 
 // ownID returns the ID under which m lists itself.

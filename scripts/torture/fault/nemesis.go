@@ -32,6 +32,9 @@ type NemesisOptions struct {
 	Interval time.Duration // mean time between two faults
 	Overlap  int           // maximum number of faults at the same time
 	Mutation string        // "unhealed", "crash" or "leak" in a run that must fail
+	// Survivor keeps the first member's process alive, so that a leak in it can show. It is still paused and
+	// cut off. The faults of disks do not heed this.
+	Survivor bool
 }
 
 // Nemesis injects random, overlapping faults and heals each after a random time. It regularly
@@ -56,6 +59,10 @@ type Nemesis struct {
 	extraMember *procs.Member
 	// baseDescriptors is the lowest number of open files of any member before the first fault.
 	baseDescriptors int
+	// network is nil without the faults of that family.
+	network *Network
+	// quiesced, if not nil, is called whenever all faults are healed and the cluster accepts writes.
+	quiesced func(context.Context)
 }
 
 type activeFault struct {
@@ -141,7 +148,7 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 	if err := nem.injectUntil(ctx, nem.Now()+nem.opt.Duration); err != nil {
 		return err
 	}
-	nem.checkEnoughFaults()
+	nem.checkEnoughFaults(nem.opt.Duration)
 	if nem.opt.Mutation == "leak" {
 		if err := nem.leakWatches(ctx, nem.Cluster.Members[0]); err != nil {
 			return err
@@ -150,10 +157,21 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 	return nem.CheckLeaks(ctx, start)
 }
 
+// InjectRound injects faults for a time and heals them all, as part of the run of clients. It leaves leaks to
+// the caller, and calls quiesced each time that the cluster has recovered from all faults.
+func (nem *Nemesis) InjectRound(ctx context.Context, clients *workload.Driver, duration time.Duration, quiesced func(context.Context)) error {
+	nem.Run, nem.clients, nem.quiesced, nem.injected, nem.skipped = clients.Run, clients, quiesced, 0, 0
+	if err := nem.injectUntil(ctx, nem.Now()+duration); err != nil {
+		return err
+	}
+	nem.checkEnoughFaults(duration)
+	return nil
+}
+
 // checkEnoughFaults marks the run inconclusive unless a fifth of the planned faults took effect.
-func (nem *Nemesis) checkEnoughFaults() {
+func (nem *Nemesis) checkEnoughFaults(duration time.Duration) {
 	nem.Report.Count("faults skipped", nem.skipped)
-	if planned := int(nem.opt.Duration / nem.opt.Interval); nem.injected == 0 || nem.injected < planned/5 {
+	if planned := int(duration / nem.opt.Interval); nem.injected == 0 || nem.injected < planned/5 {
 		nem.Report.MarkInconclusive("only %d faults took effect, of %d planned", nem.injected, planned)
 	}
 }
@@ -248,14 +266,14 @@ func (nem *Nemesis) healDue(ctx context.Context, now time.Duration) error {
 
 // healAll heals all faults. It makes several passes, because one may have to wait for another.
 func (nem *Nemesis) healAll(ctx context.Context) error {
-	end := nem.Now() + 2*harness.HealTimeout
+	limit := nem.Allow(2 * harness.HealTimeout)
+	end := nem.Now() + limit
 	for {
 		if err := nem.healDue(ctx, history.Never); err != nil || len(nem.active) == 0 {
 			return err
 		}
 		if nem.Now() > end {
-			return nem.NotHealed(ctx, fmt.Errorf("%s could not be healed within %v",
-				nem.active[0].kind, 2*harness.HealTimeout))
+			return nem.NotHealed(ctx, fmt.Errorf("%s could not be healed within %v", nem.active[0].kind, limit))
 		}
 		if err := harness.Sleep(ctx, healRetryInterval); err != nil {
 			return err
@@ -272,7 +290,7 @@ func (nem *Nemesis) quiesce(ctx context.Context) error {
 	if err := nem.applyMutation(); err != nil {
 		return err
 	}
-	soon, cancel := context.WithTimeout(ctx, 2*harness.HealTimeout)
+	soon, cancel := context.WithTimeout(ctx, nem.Allow(2*harness.HealTimeout))
 	defer cancel()
 	if err := nem.Heal(soon); err != nil {
 		return nem.NotHealed(ctx, err)
@@ -283,9 +301,12 @@ func (nem *Nemesis) quiesce(ctx context.Context) error {
 	took := nem.Now() - begin
 	nem.Report.Count("quiesces", 1)
 	nem.Report.MaxFigure("healed after, worst s", took.Seconds())
-	if took > harness.HealTimeout {
+	if took > nem.Allow(harness.HealTimeout) {
 		nem.Report.Violatef("liveness", "after the last fault was healed, it took %v until all members served and accepted writes",
 			took)
+	}
+	if nem.quiesced != nil {
+		nem.quiesced(ctx)
 	}
 	return nil
 }
@@ -293,18 +314,24 @@ func (nem *Nemesis) quiesce(ctx context.Context) error {
 // reserve picks a random running member that no other fault has reserved, and reserves it until
 // release. It returns errSkipped if there is none.
 func (nem *Nemesis) reserve(how string) (*procs.Member, error) {
-	var free []*procs.Member
-	for _, m := range nem.Cluster.Members {
-		if nem.busy[m] == "" && m.Running() {
-			free = append(free, m)
-		}
-	}
+	free := nem.free(how)
 	if len(free) == 0 {
 		return nil, errSkipped
 	}
 	m := free[nem.rng.IntN(len(free))]
 	nem.busy[m] = how
 	return m, nil
+}
+
+// free returns the members that a fault may reserve.
+func (nem *Nemesis) free(how string) (out []*procs.Member) {
+	for _, m := range nem.Cluster.Members {
+		spared := nem.opt.Survivor && m.ID == 0 && how != "pause"
+		if nem.busy[m] == "" && m.Running() && !spared {
+			out = append(out, m)
+		}
+	}
+	return out
 }
 
 func (nem *Nemesis) release(m *procs.Member) { delete(nem.busy, m) }

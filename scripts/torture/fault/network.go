@@ -25,6 +25,7 @@ func networkFaults() family {
 		},
 		prepare: func(nem *Nemesis, c *procs.Config) error {
 			n.Attach(nem.Run, c)
+			nem.network = n
 			return nil
 		},
 		kinds: []kind{

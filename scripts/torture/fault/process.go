@@ -54,12 +54,7 @@ func injectPause(_ context.Context, nem *Nemesis) (healFunc, error) {
 
 // injectKillAll kills every member that no other fault has reserved.
 func injectKillAll(_ context.Context, nem *Nemesis) (healFunc, error) {
-	var all []*procs.Member
-	for _, m := range nem.Cluster.Members {
-		if nem.busy[m] == "" && m.Running() {
-			all = append(all, m)
-		}
-	}
+	all := nem.free("kill-all")
 	if len(all) < 2 {
 		return nil, errSkipped
 	}

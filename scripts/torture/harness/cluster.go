@@ -37,7 +37,8 @@ func (r *Run) Boot(ctx context.Context, c procs.Config) error {
 	return r.WaitReady(ctx)
 }
 
-// BootSecure is like Boot, with mutual TLS on all ports and authentication enabled.
+// BootSecure is like Boot, with mutual TLS on all ports and v2's authentication enabled. That
+// closes v3 until it has users too.
 func (r *Run) BootSecure(ctx context.Context, c procs.Config) error {
 	flags, err := secure.Flags(c.Dir)
 	if err != nil {
@@ -56,7 +57,7 @@ func (r *Run) BootSecure(ctx context.Context, c procs.Config) error {
 
 // WaitReady waits up to StartTimeout until every member answers a quorum read, on each API that is tested.
 func (r *Run) WaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.Allow(StartTimeout))
 	defer cancel()
 	if err := r.Cluster.Ready(ctx); err != nil || !r.Config.V3 {
 		return err
@@ -70,7 +71,7 @@ func (r *Run) Restart(ctx context.Context, m *procs.Member) error {
 	if err := m.Start(); err != nil {
 		return err
 	}
-	soon, cancel := context.WithTimeout(ctx, StartTimeout)
+	soon, cancel := context.WithTimeout(ctx, r.Allow(StartTimeout))
 	defer cancel()
 	if err := m.Ready(soon); err != nil {
 		return r.NotHealed(ctx, err)
@@ -118,7 +119,7 @@ func (r *Run) ClientURLs() []string {
 
 // checkCrashes reports unexpected exits, and panics in the members' logs, as violations.
 func (r *Run) checkCrashes() {
-	if r.Cluster == nil {
+	if r.Cluster == nil || r.borrowed {
 		return
 	}
 	lines, err := r.Cluster.Crashes()

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -21,6 +22,9 @@ type Config struct {
 	ServerFlags   []string // extra flags for every member
 	// SelfReplace starts the initial members with the flags of [AllowSelfReplace].
 	SelfReplace bool
+
+	// Slack is added to the time that a cluster has to start, heal and converge, for a busy machine.
+	Slack time.Duration
 
 	Dir  string // holds the data and the logs
 	Keep bool   // keep Dir if the run fails

@@ -16,7 +16,7 @@ func (r *Run) CheckReplicas(ctx context.Context) {
 	if r.Config.Members == 1 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, ConvergeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.Allow(ConvergeTimeout))
 	defer cancel()
 	compare := r.sampleListings
 	if r.Config.Kind == procs.Witan {

@@ -11,14 +11,22 @@ import (
 const releaseTimeout = 30 * time.Second
 
 // Usage returns the current resource usage of each member. All members must be running.
-func (r *Run) Usage(ctx context.Context) ([]check.Usage, error) {
+func (r *Run) Usage(ctx context.Context) (out []check.Usage, err error) {
+	err = r.Retry(ctx, HealTimeout, func(ctx context.Context) (err error) {
+		out, err = r.sampleUsage(ctx)
+		return err
+	})
+	return out, err
+}
+
+func (r *Run) sampleUsage(ctx context.Context) ([]check.Usage, error) {
 	var out []check.Usage
 	for _, m := range r.Cluster.Members {
 		u, err := m.Usage()
 		if err != nil {
 			return nil, err
 		}
-		c := check.Usage{Member: m.Name, Descriptors: u.Descriptors, Threads: u.Threads, RSS: u.RSS}
+		c := check.Usage{Member: m.Name, Descriptors: u.Descriptors, Threads: u.Threads, RSS: u.RSS, Disk: m.DiskUsage()}
 		if m.Seam != "" {
 			if c.Goroutines, c.Heap, err = m.Seam.Runtime(ctx); err != nil {
 				return nil, err
@@ -32,7 +40,7 @@ func (r *Run) Usage(ctx context.Context) ([]check.Usage, error) {
 // CheckLeaks waits until the members use little more than they did at start, and records a
 // violation if they do not. All faults must be healed.
 func (r *Run) CheckLeaks(ctx context.Context, start []check.Usage) error {
-	until := time.Now().Add(releaseTimeout)
+	until := time.Now().Add(r.Allow(releaseTimeout))
 	for {
 		now, err := r.Usage(ctx)
 		if err != nil {

@@ -31,6 +31,7 @@ type Run struct {
 	// LeftPaused is a member that Heal skips. Only a run that must fail sets it.
 	LeftPaused *procs.Member
 
+	borrowed bool // the cluster belongs to another run, which reports its crashes
 	cleanups []func()
 	evidence map[string]func() error
 }
@@ -42,6 +43,16 @@ func NewRun(scenario string, c Config, progress io.Writer) *Run {
 		Config: c, History: history.NewRecorder(), Report: report.New(setup), Progress: progress,
 		evidence: map[string]func() error{},
 	}
+}
+
+// Round returns the n-th run on the cluster of r. It shares the clock, and has a history, a report, a seed
+// and a directory of its own, so that what it records is freed when it has been checked.
+func (r *Run) Round(n int, progress io.Writer) (*Run, error) {
+	c := r.Config
+	c.Seed, c.Dir = c.Seed+uint64(n), filepath.Join(c.Dir, fmt.Sprint("round-", n))
+	round := NewRun(fmt.Sprint("round ", n), c, progress)
+	round.Cluster, round.Endpoints, round.History, round.borrowed = r.Cluster, r.Endpoints, r.History.Next(), true
+	return round, os.Mkdir(c.Dir, 0o700)
 }
 
 // Execute calls scenario and returns the finished report. An error from scenario makes the run

@@ -27,6 +27,20 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// Allow returns a time limit with the slack of the run.
+func (r *Run) Allow(limit time.Duration) time.Duration { return limit + r.Config.Slack }
+
+// Retry calls try until it succeeds, and returns its last error if limit and the slack pass first.
+func (r *Run) Retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, r.Allow(limit))
+	defer cancel()
+	for {
+		if err := try(ctx); err == nil || Sleep(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
+
 // Between returns a random duration in [low, high).
 func Between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))

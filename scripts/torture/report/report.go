@@ -41,6 +41,7 @@ type Report struct {
 	Violations   []check.Violation  `json:"violations"`
 	Inconclusive []string           `json:"inconclusive"`    // why the run proves nothing
 	Parts        []*Report          `json:"parts,omitempty"` // the runs of a suite
+	Trend        *Trend             `json:"trend,omitempty"` // of a soak
 
 	mu          sync.Mutex
 	figureOrder []string
@@ -123,18 +124,39 @@ func (r *Report) MaxFigure(name string, value float64) {
 // AddPart appends a run of a suite and counts its operations. Its violations do not fail r.
 func (r *Report) AddPart(p *Report) {
 	r.Parts = append(r.Parts, p)
+	r.addOps(p)
+}
+
+func (r *Report) addOps(p *Report) {
 	r.Ops, r.OK, r.Fail, r.Unknown = r.Ops+p.Ops, r.OK+p.OK, r.Fail+p.Fail, r.Unknown+p.Unknown
 }
 
 // Merge is like AddPart, but also adds the violations and counters of p to r.
 func (r *Report) Merge(p *Report) {
 	r.AddPart(p)
+	r.addFindings(p)
+	for _, why := range p.Inconclusive {
+		r.MarkInconclusive("%s, seed %d: %s", p.Scenario, p.Seed, why)
+	}
+}
+
+// AddRound adds the operations, violations and counters of a round to r, and keeps the largest of each worst
+// figure. Whether an inconclusive round fails r is left to the caller.
+func (r *Report) AddRound(p *Report) {
+	r.addOps(p)
+	r.addFindings(p)
+	r.Count("rounds", 1)
+	for _, name := range p.figureOrder {
+		if strings.Contains(name, "worst") {
+			r.MaxFigure(name, p.Figures[name])
+		}
+	}
+}
+
+func (r *Report) addFindings(p *Report) {
 	for _, v := range p.Violations {
 		v.Detail = fmt.Sprintf("%s, seed %d: %s", p.Scenario, p.Seed, v.Detail)
 		r.Violate(v)
-	}
-	for _, why := range p.Inconclusive {
-		r.MarkInconclusive("%s, seed %d: %s", p.Scenario, p.Seed, why)
 	}
 	for kind, n := range p.Faults {
 		r.Faults[kind] += n
@@ -190,6 +212,9 @@ func (r *Report) PrintTable(w io.Writer) {
 	fmt.Fprintf(t, "violations\t%d\n", len(r.Violations))
 	_ = t.Flush()
 	r.printParts(w)
+	if r.Trend != nil {
+		r.Trend.print(w)
+	}
 	for _, v := range r.Violations {
 		fmt.Fprintln(w, "  "+v.String())
 		for _, e := range v.Evidence[:min(len(v.Evidence), 6)] {

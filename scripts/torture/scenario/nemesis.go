@@ -41,7 +41,7 @@ func (s *nemesis) flags(f *flag.FlagSet) {
 	f.StringVar(&s.Faults, "faults", s.Faults, "comma-separated kinds or families (default all): "+fault.Names())
 	f.IntVar(&s.Overlap, "overlap", s.Overlap, "maximum number of faults at the same time")
 	f.DurationVar(&s.Interval, "every", s.Interval, "mean time between two faults")
-	f.BoolVar(&s.secure, "secure", false, "use mutual TLS on all ports, and authentication (witan)")
+	f.BoolVar(&s.secure, "secure", false, secureHelp)
 	f.BoolVar(&s.clientMutations.PlainAsQuorum, "plain-as-quorum", false, plainAsQuorumHelp)
 	f.StringVar((*string)(&s.clientMutations.Corruption), "corruption", "",
 		fmt.Sprintf("clients falsify requests or answers; must fail: %v", api.Corruptions()))
@@ -52,31 +52,39 @@ func (s *nemesis) flags(f *flag.FlagSet) {
 func (s *nemesis) execute(ctx context.Context, run *harness.Run) error {
 	clients := workload.NewDriver(run)
 	clients.Mutations, clients.V3.Drift = s.clientMutations, fault.ClockDrift
-	run.Config.V3 = run.Config.V3 && !s.secure // v2's users keep v3 closed
 	c := run.Config.Cluster()
 	nem, err := fault.NewNemesis(clients, s.NemesisOptions, &c)
 	if err != nil {
 		return err
 	}
-	boot := run.Boot
-	if s.secure {
-		boot = run.BootSecure
-	}
-	if err := boot(ctx, c); err != nil {
+	if err := boot(ctx, clients, c, s.secure); err != nil {
 		return err
 	}
-	watchers, err := clients.StartRootWatchers(ctx, run.Config.Kind == procs.Witan)
+	return underFullLoad(ctx, clients, s.rate, s.Duration, nem.Inject)
+}
+
+func boot(ctx context.Context, clients *workload.Driver, c procs.Config, secure bool) error {
+	if secure {
+		return clients.BootSecure(ctx, c)
+	}
+	return clients.Boot(ctx, c)
+}
+
+// underFullLoad calls inject while all general workloads run, and then checks what they observed. inject takes
+// about duration.
+func underFullLoad(ctx context.Context, clients *workload.Driver, rate int, duration time.Duration, inject func(context.Context) error) error {
+	watchers, err := clients.StartRootWatchers(ctx, clients.Config.Kind == procs.Witan)
 	if err != nil {
 		return err
 	}
 	clients.StartRandomWatchers(ctx)
 	locks := clients.StartLocks(ctx, workload.LockOptions{Drift: fault.ClockDrift})
-	mix := clients.StartMix(ctx, s.rate, opsPerKeySet)
-	err = nem.Inject(ctx)
+	mix := clients.StartMix(ctx, rate, opsPerKeySet)
+	err = inject(ctx)
 	mix.Stop()
 	locks.Stop()
 	if err != nil {
 		return err
 	}
-	return clients.Check(ctx, watchers, s.Duration)
+	return clients.Check(ctx, watchers, duration)
 }

@@ -46,11 +46,12 @@ func (c *common) commonFlags(f *flag.FlagSet) {
 		c.ServerFlags = append(c.ServerFlags, s)
 		return nil
 	})
-	f.BoolFunc("v3", "test the v3 API too (default true for witan, unless --other-binary or --secure is given)", func(s string) error {
+	f.BoolFunc("v3", "test the v3 API too (default true for witan, unless --other-binary is given)", func(s string) error {
 		on, err := strconv.ParseBool(s)
 		c.v3Flag = &on
 		return err
 	})
+	f.DurationVar(&c.Slack, "slack", c.Slack, "more time for the cluster to start, heal and converge, on a busy machine")
 	f.BoolVar(&c.Keep, "keep", true, "keep data, logs and the history if the run fails")
 }
 
@@ -104,6 +105,7 @@ func (c *common) defaultBinary() string {
 const (
 	durationHelp      = "time under load"
 	rateHelp          = "operations per second and client"
+	secureHelp        = "use mutual TLS on all ports, and users on both APIs (witan)"
 	roundRobinHelp    = "comma-separated faults, applied to each member in turn: kill, pause, stop"
 	plainAsQuorumHelp = "send quorum reads as plain reads; must fail"
 )

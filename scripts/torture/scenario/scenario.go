@@ -33,7 +33,7 @@ func All() []Scenario {
 		newKill(), newFailover(), newTTL(), newLeases(), newLocks(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newBitRot(),
-		newPartition(), newNemesis(),
+		newPartition(), newNemesis(), newSoak(),
 		newQuick(), newLong(), newMustFind(),
 	}
 }

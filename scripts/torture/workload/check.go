@@ -77,7 +77,7 @@ func (d *Driver) writeMarkers(ctx context.Context, m *Client, name string) (uint
 		if d.Config.Kind == procs.Etcd {
 			m.seen = 0
 		}
-		op, err := m.SetWithRetry(ctx, fmt.Sprintf("/dir%d/%s", i, name), harness.HealTimeout-time.Since(begin))
+		op, err := m.SetWithRetry(ctx, fmt.Sprintf("/dir%d/%s", i, name), d.Allow(harness.HealTimeout)-time.Since(begin))
 		if err != nil {
 			return 0, err
 		}
@@ -91,14 +91,18 @@ func (d *Driver) listings(ctx context.Context) ([]history.Listing, error) {
 	var out []history.Listing
 	for _, url := range d.ClientURLs() {
 		c := api.NewClient(url, harness.HealTimeout)
-		at := d.Now()
-		l, err := c.List(ctx, "/", true)
+		err := d.Retry(ctx, harness.HealTimeout, func(ctx context.Context) error {
+			at := d.Now()
+			l, err := c.List(ctx, "/", true)
+			if l.At = at; err == nil {
+				out = append(out, l)
+			}
+			return err
+		})
 		c.Close()
 		if err != nil {
 			return nil, fmt.Errorf("quorum listing through %s: %w", url, err)
 		}
-		l.At = at
-		out = append(out, l)
 	}
 	return out, nil
 }
@@ -106,7 +110,7 @@ func (d *Driver) listings(ctx context.Context) ([]history.Listing, error) {
 // sequences waits until the watchers reach upto and returns their events, leaving out watchers
 // whose history was cleared. That is a violation for witan only, because etcd keeps too few events.
 func (d *Driver) sequences(ctx context.Context, watchers []*Watcher, upto uint64) []check.Sequence {
-	ctx, cancel := context.WithTimeout(ctx, harness.ConvergeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, d.Allow(harness.ConvergeTimeout))
 	defer cancel()
 	var out []check.Sequence
 	for _, w := range watchers {

@@ -25,10 +25,11 @@ type Client struct {
 	ID      int
 	Timeout time.Duration // of a request; change it before the first one
 
-	rec    *history.Recorder
-	rng    *rand.Rand
-	values int    // values generated so far
-	seen   uint64 // an index that is sent with every request, unless it is 0
+	rec     *history.Recorder
+	rng     *rand.Rand
+	values  int    // values generated so far
+	padding int    // see Driver.Padding
+	seen    uint64 // an index that is sent with every request, unless it is 0
 
 	endpoints *harness.Endpoints
 	member    int // index into endpoints
@@ -122,7 +123,24 @@ func (c *Client) Close() {
 // nextValue returns a value that is unique in the run.
 func (c *Client) nextValue() string {
 	c.values++
-	return fmt.Sprintf("%d.%d", c.ID, c.values)
+	return fmt.Sprintf("%d.%d", c.ID, c.values) + padding(c.rng, c.padding)
+}
+
+// padding returns random text of the given mean length. One in four is thirteen times as long as the others,
+// because a store keeps large values apart from small ones.
+func padding(rng *rand.Rand, mean int) string {
+	if mean == 0 {
+		return ""
+	}
+	length := mean / 4
+	if rng.IntN(4) == 0 {
+		length *= 13
+	}
+	text := make([]byte, length)
+	for i := range text {
+		text[i] = byte('a' + rng.IntN(26))
+	}
+	return string(text)
 }
 
 func (c *Client) connect() {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
@@ -28,6 +29,13 @@ type Driver struct {
 	// Mutations must be set before the first client is created.
 	Mutations Mutations
 	V3        V3Options
+	// Padding is the mean number of bytes that are added to the values of the Mix and of v3's transactions.
+	Padding int
+	// Rest is added to the pauses of the clients that have no rate: lockers, appenders and random watchers.
+	Rest time.Duration
+
+	tokens map[v3User]string // nil while v3 has no users
+	empty  emptyState        // where the history of the run begins
 
 	// These are nil unless the workload was started.
 	batches        *batchLoad

@@ -94,7 +94,7 @@ func (l *Locks) contend(ctx context.Context, c *Client, n int) {
 			l.awaitFree(ctx, c, op)
 			continue
 		}
-		_ = harness.Sleep(ctx, harness.Between(c.rng, 80*time.Millisecond, 200*time.Millisecond))
+		_ = harness.Sleep(ctx, l.driver.Rest+harness.Between(c.rng, 80*time.Millisecond, 200*time.Millisecond))
 	}
 }
 
@@ -202,7 +202,7 @@ func (l *Locks) runAppender(ctx context.Context, c *Client, n int) {
 		default:
 			l.append(context.WithoutCancel(ctx), c, read)
 		}
-		_ = harness.Sleep(ctx, harness.Between(c.rng, 50*time.Millisecond, 250*time.Millisecond))
+		_ = harness.Sleep(ctx, l.driver.Rest+harness.Between(c.rng, 50*time.Millisecond, 250*time.Millisecond))
 	}
 }
 

@@ -77,7 +77,7 @@ func (m *Mix) AddMember(member int) {
 
 func (m *Mix) startClient(member int, pinned bool) {
 	c := m.driver.NewClient(m.clients, member, pinned)
-	c.corruption = m.driver.Mutations.Corruption
+	c.corruption, c.padding = m.driver.Mutations.Corruption, m.driver.Padding
 	m.clients++
 	m.done.Go(func() {
 		defer c.Close()

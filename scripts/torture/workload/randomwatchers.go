@@ -43,7 +43,7 @@ func (d *Driver) StartRandomWatchers(ctx context.Context) {
 func (r *randomWatchers) run(ctx context.Context, id int) {
 	rng := r.driver.Rand(1<<35 + uint64(id))
 	var resume *check.ShortWatch // the previous watch, if it received events
-	for ctx.Err() == nil {
+	for ; ctx.Err() == nil; _ = harness.Sleep(ctx, r.driver.Rest) {
 		w := r.draw(rng)
 		if resume != nil && rng.IntN(2) == 0 {
 			w = check.ShortWatch{Key: resume.Key, Recursive: resume.Recursive, From: resume.Events[len(resume.Events)-1].Index + 1}
@@ -81,7 +81,9 @@ func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w ch
 	ctx, cancel := context.WithTimeout(ctx, harness.Between(rng, 200*time.Millisecond, 4*time.Second))
 	defer cancel()
 	_ = c.Watch(ctx, req, func(index uint64) { w.Accepted = index }, func(e history.Event) bool {
-		w.Events = append(w.Events, e)
+		if e.Index > r.driver.empty.index { // the log has no earlier round
+			w.Events = append(w.Events, e)
+		}
 		if slow {
 			_ = harness.Sleep(ctx, 50*time.Millisecond)
 		}

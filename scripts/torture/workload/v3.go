@@ -26,15 +26,16 @@ const (
 	v3Queues  = "lock/"
 	v3Guarded = "guarded/"
 	v3Markers = "marker/"
+	v3Revoked = "revoked/"
 )
 
 // v3Load is the workload of the v3 API: transactions, watchers, leases, locks and compactions, all at
-// once. It owns the whole flat key space, which must never have been written.
+// once. It owns the whole flat key space, which must be new, or emptied by [Driver.Next].
 type v3Load struct {
 	workers // all but the watchers
 	driver  *Driver
 	options V3Options
-	clients int // so far
+	clients atomic.Int64 // so far
 	drawn   atomic.Int64
 
 	watching workers
@@ -49,6 +50,7 @@ type v3Load struct {
 	compactions  []history.Compaction
 	shortWatches []*history.V3Watch // each from the revision of a compaction
 	compacted    []int64            // every revision that a compaction was asked for, ascending
+	revocations  []*history.Revocation
 }
 
 // StartV3 starts the workload of the v3 API, unless the run is without it. Each of its main clients
@@ -62,20 +64,24 @@ func (d *Driver) StartV3(ctx context.Context, rate int) {
 	l.startWatchers(ctx)
 	ctx, l.cancel = context.WithCancel(ctx)
 	d.Defer(l.Stop)
-	start := func(n int, run func(context.Context, *v3Client)) {
+	start := func(n int, user v3User, run func(context.Context, *v3Client)) {
 		for range n {
-			c := l.newClient()
+			c := l.newClient(user)
 			l.done.Go(func() {
 				defer c.close()
 				run(ctx, c)
 			})
 		}
 	}
-	start(d.Config.Members+2, func(ctx context.Context, c *v3Client) { l.runTxns(ctx, c, rate) })
-	start(leaseKeepers, l.runKeeper)
-	start(1, l.runCountdown)
-	start(v3Lockers, l.runLocker)
-	start(1, l.runCompactor)
+	start(d.Config.Members+2, v3Worker, func(ctx context.Context, c *v3Client) { l.runTxns(ctx, c, rate) })
+	start(leaseKeepers, v3Worker, l.runKeeper)
+	start(1, v3Worker, l.runCountdown)
+	start(v3Lockers, v3Worker, l.runLocker)
+	start(1, v3Root, l.runCompactor)
+	if d.tokens != nil {
+		start(1, v3Root, l.runRevoker)
+		start(1, v3Root, l.runSnapshots)
+	}
 }
 
 // observe calls record under the lock of the observations.
@@ -90,6 +96,8 @@ func (l *v3Load) observe(record func()) {
 type v3Client struct {
 	load    *v3Load
 	id      int
+	user    v3User
+	padding int // see Driver.Padding
 	rng     *rand.Rand
 	timeout time.Duration // of a call
 	values  int           // generated so far
@@ -97,10 +105,9 @@ type v3Client struct {
 	conn    *api.V3 // nil while disconnected
 }
 
-func (l *v3Load) newClient() *v3Client {
-	l.clients++
-	id := firstV3ID + l.clients
-	return &v3Client{load: l, id: id, rng: l.driver.Rand(uint64(id)), timeout: DefaultTimeout, member: id % l.driver.Endpoints.Len()}
+func (l *v3Load) newClient(user v3User) *v3Client {
+	id := firstV3ID + int(l.clients.Add(1))
+	return &v3Client{load: l, id: id, user: user, rng: l.driver.Rand(uint64(id)), timeout: DefaultTimeout, member: id % l.driver.Endpoints.Len()}
 }
 
 // redialPause keeps clients from spinning while no member answers.
@@ -112,12 +119,16 @@ func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) e
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.timeout)
 	defer cancel()
 	if c.conn == nil {
-		c.conn, err = api.DialV3(ctx, c.load.driver.Endpoints.URL(c.member))
+		c.conn, err = api.DialV3(ctx, c.load.driver.Endpoints.URL(c.member), c.load.driver.tokens[c.user])
 	}
 	if err == nil {
 		err = do(ctx, c.conn)
 	}
-	if api.V3Outcome(err) == history.Unknown {
+	denied := api.Denied(err) && c.user != v3Visitor
+	if denied {
+		c.load.driver.Report.Violatef("v3-auth", "at %v m%d denied %s, whose token and permissions are valid: %v", c.now(), c.member, c.user, err)
+	}
+	if denied || api.V3Outcome(err) == history.Unknown {
 		c.moveOn()
 		time.Sleep(redialPause)
 	}
@@ -142,11 +153,14 @@ func (c *v3Client) now() time.Duration { return c.load.driver.Now() }
 // put returns a put of a value that is unique in the run.
 func (c *v3Client) put(key string, lease int64) history.KV {
 	c.values++
-	return history.KV{Key: key, Value: fmt.Sprintf("%d.%d", c.id, c.values), Lease: lease}
+	return history.KV{Key: key, Value: fmt.Sprintf("%d.%d", c.id, c.values) + padding(c.rng, c.padding), Lease: lease}
 }
 
-// do performs t and records it, unless there was no connection. It reports whether t was acknowledged.
-func (c *v3Client) do(ctx context.Context, t *history.Txn) bool {
+// do is record, and reports whether t was acknowledged.
+func (c *v3Client) do(ctx context.Context, t *history.Txn) bool { return c.record(ctx, t) == nil }
+
+// record performs t and records it, unless there was no connection.
+func (c *v3Client) record(ctx context.Context, t *history.Txn) error {
 	return c.call(ctx, func(ctx context.Context, conn *api.V3) error {
 		t.Client, t.Member, t.Call = c.id, c.member, c.now()
 		err := c.send(ctx, conn, t)
@@ -158,15 +172,16 @@ func (c *v3Client) do(ctx context.Context, t *history.Txn) bool {
 		}
 		c.load.observe(func() { c.load.txns = append(c.load.txns, t) })
 		return err
-	}) == nil
+	})
 }
 
 // mark writes a marker until a member acknowledges it, and returns its revision. It fails after
 // harness.HealTimeout.
 func (l *v3Load) mark(ctx context.Context) (int64, error) {
-	c := l.newClient()
+	c := l.newClient(v3Worker)
 	defer c.close()
-	ctx, cancel := context.WithTimeout(ctx, harness.HealTimeout)
+	limit := l.driver.Allow(harness.HealTimeout)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
 		t := &history.Txn{Puts: []history.KV{c.put(fmt.Sprint(v3Markers, c.id), 0)}}
@@ -174,7 +189,7 @@ func (l *v3Load) mark(ctx context.Context) (int64, error) {
 			return t.Revision, nil
 		}
 		if harness.Sleep(ctx, redialPause) != nil {
-			return 0, fmt.Errorf("no v3 write was taken within %v: %s", harness.HealTimeout, t.Err)
+			return 0, fmt.Errorf("no v3 write was taken within %v: %s", limit, t.Err)
 		}
 	}
 }

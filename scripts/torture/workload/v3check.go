@@ -35,7 +35,7 @@ func (d *Driver) CheckV3(ctx context.Context) error {
 	if err != nil {
 		return d.NotHealed(ctx, err)
 	}
-	soon, cancel := context.WithTimeout(ctx, harness.ConvergeTimeout)
+	soon, cancel := context.WithTimeout(ctx, d.Allow(harness.ConvergeTimeout))
 	defer cancel()
 	for l.passed() < revision {
 		if harness.Sleep(soon, 10*time.Millisecond) != nil {
@@ -52,9 +52,8 @@ func (d *Driver) CheckV3(ctx context.Context) error {
 func (l *v3Load) readMembers(ctx context.Context, revision int64) error {
 	var hashes []check.V3Hash
 	for _, m := range l.driver.Cluster.Members {
-		c := l.newClient()
-		c.member, c.timeout = m.ID, harness.HealTimeout
-		err := c.call(ctx, func(ctx context.Context, conn *api.V3) error {
+		c := l.newClient(v3Root)
+		read := func(ctx context.Context, conn *api.V3) error {
 			listing, err := conn.List(ctx, "", 0)
 			if err != nil {
 				return err
@@ -65,8 +64,14 @@ func (l *v3Load) readMembers(ctx context.Context, revision int64) error {
 			listing.Member = m.ID
 			l.listings = append(l.listings, listing)
 			h, err := conn.HashKV(ctx, &pb.HashKVRequest{Revision: revision})
-			hashes = append(hashes, check.V3Hash{Member: m.Name, Revision: revision, Compacted: h.GetCompactRevision(), Hash: h.GetHash()})
+			if err == nil {
+				hashes = append(hashes, check.V3Hash{Member: m.Name, Revision: revision, Compacted: h.CompactRevision, Hash: h.Hash})
+			}
 			return err
+		}
+		err := l.driver.Retry(ctx, harness.HealTimeout, func(ctx context.Context) error {
+			c.member, c.timeout = m.ID, harness.HealTimeout
+			return c.call(ctx, read)
 		})
 		if c.close(); err != nil {
 			return fmt.Errorf("v3 listing and hash of %s: %w", m.Name, err)
@@ -87,7 +92,12 @@ func (l *v3Load) checkHistory() {
 	for _, w := range l.watchers {
 		watches = append(watches, &w.V3Watch)
 	}
-	l.driver.SaveJSONOnFailure("v3", map[string]any{"txns": l.txns, "watches": watches, "leases": l.leases, "listings": l.listings})
+	l.driver.SaveJSONOnFailure("v3", map[string]any{
+		"txns": l.txns, "watches": watches, "leases": l.leases, "listings": l.listings, "revocations": l.revocations,
+	})
+	l.txns = slices.DeleteFunc(slices.Clone(l.txns), func(t *history.Txn) bool { // the log has no earlier round
+		return t.Stale && t.Outcome == history.OK && t.Revision < l.driver.empty.revision
+	})
 	log, found := check.NewV3Log(&l.watchers[0].V3Watch)
 	report.Violate(found...)
 	report.Violate(log.Txns(l.txns)...)
@@ -106,7 +116,7 @@ func (l *v3Load) checkHistory() {
 		progress += len(slices.DeleteFunc(slices.Clone(w.Responses), func(r history.WatchResponse) bool { return len(r.Changes) > 0 }))
 	}
 	report.Violate(check.Compactions(l.compactions)...)
-	bounds := check.Bounds{Late: cmp.Or(l.options.MaxLate, harness.HealTimeout), Drift: l.options.Drift}
+	bounds := check.Bounds{Late: cmp.Or(l.options.MaxLate, l.driver.Allow(harness.HealTimeout)), Drift: l.options.Drift}
 	found, expired := log.Leases(l.leases, log.Times(l.txns, watches), bounds)
 	report.Violate(found...)
 	if l.driver.Config.Kind == procs.Witan { // etcd gives every lease its full TTL again after an election
@@ -114,6 +124,7 @@ func (l *v3Load) checkHistory() {
 	}
 	found, held := log.Locks(v3Queues, l.claims)
 	report.Violate(found...)
+	l.checkRevocations()
 
 	acknowledged := 0
 	for _, t := range l.txns {

@@ -19,7 +19,7 @@ const (
 
 // runLocker takes locks of the Lock service, each with a new lease, until ctx ends.
 func (l *v3Load) runLocker(ctx context.Context, c *v3Client) {
-	for harness.Sleep(ctx, harness.Between(c.rng, 0, v3HoldTime)) == nil {
+	for harness.Sleep(ctx, l.driver.Rest+harness.Between(c.rng, 0, v3HoldTime)) == nil {
 		lease, err := c.grant(ctx, 2*time.Second)
 		if err != nil {
 			continue

@@ -23,6 +23,7 @@ const (
 // runTxns performs rate random operations per second until ctx ends.
 func (l *v3Load) runTxns(ctx context.Context, c *v3Client, rate int) {
 	known := map[string]history.KV{} // what this client last saw of a key
+	c.padding = l.driver.Padding
 	interval := time.Second / time.Duration(rate)
 	for {
 		t := l.draw(c, known)

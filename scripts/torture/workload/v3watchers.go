@@ -28,11 +28,10 @@ func (l *v3Load) startWatchers(ctx context.Context) {
 	ctx, l.watching.cancel = context.WithCancel(ctx)
 	l.driver.Defer(l.watching.Stop)
 	for i, prefix := range []string{"", "", v3Keys, v3Leased} {
-		const firstWrite = 2
-		w := &v3Watcher{V3Watch: history.V3Watch{Name: fmt.Sprintf("watcher %d of %q", i, prefix), Prefix: prefix, From: firstWrite}}
+		w := &v3Watcher{V3Watch: history.V3Watch{Name: fmt.Sprintf("watcher %d of %q", i, prefix), Prefix: prefix, From: l.firstRevision()}}
 		w.next.Store(w.From)
 		l.watchers = append(l.watchers, w)
-		c := l.newClient()
+		c := l.newClient(v3Reader)
 		l.watching.done.Go(func() {
 			defer c.close()
 			for ctx.Err() == nil {
@@ -41,6 +40,9 @@ func (l *v3Load) startWatchers(ctx context.Context) {
 		})
 	}
 }
+
+// firstRevision returns the revision of the workload's first write. A new key space is at revision 1.
+func (l *v3Load) firstRevision() int64 { return max(l.driver.empty.revision, 1) + 1 }
 
 // follow watches through one member for a while.
 func (w *v3Watcher) follow(ctx context.Context, c *v3Client) {
@@ -80,7 +82,7 @@ const compactionInterval = 2 * time.Second
 
 // runCompactor compacts up to what all watchers have passed, until ctx ends.
 func (l *v3Load) runCompactor(ctx context.Context, c *v3Client) {
-	for last := int64(2); harness.Sleep(ctx, compactionInterval) == nil; c.moveOn() {
+	for last := l.firstRevision(); harness.Sleep(ctx, compactionInterval) == nil; c.moveOn() {
 		revision := l.passed()
 		if revision <= last {
 			continue

@@ -69,15 +69,19 @@ func (d *Driver) StartWatcher(ctx context.Context, s WatchSpec) *Watcher {
 func (d *Driver) StartRootWatchers(ctx context.Context, streams bool) ([]*Watcher, error) {
 	c := d.markerClient(beginMarkerID)
 	defer c.Close()
-	op, err := c.SetWithRetry(ctx, "/dir0/begin", harness.StartTimeout)
+	op, err := c.SetWithRetry(ctx, "/dir0/begin", d.Allow(harness.StartTimeout))
 	if err != nil {
 		return nil, err
 	}
+	from := op.Index
+	if d.empty.index > 0 {
+		from = d.empty.index + 1
+	}
 	var out []*Watcher
 	for i := range d.Config.Members {
-		out = append(out, d.StartWatcher(ctx, WatchSpec{Member: i, Pinned: i > 0, From: op.Index}))
+		out = append(out, d.StartWatcher(ctx, WatchSpec{Member: i, Pinned: i > 0, From: from}))
 		if streams {
-			out = append(out, d.StartWatcher(ctx, WatchSpec{Member: i, Pinned: i == 0, Stream: true, From: op.Index}))
+			out = append(out, d.StartWatcher(ctx, WatchSpec{Member: i, Pinned: i == 0, Stream: true, From: from}))
 		}
 	}
 	return out, nil

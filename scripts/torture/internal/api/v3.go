@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
@@ -20,21 +22,28 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
-// V3 is a connection to the v3 API of one member, without TLS. It repeats no request that was sent.
+// V3 is a connection to the v3 API of one member, as one user. It repeats no request that was sent.
 type V3 struct {
 	pb.KVClient
 	pb.LeaseClient
 	pb.WatchClient
 	pb.MaintenanceClient
+	pb.AuthClient
 
-	base string
-	conn *grpc.ClientConn
+	base, token string
+	conn        *grpc.ClientConn
 }
 
-// DialV3 connects to the member with a client URL. The caller must close the connection.
-func DialV3(ctx context.Context, base string) (*V3, error) {
-	conn, err := grpc.NewClient("passthrough:///"+strings.TrimPrefix(base, "http://"),
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDisableRetry(), grpc.WithNoProxy(),
+// DialV3 connects to the member with a client URL. Every request carries token, unless that is empty. The
+// caller must close the connection.
+func DialV3(ctx context.Context, base, token string) (*V3, error) {
+	scheme, address, _ := strings.Cut(base, "://")
+	transport := insecure.NewCredentials()
+	if scheme == "https" {
+		transport = credentials.NewTLS(secure.ClientTLS())
+	}
+	conn, err := grpc.NewClient("passthrough:///"+address,
+		grpc.WithTransportCredentials(transport), grpc.WithPerRPCCredentials(bearer(token)), grpc.WithDisableRetry(), grpc.WithNoProxy(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(256<<20)))
 	if err != nil {
 		return nil, err
@@ -46,7 +55,10 @@ func DialV3(ctx context.Context, base string) (*V3, error) {
 			return nil, fmt.Errorf("%w: no connection to %s", ErrNotSent, base)
 		}
 	}
-	return &V3{pb.NewKVClient(conn), pb.NewLeaseClient(conn), pb.NewWatchClient(conn), pb.NewMaintenanceClient(conn), base, conn}, nil
+	return &V3{
+		pb.NewKVClient(conn), pb.NewLeaseClient(conn), pb.NewWatchClient(conn), pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn),
+		base, token, conn,
+	}, nil
 }
 
 // Close closes the connection.
@@ -57,7 +69,7 @@ func V3Outcome(err error) history.Outcome {
 	switch status.Code(err) {
 	case codes.OK:
 		return history.OK
-	case codes.InvalidArgument, codes.NotFound, codes.OutOfRange, codes.ResourceExhausted:
+	case codes.InvalidArgument, codes.NotFound, codes.OutOfRange, codes.ResourceExhausted, codes.PermissionDenied, codes.Unauthenticated:
 		return history.Fail
 	default:
 		return history.Unknown
@@ -136,13 +148,17 @@ func (c *V3) post(ctx context.Context, path string, request, answer any) error {
 	if err != nil {
 		return err
 	}
+	if c.token != "" {
+		req.Header.Set("Authorization", c.token)
+	}
 	resp, err := secure.HTTPClient().Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("POST %s: %s", path, resp.Status)
+		text, _ := io.ReadAll(resp.Body) // the status says enough without it
+		return fmt.Errorf("POST %s: %s: %s", path, resp.Status, text)
 	}
 	return json.NewDecoder(resp.Body).Decode(answer)
 }

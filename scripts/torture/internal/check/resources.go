@@ -1,5 +1,7 @@
 package check
 
+const mib = 1 << 20
+
 // Usage is the resource usage of a member at one time. Unknown values are 0.
 type Usage struct {
 	Member      string
@@ -8,13 +10,14 @@ type Usage struct {
 	Descriptors int
 	Threads     int
 	RSS         int // bytes
+	Disk        int // bytes of the data directory
 }
 
 // Max returns the maximum of two usages, field by field.
 func (u Usage) Max(o Usage) Usage {
 	return Usage{
 		u.Member, max(u.Goroutines, o.Goroutines), max(u.Heap, o.Heap), max(u.Descriptors, o.Descriptors),
-		max(u.Threads, o.Threads), max(u.RSS, o.RSS),
+		max(u.Threads, o.Threads), max(u.RSS, o.RSS), max(u.Disk, o.Disk),
 	}
 }
 
@@ -27,7 +30,6 @@ func Resources(start, end []Usage) []Violation {
 	for _, u := range start {
 		base = base.Max(u)
 	}
-	const mib = 1 << 20
 	var out []Violation
 	for _, u := range end {
 		for _, part := range []struct {

@@ -6,8 +6,8 @@ import (
 )
 
 func TestResources(t *testing.T) {
-	start := []Usage{{"a", 100, 40 << 20, 80, 12, 90 << 20}, {"b", 200, 20 << 20, 60, 14, 80 << 20}}
-	most := Usage{"b", 300, 80 << 20, 156, 40, 204 << 20}
+	start := []Usage{{"a", 100, 40 << 20, 80, 12, 90 << 20, 0}, {"b", 200, 20 << 20, 60, 14, 80 << 20, 0}}
+	most := Usage{"b", 300, 80 << 20, 156, 40, 204 << 20, 0}
 	if v := Resources(start, []Usage{start[0], most}); len(v) > 0 {
 		t.Errorf("what may be was found: %v", v)
 	}

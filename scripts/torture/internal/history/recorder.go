@@ -25,6 +25,9 @@ type Recorder struct {
 // NewRecorder returns an empty recorder with its own clock.
 func NewRecorder() *Recorder { return &Recorder{Clock: NewClock()} }
 
+// Next returns an empty recorder with the clock of r.
+func (r *Recorder) Next() *Recorder { return &Recorder{Clock: r.Clock} }
+
 // Add records an operation that has ended or timed out.
 func (r *Recorder) Add(op *Op) {
 	r.mu.Lock()

@@ -105,3 +105,23 @@ type Compaction struct {
 	WatchBelow int64 // the compaction revision with which a watch from there was cancelled; 0 if it was not
 	Refused    bool  // a read or a watch at the revision itself was refused as compacted
 }
+
+// Revocation is a permission that was granted once and then taken away for good, and what its user got.
+type Revocation struct {
+	Prefix string // of the keys that it covers
+
+	Granted time.Duration // when the grant was acknowledged
+	Sent    time.Duration // when the revocation was first sent, or Never
+	Revoked time.Duration // when it was acknowledged, or Never
+
+	Attempts []Attempt
+	Writes   map[string]time.Duration // by value: when another user's put under Prefix was sent
+	Events   []WatchResponse          // of the user's watches of Prefix
+}
+
+// Attempt is a request that needs a permission, and that a member has served or denied.
+type Attempt struct {
+	Member       int
+	Call, Return time.Duration
+	Served       bool
+}

@@ -1,0 +1,92 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
+)
+
+// settleTime exceeds the time after which a member gives up on a request. A write of unknown outcome that
+// took effect in the next round would count there as one that nobody has asked for.
+const settleTime = 8 * time.Second
+
+// emptyState says when the key spaces were empty. The zero value is that of a new cluster.
+type emptyState struct {
+	index    uint64
+	revision int64
+}
+
+// Next returns the driver for another run on the same cluster, with the options and tokens of d. The caller
+// must call Empty, unless nothing was ever written.
+func (d *Driver) Next(run *harness.Run) *Driver {
+	return &Driver{Run: run, Mutations: d.Mutations, V3: d.V3, Padding: d.Padding, Rest: d.Rest, tokens: d.tokens}
+}
+
+// Empty deletes all that earlier runs have left, so that the history of this one explains every key. Their
+// clients have sent nothing since stopped, and the cluster must be healed.
+func (d *Driver) Empty(ctx context.Context, stopped time.Duration) error {
+	return d.Retry(ctx, harness.StartTimeout, func(ctx context.Context) error {
+		if err := harness.Sleep(ctx, stopped+settleTime-d.Now()); err != nil {
+			return err
+		}
+		err := d.emptyTree(ctx)
+		if err == nil && d.Config.V3 {
+			err = d.asRoot(ctx, d.emptyV3)
+		}
+		stopped = d.Now() // a deletion that has failed must settle too
+		return err
+	})
+}
+
+func (d *Driver) emptyTree(ctx context.Context) error {
+	c := api.NewClient(d.ClientURLs()[0], harness.HealTimeout)
+	defer c.Close()
+	for {
+		l, err := c.List(ctx, "/", true)
+		if err != nil || len(l.Nodes) == 0 {
+			d.empty.index = l.Index
+			return err
+		}
+		dirs := map[string]bool{}
+		for key := range l.Nodes {
+			dirs["/"+history.Segment(key)] = true
+		}
+		for dir := range dirs {
+			a, err := c.Do(ctx, api.Request{Method: http.MethodDelete, Key: dir, Form: url.Values{"recursive": {"true"}}})
+			if api.Outcome(a, err) != history.OK {
+				return errors.Join(fmt.Errorf("delete %s: status %d: %s", dir, a.Status, a.Message), err)
+			}
+		}
+	}
+}
+
+// emptyV3 deletes the keys, the leases, and what the visitor may still do.
+func (d *Driver) emptyV3(ctx context.Context, conn *api.V3) error {
+	leases, err := conn.LeaseLeases(ctx, &pb.LeaseLeasesRequest{})
+	if err != nil {
+		return err
+	}
+	for _, lease := range leases.Leases {
+		if _, err := conn.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID}); api.V3Outcome(err) == history.Unknown { // it may have expired
+			return err
+		}
+	}
+	if d.tokens != nil {
+		if err := conn.ForbidAll(ctx, string(v3Visitor)); err != nil {
+			return err
+		}
+	}
+	key, end := api.Prefix("")
+	r, err := conn.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: key, RangeEnd: end})
+	d.empty.revision = r.GetHeader().GetRevision()
+	return err
+}

@@ -1,0 +1,98 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/authpb"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/internal/secure"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/api"
+)
+
+// v3User is a user of the v3 API, and its role. Without auth it makes no difference.
+type v3User string
+
+const (
+	v3Root    v3User = "root"
+	v3Worker  v3User = "worker"  // reads and writes under the prefixes of the workload
+	v3Reader  v3User = "reader"  // reads all keys
+	v3Visitor v3User = "visitor" // has only what the revoker grants it for a moment
+)
+
+func (u v3User) password() string {
+	if u == v3Root {
+		return secure.RootPassword()
+	}
+	return secure.Password
+}
+
+// tokenTTL is longer than any run, whatever its clocks do. So each user logs in once, and a member that
+// ever refuses the token is wrong.
+const tokenTTL = 30 * 24 * time.Hour
+
+// BootSecure boots a cluster with mutual TLS on all ports, and with users on each API that is tested.
+func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
+	if !d.Config.V3 {
+		return d.Run.BootSecure(ctx, c)
+	}
+	c.Extra = append([]string{fmt.Sprintf("--auth-token-ttl=%.0f", tokenTTL.Seconds())}, c.Extra...)
+	if err := d.Run.BootSecure(ctx, c); err != nil {
+		return err
+	}
+	d.tokens = map[v3User]string{}
+	for _, step := range []func(context.Context, *api.V3) error{
+		d.login(v3Root), addV3Users, // until v3 has its own root, v2's opens it
+		func(ctx context.Context, conn *api.V3) error {
+			if status, err := conn.AuthStatus(ctx, &pb.AuthStatusRequest{}); err != nil || status.Enabled {
+				return err
+			}
+			_, err := conn.AuthEnable(ctx, &pb.AuthEnableRequest{})
+			return err
+		},
+		d.login(v3Root), d.login(v3Worker), d.login(v3Reader), d.login(v3Visitor),
+	} {
+		if err := d.Retry(ctx, harness.ConvergeTimeout, func(ctx context.Context) error { return d.asRoot(ctx, step) }); err != nil {
+			return fmt.Errorf("enable v3's auth: %w", err)
+		}
+	}
+	d.Cluster.SetToken(d.tokens[v3Root])
+	return nil
+}
+
+// asRoot calls do with a new connection to the first member.
+func (d *Driver) asRoot(ctx context.Context, do func(context.Context, *api.V3) error) error {
+	conn, err := api.DialV3(ctx, d.ClientURLs()[0], d.tokens[v3Root])
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return do(ctx, conn)
+}
+
+// login returns a step that gets the token of a user.
+func (d *Driver) login(user v3User) func(context.Context, *api.V3) error {
+	return func(ctx context.Context, conn *api.V3) (err error) {
+		d.tokens[user], err = conn.Login(ctx, string(user), user.password())
+		return err
+	}
+}
+
+// addV3Users makes the users and their roles. It may be repeated after an error.
+func addV3Users(ctx context.Context, conn *api.V3) error {
+	for _, user := range []v3User{v3Root, v3Worker, v3Reader, v3Visitor} {
+		if err := conn.AddUser(ctx, string(user), user.password()); err != nil {
+			return err
+		}
+	}
+	for _, prefix := range []string{v3Keys, v3Leased, v3Queues, v3Guarded, v3Markers} {
+		if err := conn.Permit(ctx, string(v3Worker), authpb.Permission_READWRITE, prefix); err != nil {
+			return err
+		}
+	}
+	return conn.Permit(ctx, string(v3Reader), authpb.Permission_READ, "")
+}
