@@ -169,6 +169,7 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 		_ = in.conn.SetReadDeadline(time.Now().Add(idleTimeout))
 		kind, payload, err := readFrame(frames, &t.budget)
 		if err == nil {
+			t.traffic.add(in.from, Traffic{ReceivedBytes: uint64(frameHeader + len(payload))})
 			err = t.handle(in, kind, payload)
 		}
 		if err != nil {
@@ -219,6 +220,7 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 			return fmt.Errorf("peer: message batch: %w", err)
 		}
 		t.appends.arrived(in.from, &batch)
+		t.takeStamps(in.from, batch.Requests)
 		if err := t.filter(in.caller, &batch); err != nil {
 			return err
 		}

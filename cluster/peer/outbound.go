@@ -98,12 +98,13 @@ func (t *Transport) checkUpgrade(c *call, member uint64) (*Claim, error) {
 // messageConn sends message batches to one member. Dragonboat calls it from
 // one goroutine.
 type messageConn struct {
-	t      *Transport
-	to     uint64
-	link   *link // nil when not connected
-	buf    []byte
-	acks   ackFilter
-	nextAt time.Time // earliest time of the next dial
+	t       *Transport
+	to      uint64
+	link    *link // nil when not connected
+	buf     []byte
+	acks    ackFilter
+	nextAt  time.Time // earliest time of the next dial
+	stamped time.Time // when a heartbeat last got a stamp
 
 	claim   *Claim // of the member at the other end of link
 	checked uint64 // Transport.rechecks when it was last admitted
@@ -123,8 +124,12 @@ func (c *messageConn) drop() {
 // sends the batch again; raft tolerates duplicates. While the member is unreachable, batches are
 // dropped. It never returns an error, which would open Dragonboat's circuit breaker.
 func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
-	if batch.Requests = c.acks.filter(batch.Requests, time.Now()); len(batch.Requests) == 0 {
+	now := time.Now()
+	if batch.Requests = c.acks.filter(batch.Requests, now); len(batch.Requests) == 0 {
 		return nil
+	}
+	if c.link != nil { // the time to connect is no part of a round trip
+		c.stamp(batch.Requests, now)
 	}
 	need := frameHeader + batch.SizeUpperLimit()
 	if cap(c.buf) < need {
@@ -139,6 +144,7 @@ func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 		sent = c.send(frame)
 	}
 	c.t.appends.sent(c.to, &batch, sent)
+	c.t.traffic.sent(c.to, frame, len(batch.Requests), sent)
 	if cap(c.buf) > 1<<20 {
 		c.buf = nil // a burst is over; do not hold its memory
 	}
@@ -193,6 +199,8 @@ func (c *messageConn) connect() bool {
 
 // snapshotConn streams the chunks of one snapshot.
 type snapshotConn struct {
+	t    *Transport
+	to   uint64
 	conn net.Conn
 }
 
@@ -206,7 +214,9 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 	n := len(pb.MustMarshalTo(&chunk, buf[frameHeader:]))
 	frame := buf[:frameHeader+n]
 	putFrameHeader(frame, frameChunk)
-	return writeFrame(c.conn, frame)
+	err := writeFrame(c.conn, frame)
+	c.t.traffic.sent(c.to, frame, 1, err == nil)
+	return err
 }
 
 func writeFrame(conn net.Conn, frame []byte) error {

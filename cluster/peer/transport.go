@@ -43,6 +43,9 @@ type Config struct {
 	// Dialed receives the result of each attempt to connect for raft messages. It must not block,
 	// and may be nil.
 	Dialed func(member uint64, err error)
+	// RoundTrip receives the time from a heartbeat to its response, about once a second for each member
+	// that follows this one. It must not block, and may be nil.
+	RoundTrip func(member uint64, took time.Duration)
 	// Silence is the time without messages after which Alive reports false. The minimum is 5 s.
 	Silence time.Duration
 	// Replicas is used to validate incoming messages.
@@ -62,7 +65,8 @@ func parseTarget(target string) (uint64, error) {
 // Dragonboat is configured with and the transport that factory makes.
 // All methods may be called concurrently.
 type Transport struct {
-	cfg Config
+	cfg   Config
+	epoch time.Time // of the stamps in heartbeats
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -83,6 +87,7 @@ type Transport struct {
 	budget    frameBudget
 	changes   configChanges
 	appends   appends
+	traffic   traffic
 	repeating sync.Map // shards for which repeatTimeoutNow is running
 
 	rechecks atomic.Uint64 // calls of Recheck
@@ -108,7 +113,7 @@ func New(cfg Config) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	cfg.Silence = max(cfg.Silence, minSilence)
 	return &Transport{
-		cfg: cfg, ctx: ctx, stop: stop,
+		cfg: cfg, epoch: time.Now(), ctx: ctx, stop: stop,
 		contacts: make(map[uint64]contact),
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
@@ -176,7 +181,7 @@ func (t *Transport) GetSnapshotConnection(ctx context.Context, target string) (r
 	if err != nil {
 		return nil, err
 	}
-	return &snapshotConn{conn: conn.Conn}, nil
+	return &snapshotConn{t: t, to: id, conn: conn.Conn}, nil
 }
 
 // Alive reports whether raft traffic from a member has arrived within Config.Silence, and since

@@ -58,6 +58,14 @@ groups:
           summary: '{{ $labels.instance }} fails more than 5 % of requests.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanrequestsfailing
 
+      - alert: WitanV3CallsFailing
+        expr: instance:witan_v3_errors:rate5m / instance:witan_v3_calls:rate5m > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} fails more than 5 % of the calls of the v3 API.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanv3callsfailing
+
       - alert: WitanSlowWrites
         expr: instance:witan_proposal_duration_seconds:p99_5m > 0.5
         for: 10m
@@ -89,6 +97,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses writes because its disk is nearly full.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanreadonly
+
+      - alert: WitanQuotaLow
+        expr: witan_v3_live_bytes / witan_v3_quota_bytes > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The v3 keys on {{ $labels.instance }} take more than 80 % of their quota.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witanquotalow
 
       - alert: WitanNoSpace
         expr: witan_v3_no_space == 1 unless witan_read_only == 1

@@ -97,6 +97,21 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{alertname="WitanRequestsFailing", instance="bad"}', value: 1 }]
 
+  - name: WitanV3CallsFailing
+    interval: 1m
+    input_series:
+      - { series: 'witan_http_requests_total{job="witan", instance="bad", route="grpc", method="POST", code="503"}', values: 0+10x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="good", route="grpc", method="POST", code="503"}', values: 0+1x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="good", route="grpc", method="WATCH", code="504"}', values: 0+50x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="bad", route="grpc", method="POST", code="200"}', values: 0+90x30 }
+      - { series: 'witan_http_requests_total{job="witan", instance="good", route="grpc", method="POST", code="200"}', values: 0+90x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 5m
+      - expr: *fired
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="WitanV3CallsFailing", instance="bad"}', value: 1 }]
+
   - name: WitanSlowWrites
     interval: 1m
     input_series:
@@ -156,6 +171,20 @@ tests:
       - expr: *fired
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="WitanReadOnly", instance="bad"}', value: 1 }]
+
+  - name: WitanQuotaLow
+    interval: 1m
+    input_series:
+      - { series: 'witan_v3_live_bytes{job="witan", instance="bad"}', values: 81x30 }
+      - { series: 'witan_v3_live_bytes{job="witan", instance="good"}', values: 79x30 }
+      - { series: 'witan_v3_quota_bytes{job="witan", instance="bad"}', values: 100x30 }
+      - { series: 'witan_v3_quota_bytes{job="witan", instance="good"}', values: 100x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 9m
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="WitanQuotaLow", instance="bad"}', value: 1 }]
 
   - name: WitanNoSpace
     interval: 1m

@@ -11,6 +11,15 @@ groups:
           sum by (job, instance) (rate(witan_http_requests_total{route=~"/v2/.*", code=~"5..", code!="501"}[5m]))
             or 0 * instance:witan_http_requests:rate5m
 
+      # The v3 API in all its encodings. Streams and locks end with an error when their client gives up.
+      - record: instance:witan_v3_calls:rate5m
+        expr: sum by (job, instance) (rate(witan_http_requests_total{route=~"grpc|/v3.*", method!="WATCH"}[5m]))
+
+      - record: instance:witan_v3_errors:rate5m
+        expr: |
+          sum by (job, instance) (rate(witan_http_requests_total{route=~"grpc|/v3.*", method!="WATCH", code=~"5..", code!="501"}[5m]))
+            or 0 * instance:witan_v3_calls:rate5m
+
       - record: instance:witan_proposal_duration_seconds:p99_5m
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(witan_proposal_duration_seconds_bucket[5m])))
 

@@ -17,42 +17,88 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
-const callDurations = "witan_grpc_call_duration_seconds"
+const (
+	callDurations = "witan_grpc_call_duration_seconds"
+	callsStarted  = "witan_grpc_calls_started_total"
+	callBytesIn   = "witan_grpc_received_bytes_total"
+	callBytesOut  = "witan_grpc_sent_bytes_total"
+)
 
-// callMetrics is the histogram of gRPC calls by method, with its series by Route.Index and code.
+// callMetrics counts gRPC calls by method, and their bytes.
 type callMetrics struct {
-	durations *prometheus.HistogramVec
-	series    [][codes.Unauthenticated + 1]atomic.Pointer[prometheus.Observer]
+	durations      *prometheus.HistogramVec
+	started        *prometheus.CounterVec
+	received, sent prometheus.Counter
+	series         []callSeries // by Route.Index
+}
+
+// callSeries finds the series of one method without a lock. Each is made at its first use.
+type callSeries struct {
+	started   atomic.Pointer[prometheus.Counter]
+	durations [codes.Unauthenticated + 1]atomic.Pointer[prometheus.Observer] // by code
 }
 
 func newCallMetrics() *callMetrics {
-	return &callMetrics{
+	m := &callMetrics{
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: callDurations, Help: "Time from the head of a gRPC call to its end.", Buckets: durationBuckets,
 		}, []string{"grpc_type", "grpc_service", "grpc_method", "grpc_code"}),
-		series: make([][codes.Unauthenticated + 1]atomic.Pointer[prometheus.Observer], len(route.Table)),
+		started: prometheus.NewCounterVec(prometheus.CounterOpts{Name: callsStarted, Help: "gRPC calls that have begun."},
+			[]string{"grpc_type", "grpc_service", "grpc_method"}),
+		received: prometheus.NewCounter(prometheus.CounterOpts{Name: callBytesIn, Help: "Bytes read from the connections of gRPC clients."}),
+		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: callBytesOut, Help: "Bytes written to the connections of gRPC clients."}),
+		series:   make([]callSeries, len(route.Table)),
 	}
+	// etcd's dashboard shows these methods, and would say "no data" where the answer is 0.
+	for _, method := range []string{"KV/Range", "Watch/Watch", "Lease/LeaseKeepAlive"} {
+		m.startedOf(route.OfCall("/etcdserverpb." + method))
+	}
+	return m
 }
 
-func (m *callMetrics) observe(rt *route.Route, code codes.Code, took time.Duration) {
+// callLabels returns the type, service and name of a method.
+func callLabels(rt *route.Route) []string {
+	service, method, known := strings.Cut(strings.TrimPrefix(rt.Pattern, "/"), "/")
+	if !known {
+		service, method = route.Other, route.Other
+	}
+	kind := "unary"
+	if rt.Streams {
+		kind = "bidi_stream"
+	} else if rt.StreamsResponses {
+		kind = "server_stream"
+	}
+	return []string{kind, service, method}
+}
+
+func (m *callMetrics) startedOf(rt *route.Route) prometheus.Counter {
+	slot := &m.series[rt.Index].started
+	if slot.Load() == nil {
+		m.durationsOf(rt, codes.OK) // open streams are those started less those ended, which needs both series
+		slot.Store(new(m.started.WithLabelValues(callLabels(rt)...)))
+	}
+	return *slot.Load()
+}
+
+func (m *callMetrics) durationsOf(rt *route.Route, code codes.Code) prometheus.Observer {
 	if code > codes.Unauthenticated { // a gateway passes on whatever it gets
 		code = codes.Unknown
 	}
-	slot := &m.series[rt.Index][code]
+	slot := &m.series[rt.Index].durations[code]
 	if slot.Load() == nil {
-		service, method, known := strings.Cut(strings.TrimPrefix(rt.Pattern, "/"), "/")
-		if !known {
-			service, method = route.Other, route.Other
-		}
-		kind := "unary"
-		if rt.Streams {
-			kind = "bidi_stream"
-		} else if rt.StreamsResponses {
-			kind = "server_stream"
-		}
-		slot.Store(new(m.durations.WithLabelValues(kind, service, method, code.String())))
+		slot.Store(new(m.durations.WithLabelValues(append(callLabels(rt), code.String())...)))
 	}
-	(*slot.Load()).Observe(took.Seconds())
+	return *slot.Load()
+}
+
+// ObserveCallBytes counts the bytes of a read from, or a write to, the connection of a gRPC client.
+func (o *Observer) ObserveCallBytes(received, sent int) {
+	if received > 0 {
+		o.calls.received.Add(float64(received))
+	}
+	if sent > 0 {
+		o.calls.sent.Add(float64(sent))
+	}
 }
 
 // caller is a gRPC call.
@@ -81,11 +127,12 @@ func (o *Observer) ObserveCall(rt *route.Route, c caller, serve func() (code cod
 			c.SetContext(o.startSpan(&rec, r, reply.Discard{}, spanName(rt)).Context())
 		}
 	}
+	o.calls.startedOf(rt).Inc()
 	start := time.Since(o.epoch)
 	code, bytes := serve()
 	took := time.Since(o.epoch) - start
 	rec.status, rec.bytes, rec.code = reply.HTTPStatusOf(code), bytes, code.String()
-	o.calls.observe(rt, code, took)
+	o.calls.durationsOf(rt, code).Observe(took.Seconds())
 	if rec.span != nil {
 		rec.span.SetAttributes(attribute.String("rpc.system", "grpc"), attribute.Int("rpc.grpc.status_code", int(code)))
 	}

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 type derived struct {
 	name, from string
 	by         []string                            // the labels that are kept
+	as         string                              // a new name for the only label in by
 	where      func(labels map[string]string) bool // the series that are summed; nil means all
 	count      bool                                // a counter of a histogram's observations
 }
@@ -52,7 +54,7 @@ func (d derived) compute(from *dto.MetricFamily) *dto.MetricFamily {
 		for _, l := range m.Label {
 			labels[l.GetName()] = l.GetValue()
 			if slices.Contains(d.by, l.GetName()) {
-				kept, key = append(kept, l), key+"\n"+l.GetValue()
+				kept, key = append(kept, &dto.LabelPair{Name: new(cmp.Or(d.as, l.GetName())), Value: l.Value}), key+"\n"+l.GetValue()
 			}
 		}
 		if d.where != nil && !d.where(labels) {

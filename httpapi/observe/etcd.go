@@ -6,7 +6,7 @@ const GatewayMembers = "witan_gateway_members"
 
 // etcdMemberMetrics are the names that dashboards for etcd look for (docs/internals/v2-contract.md §4.6).
 func etcdMemberMetrics() []derived {
-	method, action := []string{"method"}, []string{"action"}
+	method, action, peer := []string{"method"}, []string{"action"}, []string{"peer_id"}
 	keys := func(l map[string]string) bool { return l["route"] == "/v2/keys" && l["method"] != Watch.String() }
 	failed := func(l map[string]string) bool { return keys(l) && l["code"] >= "400" }
 	successful := func(l map[string]string) bool { return keys(l) && l["code"] < "400" }
@@ -40,6 +40,16 @@ func etcdMemberMetrics() []derived {
 		{name: "etcd_server_proposals_pending", from: "witan_proposals_pending"},
 		{name: "etcd_server_proposals_failed_total", from: "witan_proposals_failed_total"},
 		{name: "etcd_disk_wal_fsync_duration_seconds", from: "witan_raft_log_fsync_duration_seconds"},
+		{name: "etcd_disk_backend_commit_duration_seconds", from: "witan_apply_duration_seconds"},
+		{name: "etcd_debugging_snap_save_total_duration_seconds", from: "witan_snapshot_duration_seconds"},
+		{name: "etcd_server_is_learner", from: "witan_is_learner"},
+		{name: "etcd_network_peer_sent_bytes_total", from: "witan_peer_sent_bytes_total", by: peer, as: "To"},
+		{name: "etcd_network_peer_received_bytes_total", from: "witan_peer_received_bytes_total", by: peer, as: "From"},
+		{name: "etcd_network_peer_sent_failures_total", from: "witan_peer_send_failures_total", by: peer, as: "To"},
+		{name: "etcd_network_peer_round_trip_time_seconds", from: "witan_peer_round_trip_seconds", by: peer, as: "To"},
+		{name: "etcd_network_client_grpc_received_bytes_total", from: callBytesIn},
+		{name: "etcd_network_client_grpc_sent_bytes_total", from: callBytesOut},
+		{name: "etcd_debugging_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: flat},
 		{name: "etcd_mvcc_db_total_size_in_bytes", from: "witan_store_size_bytes", where: flat},
 		{name: "etcd_mvcc_db_total_size_in_use_in_bytes", from: "witan_v3_used_bytes"},
 		{name: "etcd_server_quota_backend_bytes", from: "witan_v3_quota_bytes"},
@@ -64,6 +74,7 @@ func etcdMemberMetrics() []derived {
 func etcdCallMetrics() []derived {
 	method := []string{"grpc_type", "grpc_service", "grpc_method"}
 	return []derived{
+		{name: "grpc_server_started_total", from: callsStarted, by: method},
 		{name: "grpc_server_handled_total", from: callDurations, by: []string{"grpc_type", "grpc_service", "grpc_method", "grpc_code"}, count: true},
 		{name: "grpc_server_handling_seconds", from: callDurations, by: method},
 	}

@@ -66,7 +66,8 @@ func New(c Config) *Observer {
 		ConstLabels: prometheus.Labels{"version": c.Version, "commit": c.Commit},
 	})
 	build.Set(1)
-	o.Register(build, o.requests.durations, o.calls.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	o.Register(o.calls.durations, o.calls.started, o.calls.received, o.calls.sent)
+	o.Register(build, o.requests.durations, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return o
 }
 

@@ -44,22 +44,30 @@ func TestMetrics(t *testing.T) {
 	awaitLog(t, m, "a scheduled backup was made")
 	expectPositive(t, m, "witan_store_size_bytes", "witan_raft_log_size_bytes", "witan_proposal_duration_seconds_count",
 		"witan_apply_duration_seconds_count", "etcd_wal_fsync_durations_seconds_count", "witan_backup_last_success_timestamp_seconds")
-	page := readFile(t, "docs/monitoring.md")
-	for _, name := range regexp.MustCompile(`# TYPE ((?:witan|etcd)_\w+)`).FindAllStringSubmatch(get(m.URL+"/metrics")+get(g.URL+"/metrics"), -1) {
-		if !strings.Contains(page, "`"+strings.Replace(name[1], "_debugging_store", "_store", 1)+"`") {
-			t.Errorf("docs/monitoring.md lacks %s", name[1])
-		}
-	}
+	expectDocumented(t, get(m.URL+"/metrics")+get(g.URL+"/metrics"))
 
 	m.Restart() // no backup is due, so the time is that of the file
 	expectPositive(t, m, "witan_backup_last_success_timestamp_seconds")
 }
 
+func expectDocumented(t *testing.T, metrics string) {
+	t.Helper()
+	page := readFile(t, "docs/monitoring.md")
+	for _, name := range regexp.MustCompile(`# TYPE ((?:witan|etcd)_\w+)`).FindAllStringSubmatch(metrics, -1) {
+		if !strings.Contains(page, "`"+strings.Replace(name[1], "_debugging_store", "_store", 1)+"`") {
+			t.Errorf("docs/monitoring.md lacks %s", name[1])
+		}
+	}
+}
+
+func isPositive(m *witantest.Member, name string) bool {
+	return regexp.MustCompile(`\n` + name + `(\{.*\})? [1-9]`).MatchString(get(m.URL + "/metrics"))
+}
+
 func expectPositive(t *testing.T, m *witantest.Member, names ...string) {
 	t.Helper()
 	for _, name := range names {
-		positive := regexp.MustCompile(`\n` + name + `(\{.*\})? [1-9]`)
-		witantest.Eventually(t, name+" is positive", func() bool { return positive.MatchString(get(m.URL + "/metrics")) })
+		witantest.Eventually(t, name+" is positive", func() bool { return isPositive(m, name) })
 	}
 }
 

@@ -40,12 +40,14 @@ func TestE2EPrometheus(t *testing.T) {
 	members := witantest.StartCluster(t, 3, "--groups", "3", "--backup-dir", backups, "--backup-interval", "3s")
 	gateway := witantest.StartGateway(t, members[0], "--proxy-failure-wait", "500", "--auto-tls") // for the metrics of TLS
 	load := startCounter(t, "/load", gateway.URL)
+	stopV3 := useV3(t, members[2].URL)
 	p := startPrometheus(t, append(members.URLs(), gateway.URL)...)
 	p.await(t, `count(rate(witan_build_info[1m])) == 4`)
 	for _, query := range append(dashboardQueries(t), ruleInputs(t)...) {
 		t.Logf("%3d series: %s", p.await(t, query), query)
 	}
 	load.stop()
+	stopV3()
 
 	p.expectAlerts(t, func() {
 		must(t, os.Symlink(os.DevNull, backups+".new"))

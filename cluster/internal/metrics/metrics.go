@@ -2,6 +2,8 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -20,21 +22,34 @@ import (
 // log entry, not per command. All other metrics are read from the state of the member at a scrape.
 type Latencies struct {
 	Proposal, Apply, Fsync, Snapshot prometheus.Histogram
+
+	roundTrips *prometheus.HistogramVec // by peer
 }
 
 // NewLatencies returns empty histograms.
 func NewLatencies() Latencies {
-	histogram := func(name, help string) prometheus.Histogram {
-		return prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: name, Help: help, Buckets: prometheus.ExponentialBuckets(0.000125, 2, 17), // up to 8 s
-		})
+	options := func(name, help string) prometheus.HistogramOpts {
+		return prometheus.HistogramOpts{Name: name, Help: help, Buckets: prometheus.ExponentialBuckets(0.000125, 2, 17)} // up to 8 s
 	}
+	histogram := func(name, help string) prometheus.Histogram { return prometheus.NewHistogram(options(name, help)) }
 	return Latencies{
 		Proposal: histogram("witan_proposal_duration_seconds", "Time until a batch of proposals is applied on this member, or fails."),
 		Apply:    histogram("witan_apply_duration_seconds", "Time to apply a batch of committed entries and pass their events to watchers."),
 		Fsync:    histogram("witan_raft_log_fsync_duration_seconds", "Time of a write to the raft log, with its fsync."),
 		Snapshot: histogram("witan_snapshot_duration_seconds", "Time to flush a store for a raft snapshot."),
+
+		roundTrips: prometheus.NewHistogramVec(
+			options("witan_peer_round_trip_seconds", "Time from a heartbeat of this member to the peer's response."), []string{"peer_id"}),
 	}
+}
+
+// ObserveRoundTrip is a peer.Config.RoundTrip.
+func (l Latencies) ObserveRoundTrip(member uint64, took time.Duration) {
+	l.roundTripsTo(member).Observe(took.Seconds())
+}
+
+func (l Latencies) roundTripsTo(member uint64) prometheus.Histogram {
+	return l.roundTrips.WithLabelValues(peer.Target(member)).(prometheus.Histogram)
 }
 
 // Source is the member whose metrics are collected. All fields are required, and the functions must
@@ -110,10 +125,14 @@ func (m *Source) collectMembers(s samples) {
 		}
 		s := s.with("peer", other.Name).with("peer_id", peer.Target(other.ID))
 		_, alive := m.Transport.Alive(other.ID)
-		appends := m.Transport.AppendsTo(other.ID)
+		appends, traffic := m.Transport.AppendsTo(other.ID), m.Transport.TrafficWith(other.ID)
 		s.flag("witan_peer_up", "Whether this member hears from the peer.", alive)
 		s.counter("witan_peer_appends_total", "Messages with log entries sent to the peer.", appends.Sent)
 		s.counter("witan_peer_appends_failed_total", "Messages with log entries that could not be sent to the peer.", appends.Failed)
+		s.counter("witan_peer_sent_bytes_total", "Bytes of raft messages and snapshots sent to the peer.", traffic.SentBytes)
+		s.counter("witan_peer_received_bytes_total", "Bytes of raft messages and snapshots received from the peer.", traffic.ReceivedBytes)
+		s.counter("witan_peer_send_failures_total", "Raft messages of any kind that could not be sent to the peer.", traffic.Failed)
+		s.out <- m.Latencies.roundTripsTo(other.ID)
 	}
 }
 

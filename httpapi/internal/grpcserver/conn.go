@@ -60,6 +60,7 @@ func (c *conn) Read(p []byte) (n int, err error) {
 		n, err = c.Conn.Read(p)
 	}
 	c.active.Store(true)
+	c.server.config.Observer.ObserveCallBytes(n, 0)
 	return n, err
 }
 
@@ -78,6 +79,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	}
 	c.active.Store(true)
 	c.unsent.written.Add(int64(n))
+	c.server.config.Observer.ObserveCallBytes(0, n)
 	return n, err
 }
 
