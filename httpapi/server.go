@@ -233,6 +233,7 @@ func (s *Server) Start(b Backend) {
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
+		Backups:      s.limiter,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
 	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))

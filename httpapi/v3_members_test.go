@@ -181,9 +181,6 @@ func TestV3Maintenance(t *testing.T) {
 	answered(o.Alarm(ctx, alarm))(t)
 	o.expectGet(t, "/health", http.StatusOK, `{"health":"true"}`)
 
-	if _, err := answered(o.Snapshot(ctx, &pb.SnapshotRequest{}))(t).Recv(); status.Code(err) != codes.Unimplemented || !strings.Contains(err.Error(), "witanctl backup") {
-		t.Errorf("Snapshot: %v", err)
-	}
 	if _, err := o.Downgrade(ctx, &pb.DowngradeRequest{Version: "3.6"}); status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("Downgrade: %v", err)
 	}

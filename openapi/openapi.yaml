@@ -1572,6 +1572,17 @@ paths:
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3HashKVResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
+  /v3/maintenance/snapshot:
+    post:
+      tags: [v3]
+      operationId: v3Snapshot
+      summary: Stream a backup of the cluster
+      description: The blobs of all lines, decoded and joined, are a file for `witan restore`. `remaining_bytes` is a lower bound, and is missing only in the last line.
+      x-grpc: /etcdserverpb.Maintenance/Snapshot
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3SnapshotRequest' } } } }
+      responses:
+        '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3SnapshotResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
+        default: { $ref: '#/components/responses/V3StreamError' }
   /v3/maintenance/transfer-leadership:
     post:
       tags: [v3]
@@ -1599,7 +1610,7 @@ paths:
       tags: [v3]
       operationId: postV3
       summary: Any other path
-      description: Those of users, snapshots and downgrades are refused, mostly with 501, and unknown ones with 404.
+      description: Those of users and downgrades are refused, mostly with 501, and unknown ones with 404.
       responses: &v3Responses
         '501': { $ref: '#/components/responses/V3Error' }
         default: { $ref: '#/components/responses/V3Error' }
@@ -3106,6 +3117,17 @@ components:
       properties:
         header: { $ref: '#/components/schemas/V3ResponseHeader' }
         hash: { type: integer, format: int64 }
+    V3SnapshotRequest:
+      type: object
+      x-proto: etcdserverpb.SnapshotRequest
+    V3SnapshotResponse:
+      type: object
+      x-proto: etcdserverpb.SnapshotResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        remaining_bytes: { type: string, format: uint64 }
+        blob: { type: string, format: byte }
+        version: { type: string }
     V3HashKVRequest:
       type: object
       x-proto: etcdserverpb.HashKVRequest

@@ -104,6 +104,12 @@ func (b *Backup) WriteTo(w io.Writer, stop <-chan struct{}) error {
 	}
 }
 
+// WriteSnapshot is like WriteTo, and is called in its place. It writes the form that etcd's clients save.
+func (b *Backup) WriteSnapshot(w io.Writer, stop <-chan struct{}) error {
+	b.info.Snapshot = true
+	return b.WriteTo(w, stop)
+}
+
 // lowest returns the pager whose next key is the lowest, or nil after the last node.
 func (b *Backup) lowest(stop <-chan struct{}) (*backupPager, error) {
 	var first *backupPager

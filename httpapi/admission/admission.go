@@ -30,6 +30,7 @@ type Limiter struct {
 	parked  func() int
 	watches atomic.Int64 // watches whose handlers are running
 	streams atomic.Int64 // v3 streams with many requests
+	backups atomic.Int64 // backups and snapshots that are being served
 
 	mu        sync.Mutex
 	inFlight  int

@@ -124,7 +124,7 @@ var All = []Format{
 	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners"},
 	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
 	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
-	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys and leases of the flat key space"},
+	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -1,17 +1,19 @@
 // Package backup reads and writes witan's backup files.
 //
 // A backup holds the key tree at one index, the flat key space with its leases at one revision,
-// and users and roles, but no history. The package does not depend on the storage engine, so tools
-// can use it.
+// and the users and roles of both APIs, but no history. The package does not depend on the storage
+// engine, so tools can use it.
 //
 // # File format
 //
 //	block 'H'                 header, as JSON
 //	block 'A', …              Info.Auth in pieces, if there is any
+//	block 'U', …              Info.FlatAuth, likewise
 //	block 'L' zstd frame, …   chunks of leases, only with Info.HasFlat
 //	block 'K' zstd frame, …   chunks of flat keys, likewise
 //	block 'C' zstd frame, …   chunks of nodes
 //	block 'E'                 trailer, as JSON: numbers of records, SHA-256 of all earlier bytes
+//	skippable zstd frame      only with Info.Snapshot: zeros to a multiple of 512, SHA-256 of all earlier bytes
 //
 // A block has 512 bytes: the header of a skippable zstd frame (magic and length, 4 bytes each),
 // the letter, the content, zeros, and the CRC-32C of all that. Because the size is fixed, a reader

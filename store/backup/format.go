@@ -17,9 +17,9 @@ const (
 	formatPlain = formats.BackupPlain
 	// formatAuth is the format of a backup with users and roles. It has its own name so that older
 	// versions refuse the file instead of restoring it without access control.
-	formatAuth   = formats.BackupAuth
-	maxAuthBytes = 16 << 20 // a reader treats a larger size as damage
-	// formatFlat is that of a backup with keys or leases of the flat key space, for the same reason.
+	formatAuth = formats.BackupAuth
+	// formatFlat is that of a backup with keys, leases or users of the v3 API, for the same reason, and
+	// that of a snapshot.
 	formatFlat = formats.BackupFlat
 
 	blockSize        = 512
@@ -27,6 +27,7 @@ const (
 
 	blockHeader   = 'H'
 	blockAuth     = 'A'
+	blockFlatAuth = 'U'
 	blockLeases   = 'L'
 	blockFlatKeys = 'K'
 	blockChunk    = 'C'
@@ -40,6 +41,9 @@ const (
 	flagDir = 1
 	flagTTL = 2
 )
+
+// MaxAuthBytes limits Info.Auth and Info.FlatAuth. A reader treats a larger size as damage.
+const MaxAuthBytes = 16 << 20
 
 // sections are the letters of the blocks that announce chunks, in the order in which they come.
 const sections = string(blockLeases) + string(blockFlatKeys) + string(blockChunk)
@@ -64,10 +68,12 @@ type Info struct {
 	Revision int64 `json:",omitempty"`
 	// HasFlat says that the backup has keys or leases of that space. Earlier releases refuse it then.
 	HasFlat bool `json:",omitempty"`
-	// FlatAuth is like Auth, for the users and roles of the v3 API.
+	// FlatAuth is like Auth, for the users and roles of the v3 API. Earlier releases refuse a backup with them.
 	FlatAuth string `json:"-"`
 	// FoundedWithV3 says that the cluster was founded by a release with the v3 API.
 	FoundedWithV3 bool `json:",omitempty"`
+	// Snapshot says that the file ends as one of `etcdctl snapshot save` must: with padding and a SHA-256.
+	Snapshot bool `json:",omitempty"`
 }
 
 // FlatUsed reports whether the backup tells anything of the flat key space: it has data, or a revision
@@ -85,7 +91,7 @@ func (i Info) FileName() string {
 // format returns the oldest format that has room for all the data.
 func (i Info) format() string {
 	switch {
-	case i.HasFlat:
+	case i.HasFlat || i.FlatAuth != "" || i.Snapshot:
 		return formatFlat
 	case i.Auth != "":
 		return formatAuth
@@ -106,6 +112,11 @@ type header struct {
 	// Every format may have these. Earlier releases skip them, and lose no data by that.
 	Revision      int64 `json:"revision,omitempty"`
 	FoundedWithV3 bool  `json:"foundedWithV3,omitempty"`
+
+	// Only formatFlat has these.
+	FlatAuthBytes int  `json:"flatAuthBytes,omitempty"`
+	FlatEmpty     bool `json:"flatEmpty,omitempty"` // there are neither flat keys nor leases
+	Snapshot      bool `json:"snapshot,omitempty"`
 }
 
 // trailer is the content of the last block.

@@ -127,32 +127,35 @@ func (r *Reader) readHeader() error {
 			h.Format, formatFlat)
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
-	r.flatUnread = h.Format == formatFlat
-	if err != nil || h.Groups < 1 || h.AuthBytes > maxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
+	r.flatUnread = h.Format == formatFlat && !h.FlatEmpty
+	if err != nil || h.Groups < 1 || max(h.AuthBytes, h.FlatAuthBytes) > MaxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
 		return r.damaged("its header is invalid")
 	}
 	r.info = Info{
 		ClusterID: cluster, Index: h.Index, Groups: h.Groups, Time: h.Time, Version: h.Version,
-		Revision: h.Revision, HasFlat: r.flatUnread, FoundedWithV3: h.FoundedWithV3,
+		Revision: h.Revision, HasFlat: r.flatUnread, FoundedWithV3: h.FoundedWithV3, Snapshot: h.Snapshot,
 	}
-	return r.readAuth(h.AuthBytes)
+	if r.info.Auth, err = r.readAuth(blockAuth, h.AuthBytes); err != nil {
+		return err
+	}
+	r.info.FlatAuth, err = r.readAuth(blockFlatAuth, h.FlatAuthBytes)
+	return err
 }
 
-// readAuth reads the users and roles that follow the header.
-func (r *Reader) readAuth(size int) error {
+// readAuth reads the users and roles of one API, which are in blocks with the letter want.
+func (r *Reader) readAuth(want byte, size int) (string, error) {
 	var text []byte
 	for len(text) < size {
 		letter, content, _, err := r.readBlock()
 		if err != nil {
-			return err
+			return "", err
 		}
-		if letter != blockAuth || len(content) != min(size-len(text), blockContentSize) {
-			return r.damaged("its users and roles are incomplete")
+		if letter != want || len(content) != min(size-len(text), blockContentSize) {
+			return "", r.damaged("its users and roles are incomplete")
 		}
 		text = append(text, content...)
 	}
-	r.info.Auth = string(text)
-	return nil
+	return string(text), nil
 }
 
 // Next returns the next node. A directory comes before its children. io.EOF means that the backup
@@ -225,7 +228,7 @@ func (r *Reader) unpackChunk(head chunkHeader) error {
 	return nil
 }
 
-// finish verifies the trailer, and that nothing follows it. It returns io.EOF on success.
+// finish verifies the trailer, and that nothing follows the end. It returns io.EOF on success.
 func (r *Reader) finish(content []byte, sum string) error {
 	var end trailer
 	if err := json.Unmarshal(content, &end); err != nil {
@@ -233,6 +236,11 @@ func (r *Reader) finish(content []byte, sum string) error {
 	}
 	if end.counts != r.counts || end.SHA256 != sum {
 		return r.damaged("it has %v and the checksum %s, its end says %v and %s", r.counts, sum, end.counts, end.SHA256)
+	}
+	if r.info.Snapshot {
+		if err := r.checkSnapshotEnd(); err != nil {
+			return err
+		}
 	}
 	if n, err := r.src.Read(make([]byte, 1)); n > 0 {
 		return r.damaged("something follows its end")

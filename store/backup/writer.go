@@ -16,15 +16,17 @@ import (
 
 // Writer writes a backup. It is not safe for concurrent use.
 type Writer struct {
-	dst     io.Writer
-	encoder *zstd.Encoder
-	sum     hash.Hash // of all that was written
-	chunk   []byte
-	packed  []byte
-	number  uint64
-	counts  counts
-	hasFlat bool
-	section byte // the letter of the current chunk
+	dst      io.Writer
+	encoder  *zstd.Encoder
+	sum      hash.Hash // of all that was written
+	chunk    []byte
+	packed   []byte
+	number   uint64
+	counts   counts
+	offset   uint64
+	hasFlat  bool
+	snapshot bool
+	section  byte // the letter of the current chunk
 }
 
 // NewWriter writes the header of a backup to w.
@@ -33,27 +35,43 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Writer{dst: w, encoder: encoder, sum: sha256.New(), hasFlat: info.HasFlat}
+	out := &Writer{dst: w, encoder: encoder, sum: sha256.New(), hasFlat: info.HasFlat, snapshot: info.Snapshot}
 	head, err := makeJSONBlock(blockHeader, header{
 		Format: info.format(), ClusterID: strconv.FormatUint(info.ClusterID, 16), Index: info.Index,
 		Groups: info.Groups, Time: info.Time.UTC(), Version: info.Version, AuthBytes: len(info.Auth),
 		Revision: info.Revision, FoundedWithV3: info.FoundedWithV3,
+		FlatAuthBytes: len(info.FlatAuth), FlatEmpty: info.format() == formatFlat && !info.HasFlat, Snapshot: info.Snapshot,
 	})
 	if err != nil {
 		return nil, err
 	}
-	for piece := range slices.Chunk([]byte(info.Auth), blockContentSize) {
-		block, err := makeBlock(blockAuth, piece)
-		if err != nil {
-			return nil, err
-		}
-		head = append(head, block...)
+	if head, err = appendAuth(head, blockAuth, info.Auth); err != nil {
+		return nil, err
+	}
+	if head, err = appendAuth(head, blockFlatAuth, info.FlatAuth); err != nil {
+		return nil, err
 	}
 	return out, out.write(head)
 }
 
+// appendAuth appends the users and roles of one API to b, in blocks with the given letter.
+func appendAuth(b []byte, letter byte, text string) ([]byte, error) {
+	if len(text) > MaxAuthBytes {
+		return nil, fmt.Errorf("store: backup: the users and roles have %d bytes, and a backup holds %d", len(text), MaxAuthBytes)
+	}
+	for piece := range slices.Chunk([]byte(text), blockContentSize) {
+		block, err := makeBlock(letter, piece)
+		if err != nil {
+			return nil, err
+		}
+		b = append(b, block...)
+	}
+	return b, nil
+}
+
 func (w *Writer) write(b []byte) error {
 	_, _ = w.sum.Write(b)
+	w.offset += uint64(len(b))
 	if _, err := w.dst.Write(b); err != nil {
 		return fmt.Errorf("store: write backup: %w", err)
 	}
@@ -121,7 +139,10 @@ func (w *Writer) Finish() error {
 	if err != nil {
 		return err
 	}
-	return w.write(end)
+	if err := w.write(end); err != nil || !w.snapshot {
+		return err
+	}
+	return w.endSnapshot()
 }
 
 // newEncoder returns a compressor that is cheap enough for a busy member: it uses the fastest

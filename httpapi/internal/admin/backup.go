@@ -13,9 +13,11 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// maxBackups limits concurrent backups. Each uses a core and several megabytes of memory, and keeps
-// disk space from being reclaimed.
-const maxBackups = 2
+// BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
+type BackupLimit interface {
+	OpenBackup() *refusal.Error
+	CloseBackup()
+}
 
 // backupType is the media type of a backup: `zstd -d` can unpack it.
 const backupType = "application/zstd"
@@ -23,14 +25,11 @@ const backupType = "application/zstd"
 // handleBackup streams a backup of the whole cluster. An error after the first byte aborts the
 // connection, so that the client does not take the backup for complete.
 func (s *Server) handleBackup(w http.ResponseWriter, r *http.Request) {
-	select {
-	case s.backups <- struct{}{}:
-		defer func() { <-s.backups }()
-	default:
-		reply.RefuseWithMessage(w, r, refusal.Newf(refusal.Unavailable,
-			"%d backups of this member are being made already; try another member, or again later", maxBackups).Retry(time.Minute))
+	if refused := s.config.Backups.OpenBackup(); refused != nil {
+		reply.RefuseWithMessage(w, r, refused)
 		return
 	}
+	defer s.config.Backups.CloseBackup()
 	h := w.Header()
 	h[reply.HeaderClusterID] = s.config.ClusterID
 	b, err := s.backend.OpenBackup(r.Context())

@@ -9,7 +9,7 @@ import (
 
 // New returns a Server for b. It warns if auth is enabled but open to everybody.
 func New(b Backend, c Config) *Server {
-	s := &Server{backend: b, config: c, validator: validator.New(), backups: make(chan struct{}, maxBackups)}
+	s := &Server{backend: b, config: c, validator: validator.New()}
 	users, _ := b.LocalAuth()
 	s.warnOfOpenGuest(users)
 	return s

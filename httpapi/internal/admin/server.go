@@ -42,6 +42,7 @@ type Config struct {
 	Failures  *failure.Reporter
 	Guard     *access.Guard
 	Passwords *password.Checker
+	Backups   BackupLimit
 	ClusterID []string // the value of X-Etcd-Cluster-Id, shared by all responses
 
 	// These are the fields of httpapi.Config.
@@ -60,5 +61,4 @@ type Server struct {
 	backend   Backend
 	config    Config
 	validator *validator.Validate // validates JSON bodies
-	backups   chan struct{}       // semaphore: backups that are being served
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/store"
 )
 
 // node is what the services Cluster and Maintenance need beside Member. *cluster.Node implements it.
@@ -20,6 +21,7 @@ type node interface {
 	Status() cluster.Status
 	EtcdVersion() string
 	MoveLeader(ctx context.Context, target uint64) error
+	OpenBackup(context.Context) (*store.Backup, error)
 
 	Members() []cluster.Member
 	CurrentMembers(context.Context) ([]cluster.Member, error)

@@ -103,10 +103,6 @@ func (s maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequ
 	return &pb.MoveLeaderResponse{}, nil
 }
 
-func (maintenanceService) Snapshot(*pb.SnapshotRequest, pb.Maintenance_SnapshotServer) error {
-	return status.Error(codes.Unimplemented, "witan does not serve etcd's snapshots; witanctl backup saves the keys of both APIs")
-}
-
 func (maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
 	return nil, status.Error(codes.FailedPrecondition,
 		"witan cannot be downgraded to a version of etcd; --max-cluster-version keeps the way back to an earlier witan open during an upgrade")

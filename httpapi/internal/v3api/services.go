@@ -52,6 +52,9 @@ type Config struct {
 
 	Watches               WatchLimit
 	WatchProgressInterval time.Duration // of progress_notify; 0 means ten minutes
+
+	Backups      BackupLimit
+	WriteTimeout time.Duration // for a client to take one message of a snapshot
 }
 
 // WatchLimit counts the watches of a member. *admission.Limiter implements it.

@@ -1,0 +1,111 @@
+package v3api
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/etcdversion"
+	"github.com/witan-kv/witan/internal/refusal"
+	"github.com/witan-kv/witan/store"
+)
+
+// snapshotChunk is the size of a message's blob, as in etcd.
+const snapshotChunk = 32 << 10
+
+var errSnapshotStalled = status.Error(codes.Unavailable, "the client has not read the snapshot in time")
+
+// BackupLimit counts the backups that a member serves. *admission.Limiter implements it.
+type BackupLimit interface {
+	OpenBackup() *refusal.Error
+	CloseBackup()
+}
+
+// Snapshot streams a backup of the whole cluster in the form that etcd's clients save
+// (docs/internals/v3-contract.md §12). It needs no flat space.
+func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
+	if refused := s.config.Backups.OpenBackup(); refused != nil {
+		return refused
+	}
+	defer s.config.Backups.CloseBackup()
+	ctx, begun := stream.Context(), time.Now()
+	b, err := s.node.OpenBackup(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	info := b.Info()
+	out := &snapshotWriter{stream: stream, patience: s.config.WriteTimeout, header: clusterService{Services: s.Services, node: s.node}.header()}
+	out.header.Revision = info.Revision
+	if err = b.WriteSnapshot(out, ctx.Done()); err == nil {
+		err = out.finish()
+	}
+	switch {
+	case err == nil:
+		s.config.Logger.Info().Uint64("index", info.Index).Int64("revision", info.Revision).Int64("bytes", out.sent).
+			Dur("took", time.Since(begun)).Msg("a backup was served")
+	case errors.Is(err, store.ErrStopped): // a disconnect is not worth a log line
+		return context.Canceled
+	default:
+		s.config.Logger.Warn().Err(err).Uint64("index", info.Index).Msg("a backup was aborted")
+	}
+	return err
+}
+
+// snapshotWriter sends a file as messages. As in etcd, the last one has the SHA-256 alone.
+//
+// The file's length is not known in advance, so remaining_bytes counts only what is ready. It is 0 in no
+// message but the last, because some clients stop reading there.
+type snapshotWriter struct {
+	stream   pb.Maintenance_SnapshotServer
+	patience time.Duration      // for the client to take one message
+	header   *pb.ResponseHeader // nil after the first message
+	pending  []byte
+	sent     int64
+}
+
+func (w *snapshotWriter) Write(p []byte) (int, error) {
+	for rest := p; len(rest) > 0; {
+		n := min(len(rest), snapshotChunk+sha256.Size-len(w.pending))
+		if w.pending, rest = append(w.pending, rest[:n]...), rest[n:]; len(rest) == 0 {
+			break
+		}
+		if err := w.send(snapshotChunk, len(rest)); err != nil {
+			return len(p) - len(rest), err
+		}
+	}
+	return len(p), nil
+}
+
+// finish sends the rest of a whole file.
+func (w *snapshotWriter) finish() error {
+	if err := w.send(len(w.pending)-sha256.Size, 0); err != nil {
+		return err
+	}
+	return w.send(sha256.Size, 0)
+}
+
+// send sends the first n pending bytes. At least more bytes follow the pending ones.
+func (w *snapshotWriter) send(n, more int) error {
+	defer time.AfterFunc(w.patience, w.giveUp).Stop()
+	err := w.stream.Send(&pb.SnapshotResponse{
+		Header: w.header, Blob: w.pending[:n], RemainingBytes: uint64(len(w.pending) - n + more),
+		Version: cluster.VersionsOf(etcdversion.V3).Storage,
+	})
+	w.header, w.sent = nil, w.sent+int64(n)
+	w.pending = append(w.pending[:0], w.pending[n:]...) // no encoding keeps a message
+	return err
+}
+
+// giveUp interrupts a send. A gRPC client can stall one stream while it keeps reading its connection.
+func (w *snapshotWriter) giveUp() {
+	stream := w.stream.(*grpc.GenericServerStream[pb.SnapshotRequest, pb.SnapshotResponse]).ServerStream
+	stream.(*guardedStream).call.end(errSnapshotStalled)
+}

@@ -1,0 +1,145 @@
+package httpapi_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+)
+
+// snapshotKeys is the number of keys in TestV3Snapshot. Together they exceed what gRPC buffers for a stream.
+const snapshotKeys = 4
+
+func TestV3Snapshot(t *testing.T) {
+	t.Parallel()
+	node := flatNode(t)
+	o, random := operate(t, node, httpapi.Config{}), rand.NewChaCha8([32]byte{})
+	for i := range snapshotKeys {
+		put := &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 256<<10)}
+		_, _ = random.Read(put.Value)
+		clustertest.Eventually(t, "a put succeeds", func() bool { _, err := o.kv.Put(t.Context(), put); return err == nil })
+	}
+	for name, test := range map[string]func(*testing.T, *cluster.Node){
+		"over gRPC":                   testSnapshotOverGRPC,
+		"over JSON":                   testSnapshotOverJSON,
+		"the limit is shared with v2": testSnapshotLimit,
+		"a client that stalls":        testStalledSnapshot,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, node) })
+	}
+}
+
+// checkSnapshot checks a file as etcd's tools do, and as witan does.
+func checkSnapshot(t *testing.T, file []byte) {
+	t.Helper()
+	if len(file)%512 != sha256.Size {
+		t.Fatalf("it has %d bytes", len(file))
+	}
+	if sum := sha256.Sum256(file[:len(file)-sha256.Size]); !bytes.HasSuffix(file, sum[:]) {
+		t.Error("it does not end with its SHA-256")
+	}
+	if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != snapshotKeys {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func testSnapshotOverGRPC(t *testing.T, node *cluster.Node) {
+	o := operate(t, node, httpapi.Config{})
+	stream := answered(o.Snapshot(t.Context(), &pb.SnapshotRequest{}))(t)
+	r := answered(stream.Recv())(t)
+	if r.Version != "3.7.0" || r.Header.GetMemberId() != o.id || r.Header.GetRevision() <= snapshotKeys {
+		t.Errorf("it begins with the version %q and %v", r.Version, r.Header)
+	}
+	file := r.Blob
+	for r.RemainingBytes > 0 {
+		r = answered(stream.Recv())(t)
+		file = append(file, r.Blob...)
+	}
+	if _, err := stream.Recv(); !errors.Is(err, io.EOF) || len(r.Blob) != sha256.Size {
+		t.Errorf("it ends with %d bytes and %v", len(r.Blob), err)
+	}
+	checkSnapshot(t, file)
+}
+
+func testSnapshotOverJSON(t *testing.T, node *cluster.Node) {
+	_, body := request(t, serve(t, node, httpapi.Config{}), http.MethodPost, "/v3/maintenance/snapshot", "")
+	var file []byte
+	for line := range strings.Lines(body) {
+		var m struct{ Result struct{ Blob []byte } }
+		if err := json.Unmarshal([]byte(line), &m); err != nil {
+			t.Fatal(err)
+		}
+		file = append(file, m.Result.Blob...)
+	}
+	checkSnapshot(t, file)
+}
+
+// unreadSnapshot asks for a snapshot on a connection whose windows do not grow.
+func unreadSnapshot(ctx context.Context, t *testing.T, address string) pb.Maintenance_SnapshotClient {
+	t.Helper()
+	conn := answered(grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10)))(t)
+	t.Cleanup(func() { _ = conn.Close() })
+	return answered(pb.NewMaintenanceClient(conn).Snapshot(ctx, &pb.SnapshotRequest{}))(t)
+}
+
+func servesBackup(t *testing.T, address string) bool {
+	resp, _ := request(t, address, http.MethodHead, "/v2/backup", "")
+	return resp.StatusCode == http.StatusOK
+}
+
+func testSnapshotLimit(t *testing.T, node *cluster.Node) {
+	address := serve(t, node, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: time.Hour}})
+	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
+	for range 2 {
+		answered(unreadSnapshot(ctx, t, address).Recv())(t)
+	}
+	if _, err := unreadSnapshot(ctx, t, address).Recv(); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "2 backups") {
+		t.Errorf("a third one: %v", err)
+	}
+	if servesBackup(t, address) {
+		t.Error("v2 serves a third one")
+	}
+	leave()
+	clustertest.Eventually(t, "there is room again", func() bool { return servesBackup(t, address) })
+}
+
+func testStalledSnapshot(t *testing.T, node *cluster.Node) {
+	aborted := make(chan struct{}, 1)
+	log := zerolog.New(io.Discard).Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
+		if text == "a backup was aborted" {
+			aborted <- struct{}{}
+		}
+	}))
+	address := serve(t, node, httpapi.Config{Logger: log, Limits: httpserver.Limits{WriteTimeout: 500 * time.Millisecond}})
+	stream := unreadSnapshot(t.Context(), t, address)
+	clustertest.Eventually(t, "the member gives up", func() bool { return len(aborted) > 0 })
+	var err error
+	for err == nil {
+		_, err = stream.Recv()
+	}
+	if status.Code(err) != codes.Unavailable {
+		t.Errorf("it ends with %v", err)
+	}
+}
