@@ -29,7 +29,7 @@ func (n *Node) OpenBackup(ctx context.Context) (*store.Backup, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
-	b, err := n.pinTree(ctx, users.Tree.Encode())
+	b, err := n.pinTree(ctx, users.Tree.Encode(), users.Flat.Encode())
 	if err != nil {
 		return nil, fmt.Errorf("cluster: backup: %w", err)
 	}
@@ -61,8 +61,8 @@ func includeAdded(b *store.Backup, groups []*group) error {
 	return nil
 }
 
-// pinTree returns a backup of the tree and the given users.
-func (n *Node) pinTree(ctx context.Context, users string) (*store.Backup, error) {
+// pinTree returns a backup of the tree and the given users of both APIs.
+func (n *Node) pinTree(ctx context.Context, users, flatUsers string) (*store.Backup, error) {
 	for try := 1; ; try++ {
 		index, err := n.keys.SettledIndex(ctx)
 		if err != nil {
@@ -71,7 +71,7 @@ func (n *Node) pinTree(ctx context.Context, users string) (*store.Backup, error)
 		b, err := store.NewBackup(n.keys.Stores(), backup.Info{
 			ClusterID: n.id.ClusterID, Index: index, Groups: len(n.keys.Groups), Time: time.Now(),
 			Version: fmt.Sprintf("%.64s", cmp.Or(n.cfg.ProgramVersion, n.cfg.Version)), // the header has one block
-			Auth:    users, FoundedWithV3: n.meta.ClaimsV3(),
+			Auth:    users, FlatAuth: flatUsers, FoundedWithV3: n.meta.ClaimsV3(),
 		})
 		var gone *store.Error
 		if errors.As(err, &gone) && gone.Code == store.CodeEventIndexCleared && try < backupTries {

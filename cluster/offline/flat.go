@@ -32,7 +32,7 @@ func inheritFlat(id *datadir.Identity) {
 }
 
 // loadFlat puts the leases and flat keys of a backup into a new store at the given revision.
-func loadFlat(ctx context.Context, stores *groupstore.Config, in *backup.Reader, revision uint64) (loader, error) {
+func loadFlat(ctx context.Context, stores *groupstore.Config, in source, revision uint64) (loader, error) {
 	o := stores.Options(restoredFlat)
 	o.FirstIndex = revision
 	l, err := flat.NewLoader(o)

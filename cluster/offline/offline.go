@@ -1,9 +1,9 @@
 // Package offline restores, verifies and recovers the data directory of a member that is not
 // running.
 //
-// [Restore] creates a directory from a backup, and [VerifyDir] checks one. When a cluster has lost
-// its quorum permanently, [Survey] compares the remaining directories, and [Recover] makes one of
-// them a cluster of one member.
+// [Restore] creates a directory from a backup or from a snapshot of etcd, and [VerifyDir] checks
+// one. When a cluster has lost its quorum permanently, [Survey] compares the remaining directories,
+// and [Recover] makes one of them a cluster of one member.
 //
 // Nothing here starts a raft replica or contacts another member. Raft logs are read directly.
 package offline

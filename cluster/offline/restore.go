@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,8 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
-	"github.com/witan-kv/witan/internal/dirglob"
-	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -44,17 +42,22 @@ type Restored struct {
 
 	// Of the v3 API. FirstRevision is 0 if the cluster begins without it, and gains it when its version rises.
 	FlatKeys, Leases uint64
+	FlatUsers        UserReport
 	FirstRevision    int64
+
+	Etcd *EtcdReport // nil unless the file was a snapshot of etcd
 }
 
-// Restore creates the data directory of one founder of a new cluster from the backup in r. The
-// cluster's indexes and revisions start at least bump above the backup's. All members of
-// c.InitialCluster must be restored from the same backup with the same settings.
+// Restore creates the data directory of one founder of a new cluster from the backup, or snapshot of
+// etcd 3, in r. The cluster's indexes and revisions start at least bump above the backup's. All members
+// of c.InitialCluster must be restored from the same backup with the same settings.
 //
 // c.DataDir must be missing, empty, or that of a member which has only waited for its cluster. After
-// an error it holds no data. After a crash it holds a marker file, and no member starts from it.
+// an error it holds no data, and is missing if it was. After a crash it holds a marker file, and no
+// member starts from it. Temporary files are on its disk.
 func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restored, err error) {
-	in, err := backup.NewReader(r)
+	existing, missing := splitMissing(c.DataDir)
+	in, err := openSource(ctx, r, existing)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -70,6 +73,10 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	if err := c.validateRestore(); err != nil {
 		return Restored{}, err
 	}
+	flatUsers, err := flatauth.Decode(info.FlatAuth)
+	if err != nil {
+		return Restored{}, err
+	}
 	lock, err := claimEmpty(c.DataDir)
 	if err != nil {
 		return Restored{}, err
@@ -77,6 +84,9 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, undoRestore(c.DataDir))
+			for _, dir := range missing {
+				_ = os.Remove(dir) // it stays if something else has moved in
+			}
 		}
 		err = errors.Join(err, lock.Close())
 	}()
@@ -92,6 +102,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
 	if first.revision > 0 {
 		inheritFlat(id)
+		id.FlatAuth = flatUsers
 	}
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
 		return Restored{}, err
@@ -104,7 +115,8 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}
 	return Restored{
 		Backup: info, Nodes: in.Nodes(), ClusterID: id.ClusterID, MemberID: id.MemberID, Groups: id.Groups, FirstIndex: first.index,
-		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FirstRevision: int64(first.revision),
+		FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: userReport(flatUsers), FirstRevision: int64(first.revision),
+		Etcd: etcdReport(in),
 	}, nil
 }
 
@@ -118,13 +130,16 @@ type start struct {
 // its founding if the backup's cluster had one, unless it is held at version 1.
 func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
 	revision := uint64(info.Revision)
+	if info.FlatAuth != "" { // users can be there before the flat key space is
+		revision = max(revision, 1)
+	}
 	if newest := max(info.Index, revision); newest > maxFirstIndex || bump > maxFirstIndex || newest+bump > maxFirstIndex {
 		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, bump)
 	}
 	bump = max(bump, uint64(2*len(c.InitialCluster)+1))
 	switch held := c.MaxClusterVersion == formats.ClusterInitial; {
-	case held && info.HasFlat:
-		return start{}, fmt.Errorf("cluster: restore: the backup has keys or leases of the v3 API, which need cluster version %d; remove --max-cluster-version",
+	case held && (info.HasFlat || info.FlatAuth != ""):
+		return start{}, fmt.Errorf("cluster: restore: the backup has keys, leases or users of the v3 API, which need cluster version %d; remove --max-cluster-version",
 			formats.ClusterGroups)
 	case held || revision == 0: // the flat key space that it gains begins at the first index
 		return start{index: max(info.Index, revision) + bump}, nil
@@ -151,56 +166,6 @@ func (c *Config) validateRestore() error {
 	return nil
 }
 
-// claimEmpty creates and locks an empty data directory, and marks it as an unfinished restore.
-func claimEmpty(dir string) (_ *datadir.Lock, err error) {
-	if err := datadir.Create(dir); err != nil {
-		return nil, err
-	}
-	if err := datadir.CheckUnused(dir); err != nil { // before the lock adds a file
-		return nil, fmt.Errorf("cluster: restore: %w", err)
-	}
-	lock, err := datadir.LockDir(dir)
-	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("%w; stop the member first", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			lock.Close()
-		}
-	}()
-	if err := datadir.CheckUnused(dir); err != nil { // and under it, since undoRestore deletes stores
-		return nil, fmt.Errorf("cluster: restore: %w", err)
-	}
-	if err := durable.WriteFile(filepath.Join(dir, datadir.RestoringFile), []byte("witan restore has not finished here\n")); err != nil {
-		return nil, fmt.Errorf("cluster: restore: %w", err)
-	}
-	return lock, datadir.ForgetInstance(dir)
-}
-
-// undoRestore removes the files of a failed restore. It removes the marker last.
-func undoRestore(dir string) error {
-	groups, err := dirglob.Glob(dir, "group-*")
-	if err != nil {
-		return err
-	}
-	for _, path := range append(groups, filepath.Join(dir, datadir.IdentityFile), filepath.Join(dir, datadir.LockFile)) {
-		if err := os.RemoveAll(path); err != nil {
-			return fmt.Errorf("cluster: restore: %w", err)
-		}
-	}
-	return removeSync(dir, datadir.RestoringFile)
-}
-
-func removeSync(dir, name string) error {
-	if err := os.Remove(filepath.Join(dir, name)); err != nil {
-		return err
-	}
-	return durable.Sync(dir)
-}
-
 // cancelCheckNodes is the number of nodes between two checks for cancellation.
 const cancelCheckNodes = 1024
 
@@ -211,7 +176,7 @@ type loader interface {
 }
 
 // loadStores distributes the content of a backup over new stores, and returns their lineage.
-func loadStores(ctx context.Context, c *Config, in *backup.Reader, first start) (lineage string, err error) {
+func loadStores(ctx context.Context, c *Config, in source, first start) (lineage string, err error) {
 	var loaders []loader // the unfinished ones
 	defer func() {
 		for _, l := range loaders {

@@ -35,7 +35,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"too many groups":   {func(cfg *cluster.Config) { cfg.Groups = 65 }, file, 0, "must be 1 to 64"},
 		"cut off":           {nil, file[:len(file)-1], 0, "cut off"},
 		"damaged":           {nil, append(slices.Clone(file[:1100]), slices.Repeat([]byte{7}, len(file)-1100)...), 0, "damaged"},
-		"no backup":         {nil, []byte("something else"), 0, "cut off"},
+		"no backup":         {nil, []byte("something else"), 0, "it is text"},
 		"too high an index": {nil, file, 1 << 63, "too high"},
 	} {
 		t.Run(name, func(t *testing.T) {

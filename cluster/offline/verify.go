@@ -10,7 +10,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
 	"github.com/witan-kv/witan/store"
-	"github.com/witan-kv/witan/store/backup"
 )
 
 // DirReport is the result of VerifyDir.
@@ -118,28 +117,4 @@ func (r *GroupReport) verifyLog(log *raftlog.Log, rebuilt uint64) error {
 // checkReadable reads a log from the given index to its end.
 func checkReadable(log *raftlog.Log, from uint64) error {
 	return log.Scan(from, log.Last, func(uint64, []byte) error { return nil })
-}
-
-// BackupReport is the result of VerifyBackup.
-type BackupReport struct {
-	backup.Info
-	Nodes            uint64
-	FlatKeys, Leases uint64 // of the v3 API
-	SHA256           string
-}
-
-// VerifyBackup reads a backup to its end, and checks its structure and its checksums.
-func VerifyBackup(r io.Reader) (BackupReport, error) {
-	in, err := backup.NewReader(r)
-	if err != nil {
-		return BackupReport{}, err
-	}
-	defer in.Close()
-	for err = in.ReadFlat(nil, nil); err == nil; {
-		_, err = in.Next()
-	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return BackupReport{Info: in.Info(), Nodes: in.Nodes(), FlatKeys: in.FlatKeys(), Leases: in.Leases(), SHA256: in.SHA256()}, err
 }

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +19,8 @@ import (
 )
 
 const restoreHelp = `witan restore makes the data directory of a member of a new cluster of a backup.
+That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
+3.4 to 3.7.
 
 usage: witan restore --from FILE [--index-bump N] [--name=value …]
 
@@ -72,6 +76,9 @@ func runRestore(ctx context.Context, args, env []string, stdout, stderr io.Write
 }
 
 func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Config, stdout io.Writer) (err error) {
+	if info, err := os.Stat(from); err == nil && info.IsDir() && from != "-" {
+		return fmt.Errorf("--from: %w", cmp.Or(config.RefuseEtcdData(from), fmt.Errorf("%s is a directory; name a backup of witan or a snapshot of etcd", from)))
+	}
 	in, err := backups.Open(ctx, from)
 	if err != nil {
 		return err
@@ -81,11 +88,17 @@ func restoreFrom(ctx context.Context, from string, bump uint64, cfg offline.Conf
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
+	if r.Etcd == nil {
+		fmt.Fprintf(stdout, "nodes restored: %d, of cluster %x as of index %d, %s\n", r.Nodes, r.Backup.ClusterID, r.Backup.Index, r.Backup.Time.Format(time.RFC3339))
+	} else {
+		printEtcdSnapshot(stdout, from, r.Etcd)
+	}
 	if r.Backup.FlatUsed() && r.FirstRevision > 0 {
 		fmt.Fprintf(stdout, "v3 keys restored: %d, leases: %d, as of revision %d; new revisions are above %d, older ones count as compacted\n",
 			r.FlatKeys, r.Leases, r.Backup.Revision, r.FirstRevision)
 	}
+	printUsers(stdout, "restored", r.FlatUsers)
+	printDetached(stdout, r.Etcd)
 	fmt.Fprintf(stdout, "%s holds member %x of the new cluster %x; groups: %d, indexes above %d\n", cfg.DataDir, r.MemberID, r.ClusterID, r.Groups, r.FirstIndex)
 	if len(cfg.InitialCluster) > 1 {
 		fmt.Fprintf(stdout, "members to be restored from the same file with the same settings before they start: %s\n", otherMembers(&cfg))

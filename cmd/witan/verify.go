@@ -13,7 +13,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 )
 
-const verifyHelp = `witan verify checks a backup, or the data directory of a member that is stopped.
+const verifyHelp = `witan verify checks a backup, a snapshot of etcd, or a stopped member's data directory.
 
 usage: witan verify PATH
 
@@ -39,6 +39,9 @@ func runVerify(ctx context.Context, args []string, stdout, stderr io.Writer) int
 
 func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		if err := config.RefuseEtcdData(path); err != nil {
+			return err
+		}
 		return verifyDir(path, stdout, stderr)
 	}
 	f, err := backups.Open(ctx, path)
@@ -46,22 +49,23 @@ func verify(ctx context.Context, path string, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	if path == "-" {
-		path = "standard input"
-	}
-	return verifyBackup(f, path, stdout)
+	return verifyBackup(ctx, f, path, stdout)
 }
 
-func verifyBackup(r io.Reader, name string, stdout io.Writer) error {
-	found, err := offline.VerifyBackup(r)
-	if found.Groups > 0 {
+func verifyBackup(ctx context.Context, r io.Reader, path string, stdout io.Writer) error {
+	found, err := offline.VerifyBackupContext(ctx, r)
+	if found.Etcd != nil {
+		printEtcdSnapshot(stdout, path, found.Etcd)
+	} else if found.Groups > 0 {
 		fmt.Fprintf(stdout, "%s: backup of cluster %x at index %d, %s; groups: %d, version: %s\n",
-			name, found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
+			sourceName(path), found.ClusterID, found.Index, found.Time.Format(time.RFC3339), found.Groups, found.Version)
 		fmt.Fprintf(stdout, "nodes read: %d\n", found.Nodes)
 	}
 	if found.FlatUsed() {
 		fmt.Fprintf(stdout, "v3 keys read: %d, leases: %d; revision %d\n", found.FlatKeys, found.Leases, found.Revision)
 	}
+	printUsers(stdout, "read", found.FlatUsers)
+	printDetached(stdout, found.Etcd)
 	return err
 }
 

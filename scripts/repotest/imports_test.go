@@ -20,7 +20,7 @@ const module = "github.com/witan-kv/witan/"
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "cluster s3 tlsconn spelling", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/config", "cluster s3 tlsconn shell spelling", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
@@ -56,7 +56,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
-	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added", "it needs no Node"},
+	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth", "it needs no Node"},
+	{"cluster/internal/etcdsnap", "flatauth store/backup store/flat", "it only reads a file; of store/flat it uses the limits"},
 	{"cluster/internal/metrics", "membership keyspace flatspace raftgroup proposal replica peer watch flatwatch", "it only observes"},
 	{"cluster/internal/bootstrap", "healthlog membership datadir lifecycle peer catalog", "it chooses an identity before stores are open"},
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
@@ -142,6 +143,7 @@ const (
 var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"...", "mvcc badgerguard", badger, "the storage engine is hidden below store"},
 	{"...", "cluster cluster/internal/... offline peer", dragonboat, "raft is hidden in cluster"},
+	{"...", "etcdsnap", "go.etcd.io/bbolt/...", "only etcd's snapshots are databases of bbolt"},
 	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},

@@ -17,7 +17,8 @@ const (
 	formatPlain = formats.BackupPlain
 	// formatAuth is the format of a backup with users and roles. It has its own name so that older
 	// versions refuse the file instead of restoring it without access control.
-	formatAuth = formats.BackupAuth
+	formatAuth   = formats.BackupAuth
+	maxAuthBytes = 16 << 20 // for each API; a reader treats a larger size as damage
 	// formatFlat is that of a backup with keys, leases or users of the v3 API, for the same reason, and
 	// that of a snapshot.
 	formatFlat = formats.BackupFlat
@@ -41,9 +42,6 @@ const (
 	flagDir = 1
 	flagTTL = 2
 )
-
-// MaxAuthBytes limits Info.Auth and Info.FlatAuth. A reader treats a larger size as damage.
-const MaxAuthBytes = 16 << 20
 
 // sections are the letters of the blocks that announce chunks, in the order in which they come.
 const sections = string(blockLeases) + string(blockFlatKeys) + string(blockChunk)

@@ -128,7 +128,7 @@ func (r *Reader) readHeader() error {
 	}
 	cluster, err := strconv.ParseUint(h.ClusterID, 16, 64)
 	r.flatUnread = h.Format == formatFlat && !h.FlatEmpty
-	if err != nil || h.Groups < 1 || max(h.AuthBytes, h.FlatAuthBytes) > MaxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
+	if err != nil || h.Groups < 1 || max(h.AuthBytes, h.FlatAuthBytes) > maxAuthBytes || h.Revision < 0 || r.flatUnread && h.Revision == 0 {
 		return r.damaged("its header is invalid")
 	}
 	r.info = Info{

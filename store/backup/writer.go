@@ -56,8 +56,8 @@ func NewWriter(w io.Writer, info Info) (*Writer, error) {
 
 // appendAuth appends the users and roles of one API to b, in blocks with the given letter.
 func appendAuth(b []byte, letter byte, text string) ([]byte, error) {
-	if len(text) > MaxAuthBytes {
-		return nil, fmt.Errorf("store: backup: the users and roles have %d bytes, and a backup holds %d", len(text), MaxAuthBytes)
+	if len(text) > maxAuthBytes {
+		return nil, fmt.Errorf("store: backup: the users and roles have %d bytes, and a backup holds %d", len(text), maxAuthBytes)
 	}
 	for piece := range slices.Chunk([]byte(text), blockContentSize) {
 		block, err := makeBlock(letter, piece)

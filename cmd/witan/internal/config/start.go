@@ -21,8 +21,8 @@ func (c *Config) ValidateStart() error {
 		return fmt.Errorf("--data-dir: %w", err)
 	}
 	var errs []error
-	if path := c.etcdData(); path != "" {
-		errs = append(errs, fmt.Errorf("--data-dir: %s is data of etcd, which witan cannot read; choose another directory", path))
+	if err := RefuseEtcdData(c.DataDir); err != nil { // an empty member next to it would look like an upgrade that lost all keys
+		errs = append(errs, fmt.Errorf("--data-dir: %w", err))
 	}
 	if c.IsGateway() && !hasData {
 		return errors.Join(errs...)
@@ -91,16 +91,4 @@ func (c *Config) ownEntries() string {
 		entries[i] = c.Name + "=" + u
 	}
 	return strings.Join(entries, ",")
-}
-
-// etcdData returns the path of etcd's data in the data directory, or "". An empty member next to it
-// would look like an upgrade that lost all keys.
-func (c *Config) etcdData() string {
-	for _, name := range []string{"member/wal", "member/snap"} {
-		path := filepath.Join(c.DataDir, name)
-		if _, err := os.Stat(path); err == nil {
-			return path
-		}
-	}
-	return ""
 }

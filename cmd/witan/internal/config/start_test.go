@@ -69,7 +69,7 @@ func TestStartBesideEtcdData(t *testing.T) {
 	const want = "--data-dir: default.etcd/member/wal is data of etcd, which witan cannot read; choose another directory"
 	for _, args := range [][]string{nil, {"--proxy=on"}} {
 		c, _ := parse(t, args, nil)
-		if err := c.ValidateStart(); err == nil || err.Error() != want {
+		if err := c.ValidateStart(); err == nil || !strings.HasPrefix(err.Error(), want) || !strings.Contains(err.Error(), "witan restore --from") {
 			t.Errorf("%q: %v, want %s", args, err, want)
 		}
 	}

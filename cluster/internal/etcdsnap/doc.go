@@ -1,0 +1,17 @@
+// Package etcdsnap reads a snapshot of etcd 3.4 to 3.7, or a copy of a member's member/snap/db.
+//
+// Such a file is a database of bbolt. A snapshot has the SHA-256 of that at its end. These buckets matter:
+//
+//	key         revision → mvccpb.KeyValue, for every change since the last compaction
+//	meta        the revisions of the last compaction, and from 3.6 on the version of the storage
+//	lease       id → id, TTL, and the seconds that were left at the last checkpoint
+//	auth        whether auth is enabled
+//	authUsers   name → authpb.User
+//	authRoles   name → authpb.Role
+//
+// The keys of etcd's v2 API are not in it.
+//
+// The file is never written. Memory grows with the number of leases and users, which a member holds in memory
+// too, but not with the keys: they are sorted in temporary files. Those have no names, so not even a crash
+// leaves one behind.
+package etcdsnap

@@ -1,0 +1,101 @@
+package etcdsnap
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"go.etcd.io/etcd/api/v3/authpb"
+
+	"github.com/witan-kv/witan/internal/flatauth"
+)
+
+var errTooManyUsers = fmt.Errorf("the users and roles of the snapshot take more than witan's %d bytes; remove some in etcd, and save a new snapshot",
+	flatauth.MaxTableBytes)
+
+// userReader builds a table from the three buckets of auth.
+type userReader struct {
+	table flatauth.Table
+	bytes int // of the records so far
+}
+
+// readUsers returns the users and roles as Table.Encode does, or "" if there are none.
+func readUsers(ctx context.Context, db database) (string, error) {
+	r := userReader{table: flatauth.Table{Version: 1, Users: map[string]flatauth.User{}, Roles: map[string]flatauth.Role{}}}
+	if err := db.scan(ctx, authBucket, r.setting); err != nil {
+		return "", err
+	}
+	if err := db.scan(ctx, userBucket, r.user); err != nil {
+		return "", err
+	}
+	if err := db.scan(ctx, roleBucket, r.role); err != nil {
+		return "", err
+	}
+	if err := r.table.Validate(); err != nil {
+		return "", fmt.Errorf("witan cannot take the users and roles of the snapshot: %w", err)
+	}
+	if len(r.table.Users)+len(r.table.Roles) == 0 {
+		return "", nil
+	}
+	return r.table.Encode(), nil
+}
+
+// setting reads a record of the auth bucket. It refuses unknown ones, so that damage does not turn auth off.
+func (r *userReader) setting(name, value []byte) error {
+	switch {
+	case string(name) == "authEnabled" && len(value) == 1 && value[0] <= 1:
+		r.table.Enabled = value[0] == 1
+	case string(name) == "authRevision" && len(value) == 8: // the issuers of JSON Web Tokens copy it
+		r.table.Version = max(binary.BigEndian.Uint64(value), 1)
+	default:
+		return damaged("the setting %.100q of auth cannot be read", name)
+	}
+	return nil
+}
+
+func (r *userReader) user(name, value []byte) error {
+	if err := r.count(value); err != nil {
+		return err
+	}
+	var u authpb.User
+	if !decode(value, &u) || !bytes.Equal(u.Name, name) {
+		return damaged("the user %.100q cannot be read", name)
+	}
+	if u.Options.GetNoPassword() {
+		u.Password = nil
+	}
+	slices.Sort(u.Roles)
+	r.table.Users[string(name)] = flatauth.User{Hash: string(u.Password), Roles: slices.Compact(u.Roles), NoPassword: u.Options.GetNoPassword()}
+	return nil
+}
+
+func (r *userReader) role(name, value []byte) error {
+	if err := r.count(value); err != nil {
+		return err
+	}
+	var stored authpb.Role
+	if !decode(value, &stored) || !bytes.Equal(stored.Name, name) {
+		return damaged("the role %.100q cannot be read", name)
+	}
+	var role flatauth.Role
+	for _, p := range stored.KeyPermission {
+		both := p.PermType == authpb.Permission_READWRITE
+		role.Permissions = append(role.Permissions, flatauth.Permission{
+			Key: p.Key, RangeEnd: p.RangeEnd,
+			Read: both || p.PermType == authpb.Permission_READ, Write: both || p.PermType == authpb.Permission_WRITE,
+		})
+	}
+	slices.SortStableFunc(role.Permissions, func(a, b flatauth.Permission) int { return bytes.Compare(a.Key, b.Key) })
+	r.table.Roles[string(name)] = role
+	return nil
+}
+
+// count returns an error once the records are more than a table holds, so that they need not all be in memory.
+func (r *userReader) count(record []byte) error {
+	if r.bytes += len(record); r.bytes > flatauth.MaxTableBytes {
+		return errTooManyUsers
+	}
+	return nil
+}

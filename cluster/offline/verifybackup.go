@@ -1,0 +1,57 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+
+	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/store/backup"
+)
+
+// BackupReport is the result of VerifyBackup.
+type BackupReport struct {
+	backup.Info
+	Nodes            uint64
+	FlatKeys, Leases uint64 // of the v3 API
+	FlatUsers        UserReport
+	SHA256           string
+	Etcd             *EtcdReport // nil unless the file is a snapshot of etcd
+}
+
+// VerifyBackup reads a backup, or a snapshot of etcd 3, to its end, and checks its structure and its
+// checksums. A snapshot of etcd may need room in os.TempDir.
+func VerifyBackup(r io.Reader) (BackupReport, error) {
+	return VerifyBackupContext(context.Background(), r)
+}
+
+// VerifyBackupContext is VerifyBackup with a context, which stops the work on a snapshot of etcd.
+func VerifyBackupContext(ctx context.Context, r io.Reader) (BackupReport, error) {
+	in, err := openSource(ctx, r, os.TempDir())
+	if err != nil {
+		return BackupReport{}, err
+	}
+	defer in.Close()
+	users, err := flatauth.Decode(in.Info().FlatAuth)
+	if err == nil {
+		err = readToEnd(in)
+	}
+	return BackupReport{
+		Info: in.Info(), Nodes: in.Nodes(), FlatKeys: in.FlatKeys(), Leases: in.Leases(), FlatUsers: userReport(users),
+		SHA256: in.SHA256(), Etcd: etcdReport(in),
+	}, err
+}
+
+func readToEnd(in source) error {
+	if err := in.ReadFlat(func(*backup.Lease) error { return nil }, func(*backup.FlatKey) error { return nil }); err != nil {
+		return err
+	}
+	for {
+		if _, err := in.Next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/witan-kv/witan/cluster/offline"
+)
+
+// This file has the lines that restore and verify both print.
+
+// sourceName names a path, an S3 URL or "-".
+func sourceName(path string) string {
+	if path == "-" {
+		return "standard input"
+	}
+	return path
+}
+
+func printEtcdSnapshot(w io.Writer, path string, r *offline.EtcdReport) {
+	if r.Checksummed {
+		fmt.Fprintf(w, "%s: snapshot of etcd 3; its SHA-256 is right\n", sourceName(path))
+	} else {
+		fmt.Fprintf(w, "%s: database of etcd 3 without a SHA-256, so only its structure is checked; a copy of member/snap/db may lack the last writes\n",
+			sourceName(path))
+	}
+	fmt.Fprintln(w, "keys and users of v2 are not in such a file; witanctl migrate copies those keys from a running etcd")
+}
+
+// printDetached reports the keys of a snapshot of etcd that have lost their lease. r may be nil.
+func printDetached(w io.Writer, r *offline.EtcdReport) {
+	if r != nil && r.Detached > 0 {
+		fmt.Fprintf(w, "v3 keys whose lease is not in the file: %d; they are kept without one, and never expire, as in etcd\n", r.Detached)
+	}
+}
+
+func printUsers(w io.Writer, verb string, r offline.UserReport) {
+	if r == (offline.UserReport{}) {
+		return
+	}
+	state := "disabled"
+	if r.Enabled {
+		state = "enabled"
+	}
+	fmt.Fprintf(w, "v3 users %s: %d, roles: %d; auth is %s\n", verb, r.Users, r.Roles, state)
+}
