@@ -80,6 +80,7 @@ const (
 	BackupAuth  = "witan-backup/2"
 	BackupFlat  = "witan-backup/3"
 	Dump        = "witan-dump/1"
+	DumpFlat    = "witan-dump/2"
 	MirrorState = 1
 )
 
@@ -125,6 +126,7 @@ var All = []Format{
 	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
 	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
 	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
+	{"dump", DumpFlat, Unreleased, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -6,13 +6,13 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"path"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 const (
@@ -27,9 +27,8 @@ type benchmark struct {
 	clients, valueSize int
 	duration           time.Duration
 	quorum             bool
-	stream             bool // not with etcd, where a stream that begins in the history gets only one event
 	dir                string
-	client             *client.Client
+	scratch            keyspace.Scratch
 }
 
 // Commands returns the commands of this package.
@@ -43,8 +42,11 @@ one key, and sends a request when its last one is answered. For a watch, the tim
 is from sending a put until both its answer and its event have arrived.
 
 The keys are in a new directory, which is removed at the end. This is real load:
-it slows other clients down and pushes older changes out of the history.`,
-		Example:   "  witanctl bench\n  witanctl bench put --clients 128 --duration 30s --value-size 1024",
+it slows other clients down and pushes older changes out of the history.
+
+In v3 the clients share one connection to each endpoint, each key has a lease, and
+a get is serializable unless --quorum is given.`,
+		Example:   "  witanctl bench\n  witanctl bench put --clients 128 --duration 30s --value-size 1024\n  witanctl v3 bench",
 		ValidArgs: []string{"put", "get", "watch"},
 		Args:      cobra.OnlyValidArgs,
 		RunE: func(cmd *cobra.Command, workloads []string) error {
@@ -59,28 +61,23 @@ it slows other clients down and pushes older changes out of the history.`,
 	cmd.Flags().IntVar(&b.valueSize, "value-size", 256, "`bytes` in a value")
 	cmd.Flags().BoolVar(&b.quorum, "quorum", false, "make the gets quorum reads")
 	cmd.Flags().StringVar(&b.dir, "prefix", "/", "create the directory of the keys in this `directory`")
-	return []*cobra.Command{cmd}
+	return []*cobra.Command{cli.BothAPIs(cmd)}
 }
 
 func (b *benchmark) run(ctx context.Context, workloads []string) (err error) {
 	if b.clients < 1 || b.clients > maxClients || b.valueSize < 0 || b.valueSize > maxValueSize || b.duration <= 0 {
 		return cli.Usagef("--clients must be 1 to %d, --value-size 0 to %d, and --duration positive", maxClients, maxValueSize)
 	}
-	if b.client, err = b.app.BulkClient(ctx); err != nil {
+	s, err := keyspace.Open(ctx, b.app)
+	if err != nil {
 		return err
 	}
-	if b.stream, err = b.client.IsWitan(ctx); err != nil {
+	defer s.Close()
+	dir := treefile.Below(s.Layout().Key(b.dir)) + "_bench-" + rand.Text()
+	if b.scratch, err = s.Scratch(ctx, dir, time.Duration(len(workloads))*b.duration+ttlMargin); err != nil {
 		return err
 	}
-	b.dir = path.Join(b.dir, "_bench-"+rand.Text())
-	ttl := time.Duration(len(workloads))*b.duration + ttlMargin
-	if _, err := b.client.Set(ctx, b.dir, "", &client.SetOptions{Dir: true, PrevExist: new(false), TTL: ttl}); err != nil {
-		return err
-	}
-	defer func() {
-		_, removal := b.client.Delete(context.WithoutCancel(ctx), b.dir, &client.DeleteOptions{Recursive: true})
-		err = errors.Join(err, removal)
-	}()
+	defer func() { err = errors.Join(err, b.scratch.Remove(context.WithoutCancel(ctx))) }()
 	var results []result
 	for _, workload := range workloads {
 		r, err := b.measure(ctx, workload)

@@ -4,14 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
-	"fmt"
 	"iter"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
-
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 // maxLatency is the top of the histogram.
@@ -47,7 +45,7 @@ func (b *benchmark) measure(ctx context.Context, workload string) (result, error
 	var clients sync.WaitGroup
 	for i := range b.clients {
 		clients.Go(func() {
-			if err := b.drive(ctx, workload, fmt.Sprintf("%s/%d", b.dir, i), record); err != nil {
+			if err := b.drive(ctx, workload, strconv.Itoa(i), record); err != nil {
 				fail(err)
 			}
 		})
@@ -58,27 +56,25 @@ func (b *benchmark) measure(ctx context.Context, workload string) (result, error
 }
 
 // drive is one client. It makes requests until record returns false.
-func (b *benchmark) drive(ctx context.Context, workload, key string, record func(time.Duration) bool) error {
+func (b *benchmark) drive(ctx context.Context, workload, name string, record func(time.Duration) bool) error {
 	random := make([]byte, b.valueSize) // a repeated letter would compress to nothing
 	_, _ = rand.Read(random)
 	value := base64.RawURLEncoding.EncodeToString(random)[:b.valueSize]
 	// A cancelled put could arrive after the removal of the directory, and create it again.
 	uncancelled := context.WithoutCancel(ctx)
-	first, err := b.client.Set(uncancelled, key, value, nil)
+	key, err := b.scratch.Key(uncancelled, name, value)
 	if err != nil {
 		return err
 	}
 	// The first call of nextEvent opens the stream.
-	nextEvent, stop := iter.Pull2(b.client.Watch(ctx, key, &client.WatchOptions{
-		Since: first.Node.ModifiedIndex + 1, Stream: b.stream, Retry: func(error) bool { return false },
-	}))
+	nextEvent, stop := iter.Pull(key.Watch(ctx))
 	defer stop()
 	for {
 		sent := time.Now()
 		if workload == "get" {
-			_, err = b.client.Get(ctx, key, &client.GetOptions{Quorum: b.quorum})
-		} else if _, err = b.client.Set(uncancelled, key, value, nil); err == nil && workload == "watch" {
-			_, err, _ = nextEvent()
+			err = key.Get(ctx, b.quorum)
+		} else if err = key.Put(uncancelled); err == nil && workload == "watch" {
+			err, _ = nextEvent()
 		}
 		if err != nil || !record(time.Since(sent)) {
 			return err

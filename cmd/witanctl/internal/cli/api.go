@@ -32,6 +32,14 @@ func (api *API) Set(version string) error {
 // V3 reports whether the command works on the keys of v3.
 func (a *App) V3() bool { return a.API == 3 }
 
+// Program returns how a command that a message suggests begins, so that it works on the same keys.
+func (a *App) Program() string {
+	if a.V3() {
+		return "witanctl " + v3Group
+	}
+	return "witanctl"
+}
+
 // The annotations that say which APIs a command has. Without one it has only v2.
 const (
 	apisAnnotation = "apis"

@@ -58,9 +58,12 @@ func (a *App) BulkClient(ctx context.Context) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.Timeout = max(config.Timeout, bulkTimeout)
+	config.Timeout = a.Connection.BulkTimeout()
 	return client.New(config)
 }
+
+// BulkTimeout is how long a request that gives a member much work may take.
+func (c Connection) BulkTimeout() time.Duration { return max(c.Timeout, bulkTimeout) }
 
 // RetryingClient is Client for commands that repeat failed requests. It warns
 // of the failures, so that an outage does not look like a busy lock.

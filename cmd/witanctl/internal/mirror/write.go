@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -41,7 +41,7 @@ func (c change) size() int {
 
 // checkSizes fails if the side would refuse one of the changes for its size.
 func (s *side) checkSizes(ctx context.Context, changes []change) error {
-	var largest plan.Largest
+	var largest keyspace.Largest
 	for _, c := range changes {
 		if c.node != nil && !c.implied {
 			largest.Add(treefile.Node{Key: s.absolute(c.key), Value: c.node.value})

@@ -9,31 +9,9 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
-
-// Change adds, replaces or removes one node. It never turns a key into a
-// directory or back; that takes two changes.
-type Change struct {
-	Old *treefile.Node `json:"old,omitempty"` // nil if it is added
-	New *treefile.Node `json:"new,omitempty"` // nil if it is removed
-
-	// implied marks a new directory that the next changes create on their way. It is not written
-	// itself, since a role such as /app/* does not allow that for /app.
-	implied bool
-}
-
-// Key returns the path of the node.
-func (c Change) Key() string {
-	if c.New != nil {
-		return c.New.Key
-	}
-	return c.Old.Key
-}
-
-// Destroys reports whether the change removes a node or overwrites a different value.
-func (c Change) Destroys() bool { return c.Old != nil && (c.New == nil || c.New.Value != c.Old.Value) }
 
 // Plan is the difference between two trees. It makes its changes as they are asked for, since they
 // take several times the memory of the trees.
@@ -65,7 +43,7 @@ func newDiffer(wanted *treefile.Tree, prune bool) *differ {
 	return &differ{wanted: wanted, prune: prune, unchanged: make([]bool, wanted.Len())}
 }
 
-// add takes a current node. One with a TTL is always written, unless both trees have the very same version of it.
+// add takes a current node.
 func (d *differ) add(old treefile.Node) error {
 	i, found := d.wanted.Find(old.Key)
 	if !found {
@@ -79,7 +57,7 @@ func (d *differ) add(old treefile.Node) error {
 		return &ConflictError{old}
 	case n.Dir && n.TTL == 0 && !d.prune: // writing into a directory that expires must not make it permanent
 		d.unchanged[i] = true
-	case n.Dir != old.Dir, n.Value != old.Value, n.TTL+old.TTL > 0 && n.Index != old.Index:
+	case n.Dir != old.Dir, n.Value != old.Value, !expireAlike(n, old):
 		d.old.Add(old)
 	default:
 		d.unchanged[i] = true
@@ -87,8 +65,17 @@ func (d *differ) add(old treefile.Node) error {
 	return nil
 }
 
+// expireAlike reports whether two nodes have the same lease. Without leases, a node with a TTL is always
+// written, unless both trees have the very same version of it.
+func expireAlike(a, b treefile.Node) bool {
+	if a.Lease != 0 || b.Lease != 0 {
+		return a.Lease == b.Lease
+	}
+	return a.TTL+b.TTL == 0 || a.Index == b.Index
+}
+
 func (d *differ) plan() *Plan {
-	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Root)}
+	return &Plan{wanted: d.wanted, unchanged: d.unchanged, old: d.old.Tree(d.wanted.Layout, d.wanted.Root)}
 }
 
 // Replace returns the plan that makes current equal to wanted.
@@ -101,28 +88,28 @@ func Replace(current, wanted *treefile.Tree) *Plan {
 }
 
 // ByKey yields the changes in the order of their keys, for showing them.
-func (p *Plan) ByKey() iter.Seq[Change] {
-	return func(yield func(Change) bool) {
+func (p *Plan) ByKey() iter.Seq[keyspace.Change] {
+	return func(yield func(keyspace.Change) bool) {
 		next := 0 // in p.old
 		for i, unchanged := range p.unchanged {
 			if unchanged {
 				continue
 			}
-			c := Change{New: new(p.wanted.At(i))}
-			for ; next < p.old.Len() && treefile.CompareKeys(p.old.At(next).Key, c.New.Key) <= 0; next++ {
+			c := keyspace.Change{New: new(p.wanted.At(i))}
+			for ; next < p.old.Len() && p.wanted.Layout.Compare(p.old.At(next).Key, c.New.Key) <= 0; next++ {
 				if old := p.old.At(next); old.Key == c.New.Key && old.Dir == c.New.Dir {
 					c.Old = &old
-				} else if !yield(Change{Old: &old}) {
+				} else if !yield(keyspace.Change{Old: &old}) {
 					return
 				}
 			}
-			c.implied = c.Old == nil && p.isImplied(i)
+			c.Implied = c.Old == nil && p.isImplied(i)
 			if !yield(c) {
 				return
 			}
 		}
 		for ; next < p.old.Len(); next++ {
-			if !yield(Change{Old: new(p.old.At(next))}) {
+			if !yield(keyspace.Change{Old: new(p.old.At(next))}) {
 				return
 			}
 		}
@@ -132,13 +119,13 @@ func (p *Plan) ByKey() iter.Seq[Change] {
 // isImplied reports whether writing what is below the wanted node at i creates that node too.
 func (p *Plan) isImplied(i int) bool {
 	n := p.wanted.At(i)
-	return n.Dir && n.TTL == 0 && depth(n.Key) < maxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
+	return n.Dir && n.TTL == 0 && strings.Count(n.Key, "/") < keyspace.MaxBatchDepth && i+1 < p.wanted.Len() && treefile.Within(p.wanted.At(i+1).Key, n.Key)
 }
 
 // InOrder yields the changes in the order in which they are made: parents are written before their
 // children and removed after them. Removals come last, unless their nodes are in the way.
-func (p *Plan) InOrder() iter.Seq[Change] {
-	return func(yield func(Change) bool) {
+func (p *Plan) InOrder() iter.Seq[keyspace.Change] {
+	return func(yield func(keyspace.Change) bool) {
 		if !p.removals(true, yield) {
 			return
 		}
@@ -152,15 +139,15 @@ func (p *Plan) InOrder() iter.Seq[Change] {
 }
 
 // removals yields either the removals that are in the way of a write, or the others.
-func (p *Plan) removals(inTheWay bool, yield func(Change) bool) (goOn bool) {
+func (p *Plan) removals(inTheWay bool, yield func(keyspace.Change) bool) (goOn bool) {
 	for i := p.old.Len() - 1; i >= 0; i-- {
 		old := p.old.At(i)
 		at, found := p.wanted.Find(old.Key)
 		if found && p.wanted.At(at).Dir == old.Dir {
 			continue
 		}
-		belowValue := at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
-		if (found || belowValue) == inTheWay && !yield(Change{Old: &old}) {
+		belowValue := p.wanted.Layout == treefile.Nested && at > 0 && !p.wanted.At(at-1).Dir && treefile.Within(old.Key, p.wanted.At(at-1).Key)
+		if (found || belowValue) == inTheWay && !yield(keyspace.Change{Old: &old}) {
 			return false
 		}
 	}
@@ -168,33 +155,9 @@ func (p *Plan) removals(inTheWay bool, yield func(Change) bool) (goOn bool) {
 }
 
 // Count returns the number of changes.
-func Count(changes iter.Seq[Change]) (n int) {
+func Count(changes iter.Seq[keyspace.Change]) (n int) {
 	for range changes {
 		n++
 	}
 	return n
-}
-
-func depth(key string) int { return strings.Count(key, "/") }
-
-// ops returns the change as operations of a batch. A directory is removed only
-// when it is empty, so a key that was added to it meanwhile fails the batch.
-func (c Change) ops() []client.Op {
-	key := c.Key()
-	if c.implied {
-		return nil
-	}
-	if c.Old == nil {
-		return []client.Op{{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}}
-	}
-	check := client.Op{Op: client.OpCheck, Key: key, PrevIndex: c.Old.Index}
-	switch {
-	case c.Old.Dir && c.New == nil:
-		return []client.Op{check, {Op: client.OpDelete, Key: key, Dir: true}}
-	case c.Old.Dir:
-		return []client.Op{check, {Op: client.OpUpdate, Key: key, Dir: true, TTL: c.New.TTL}}
-	case c.New == nil:
-		return []client.Op{{Op: client.OpCompareAndDelete, Key: key, PrevIndex: c.Old.Index}}
-	}
-	return []client.Op{{Op: client.OpCompareAndSwap, Key: key, Value: c.New.Value, TTL: c.New.TTL, PrevIndex: c.Old.Index}}
 }

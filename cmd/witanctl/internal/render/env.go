@@ -15,7 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 )
 
 // envRun is one run of the command env.
@@ -41,7 +41,8 @@ DB_HOST. Restart it when the variables change, and exit as it does. If PREFIX is
 removed, the command keeps running. Without a command, print the variables for a
 shell.`,
 		Example: `  witanctl env /app -- ./server
-  eval "$(witanctl env /app --name-prefix APP_)"`,
+  eval "$(witanctl env /app --name-prefix APP_)"
+  witanctl v3 env /app -- ./server`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.dir, e.signal = args[0], unix.SignalNum("SIG"+strings.TrimPrefix(strings.ToUpper(signal), "SIG"))
@@ -64,11 +65,13 @@ shell.`,
 }
 
 func (e *envRun) run(ctx context.Context) error {
-	c, err := e.app.BulkClient(ctx)
+	space, err := keyspace.Open(ctx, e.app)
 	if err != nil {
 		return err
 	}
-	s, err := readSnapshot(ctx, c, e.dir, "/")
+	defer space.Close()
+	keys := newSource(space, e.app.Warnf, e.dir, "")
+	s, err := keys.read(ctx)
 	if err != nil {
 		return err
 	}
@@ -86,15 +89,15 @@ func (e *envRun) run(ctx context.Context) error {
 	defer cancel()
 	changes := make(chan variables)
 	if !e.once {
-		go e.follow(ctx, c, vars, changes)
+		go e.follow(ctx, keys, vars, changes)
 	}
 	return e.supervise(ctx, vars, changes)
 }
 
 // follow sends the variables whenever they differ from the last ones.
-func (e *envRun) follow(ctx context.Context, c *client.Client, last variables, changes chan<- variables) {
+func (e *envRun) follow(ctx context.Context, keys *source, last variables, changes chan<- variables) {
 	f := follower{
-		read: func(ctx context.Context) (*snapshot, error) { return readSnapshot(ctx, c, e.dir, "/") },
+		read: keys.read,
 		use: func(ctx context.Context, s *snapshot) error {
 			vars, err := newVariables(e.namePrefix, s.values)
 			if err != nil || maps.Equal(vars, last) {

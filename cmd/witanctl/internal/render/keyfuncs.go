@@ -55,13 +55,21 @@ func (s keySet) withPrefix(prefix string) []pair {
 	return s.pairs[start:end]
 }
 
+// find tries the key as it is first, since one of v3 may have the name "..".
+func (s keySet) find(key string) (int, bool) {
+	if i, found := s.search(key); found {
+		return i, true
+	}
+	return s.search(client.CleanKey(key))
+}
+
 func (s keySet) exists(key string) bool {
-	_, found := s.search(client.CleanKey(key))
+	_, found := s.find(key)
 	return found
 }
 
 func (s keySet) get(key string) (pair, error) {
-	i, found := s.search(client.CleanKey(key))
+	i, found := s.find(key)
 	if !found {
 		return pair{}, fmt.Errorf("key %s does not exist, or is outside the template's prefix and keys", key)
 	}
@@ -103,10 +111,11 @@ func (s keySet) getvs(pattern string) ([]string, error) {
 }
 
 func (s keySet) ls(dir string) []string {
-	if s.exists(dir) {
+	names := s.children(dir, false)
+	if len(names) == 0 && s.exists(dir) {
 		return []string{path.Base(dir)}
 	}
-	return s.children(dir, false)
+	return names
 }
 
 func (s keySet) lsdir(dir string) []string { return s.children(dir, true) }
@@ -115,7 +124,7 @@ func (s keySet) children(dir string, onlyDirs bool) []string {
 	prefix := strings.TrimSuffix(client.CleanKey(dir), "/") + "/"
 	names := []string{}
 	for _, p := range s.withPrefix(prefix) {
-		if name, _, isDir := strings.Cut(p.Key[len(prefix):], "/"); isDir || !onlyDirs {
+		if name, _, isDir := strings.Cut(p.Key[len(prefix):], "/"); name != "" && (isDir || !onlyDirs) {
 			names = append(names, name)
 		}
 	}

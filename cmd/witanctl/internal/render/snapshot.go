@@ -1,80 +1,130 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// snapshot is the values at and below some keys, its roots.
-type snapshot struct {
-	client  *client.Client
-	values  map[string]string // by key, without the prefix
-	indexes map[string]uint64 // by root: every change up to this index is in values
-	found   bool              // at least one root exists; "/" does if it has a child
+// source is the keys of one template or command: those at and below some roots.
+type source struct {
+	space  keyspace.Space
+	prefix string // the names in a snapshot are relative to it
+	roots  []string
+
+	warnf  warnFunc
+	warned string // the last warning, which is not repeated
 }
 
-// readSnapshot reads keys, which are relative to prefix. On witan all are read
-// at one index, so a batch is seen as a whole.
-func readSnapshot(ctx context.Context, c *client.Client, prefix string, keys ...string) (*snapshot, error) {
-	s := &snapshot{client: c, values: map[string]string{}, indexes: map[string]uint64{}}
-	prefix = strings.TrimSuffix(client.CleanKey(prefix), "/")
+// newSource takes keys that are relative to prefix. The key "" is all of the prefix.
+func newSource(space keyspace.Space, warnf warnFunc, prefix string, keys ...string) *source {
+	layout := space.Layout()
+	src := &source{space: space, prefix: layout.Key(prefix), warnf: warnf}
 	for _, key := range keys {
-		root := path.Join(prefix, client.CleanKey(key))
-		index, err := s.read(ctx, prefix, root, client.GetOptions{Quorum: true})
-		if err != nil {
+		root := layout.Key(key)
+		switch relative := strings.TrimPrefix(root, "/"); {
+		case src.prefix == "":
+		case relative == "":
+			root = src.prefix
+		default:
+			root = treefile.Below(src.prefix) + relative
+		}
+		src.roots = append(src.roots, root)
+	}
+	return src
+}
+
+// snapshot is the values of a source at one moment.
+type snapshot struct {
+	*source
+	values  map[string]string // by name
+	keys    map[string]string // by name: whose value it is
+	indexes map[string]uint64 // by root: every change up to this index is in values
+	found   bool              // at least one root exists; "/" does if it has a child
+	clash   string            // a warning about two keys with one name
+}
+
+// read reads all roots at one index, so a batch is seen as a whole. Only etcd's v2 cannot do that.
+func (src *source) read(ctx context.Context) (*snapshot, error) {
+	s, err := src.readAt(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+	if indexes := slices.Collect(maps.Values(s.indexes)); slices.Min(indexes) < slices.Max(indexes) {
+		switch aligned, err := src.readAt(ctx, slices.Max(indexes)); {
+		case err == nil:
+			s = aligned
+		case !errors.Is(err, client.ErrNeedsWitan):
+			return nil, err
+		}
+	}
+	if s.clash != "" && s.clash != src.warned {
+		src.warnf("%s", s.clash)
+	}
+	src.warned = s.clash
+	return s, nil
+}
+
+// readAt reads each root, which need not exist, at an index or now.
+func (src *source) readAt(ctx context.Context, at uint64) (*snapshot, error) {
+	s := &snapshot{source: src, values: map[string]string{}, keys: map[string]string{}, indexes: map[string]uint64{}}
+	for _, root := range src.roots {
+		index, err := src.space.Walk(ctx, root, keyspace.WalkOptions{At: at, Reached: true}, s.add)
+		if keyspace.IsDenied(err) {
+			return nil, fmt.Errorf("%w; the user must be able to read all of %s, or choose a narrower prefix", err, cmp.Or(root, "v3's keys"))
+		}
+		if err != nil && !keyspace.IsMissing(err) {
 			return nil, err
 		}
 		s.indexes[root] = index
 	}
-	indexes := slices.Sorted(maps.Values(s.indexes))
-	newest := indexes[len(indexes)-1]
-	if indexes[0] == newest {
-		return s, nil
-	}
-	aligned := &snapshot{client: c, values: map[string]string{}, indexes: s.indexes}
-	for root := range s.indexes {
-		_, err := aligned.read(ctx, prefix, root, client.GetOptions{Quorum: true, MinIndex: newest, AtIndex: newest})
-		if errors.Is(err, client.ErrNeedsWitan) {
-			return s, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return aligned, nil
+	return s, nil
 }
 
-// read adds the values of one root, which need not exist, and returns their index.
-func (s *snapshot) read(ctx context.Context, prefix, root string, opts client.GetOptions) (index uint64, _ error) {
-	opts.Recursive, opts.Base64 = true, true
-	index, err := s.client.Walk(ctx, root, &opts, func(n *client.Node) error {
-		s.found = s.found || client.CleanKey(n.Key) != "/"
-		if !n.Dir {
-			s.values[client.CleanKey(strings.TrimPrefix(n.Key, prefix))] = n.Value
-		}
+// add takes a node. In v3 an empty value at a key that ends with a slash stands for a directory. Of
+// several keys with one name, the one that is spelled so wins, and else the first.
+func (s *snapshot) add(n treefile.Node) error {
+	if s.found = true; n.Dir || n.Value == "" && strings.HasSuffix(n.Key, "/") {
 		return nil
-	})
-	if errors.Is(err, client.ErrUnauthorized) {
-		return 0, fmt.Errorf("%w; the user must be able to read all of %s, or choose a narrower prefix", err, root)
 	}
-	if client.IsMissing(err) {
-		err = nil
+	name := nameOf(s.relative(n.Key))
+	if other, taken := s.keys[name]; taken && other != n.Key {
+		kept, dropped := other, n.Key
+		if s.relative(n.Key) == name {
+			kept, dropped = dropped, kept
+		}
+		s.clash = fmt.Sprintf("the key %q is left out, because %q is %s too", dropped, kept, name)
+		if kept == other {
+			return nil
+		}
 	}
-	return index, err
+	s.keys[name], s.values[name] = n.Key, n.Value
+	return nil
+}
+
+func (src *source) relative(key string) string {
+	return strings.TrimPrefix(key, strings.TrimSuffix(src.prefix, "/"))
+}
+
+// nameOf returns a key as templates see it: with one slash before each part, as in confd. Unlike there,
+// ".." stays, so that who may write below one directory cannot set a value in another.
+func nameOf(key string) string {
+	return "/" + strings.Join(strings.FieldsFunc(key, func(r rune) bool { return r == '/' }), "/")
 }
 
 // missing describes a snapshot that has found none of its roots.
 func (s *snapshot) missing() error {
 	switch roots := slices.Sorted(maps.Keys(s.indexes)); {
-	case roots[0] == "/":
+	case roots[0] == s.space.Layout().All():
 		return errors.New("the cluster has no keys")
 	case len(roots) == 1:
 		return fmt.Errorf("%s does not exist", roots[0])
@@ -89,20 +139,10 @@ func (s *snapshot) awaitChange(ctx context.Context, limit time.Duration) error {
 	defer cancel()
 	first := make(chan error, len(s.indexes)+1)
 	for root, index := range s.indexes {
-		go func() { first <- s.awaitRoot(ctx, root, index) }()
+		go func() { first <- s.space.AwaitChange(ctx, root, index) }()
 	}
 	if limit > 0 {
 		defer time.AfterFunc(limit, func() { first <- nil }).Stop()
 	}
 	return <-first
-}
-
-// awaitRoot differs from Client.AwaitChange in that it fails when no endpoint
-// answers, so that the user hears of it.
-func (s *snapshot) awaitRoot(ctx context.Context, root string, index uint64) (err error) {
-	reachable := func(err error) bool { return !errors.As(err, new(*client.UnavailableError)) }
-	for _, err = range s.client.Watch(ctx, root, &client.WatchOptions{Recursive: true, Since: index + 1, Snapshot: true, Retry: reachable}) {
-		break
-	}
-	return err
 }

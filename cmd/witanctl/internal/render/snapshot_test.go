@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -28,7 +29,7 @@ func TestSnapshotSeesABatchAsAWhole(t *testing.T) {
 	writer, _ := client.New(config)
 	config.Transport = batchBeforeRequest{writer}
 	reader, _ := client.New(config)
-	s, err := readSnapshot(t.Context(), reader, "", "/tls/cert", "/a", "/b", "/tls/key")
+	s, err := newSource(keyspace.V2(reader), t.Logf, "", "/tls/cert", "/a", "/b", "/tls/key").read(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,12 +16,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // Commands returns template and env.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{templateCommand(app), envCommand(app)}
+	return []*cobra.Command{cli.BothAPIs(templateCommand(app)), cli.BothAPIs(envCommand(app))}
 }
 
 // templateRun is one run of the command template.
@@ -48,7 +49,8 @@ docs/templates.md lists the functions and the fields of the files.`,
 		Example: `  witanctl template app.conf.tmpl --prefix /app
   witanctl template nginx.tmpl /etc/nginx/nginx.conf --keys /services/web \
     --check 'nginx -t -c {{.src}}' --reload 'nginx -s reload'
-  witanctl template --confdir /etc/confd --once`,
+  witanctl template --confdir /etc/confd --once
+  witanctl v3 template --confdir /etc/confd    # as with the backend etcdv3`,
 		Args: cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd.Context(), cmd.Flags(), args) },
 	}
@@ -82,17 +84,18 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 	if err != nil {
 		return err
 	}
-	c, err := t.app.BulkClient(ctx)
+	space, err := keyspace.Open(ctx, t.app)
 	if err != nil {
 		return err
 	}
+	defer space.Close()
 	if t.once || t.dryRun {
-		return t.renderOnce(ctx, c, resources)
+		return t.renderOnce(ctx, space, resources)
 	}
 	var running sync.WaitGroup
 	for _, r := range resources {
 		f := follower{
-			read:  func(ctx context.Context) (*snapshot, error) { return readSnapshot(ctx, c, r.Prefix, r.Keys...) },
+			read:  newSource(space, t.app.Warnf, r.Prefix, r.Keys...).read,
 			use:   func(ctx context.Context, s *snapshot) error { return t.update(ctx, r, s) },
 			warn:  func(err error) { t.app.Warnf("%s: %v; trying again", r.Dest, err) },
 			delay: t.delay, interval: t.interval,
@@ -126,6 +129,9 @@ func (t *templateRun) loadConfdir(ctx context.Context, flags *pflag.FlagSet) ([]
 	if err != nil {
 		return nil, err
 	}
+	if s.Backend == "etcdv3" && !t.app.V3() {
+		t.app.Warnf("%s has the backend etcdv3, but the keys of v2 are read; add --api 3 for those of v3", s.file)
+	}
 	if s.Noop && !flags.Changed("dry-run") {
 		t.dryRun = true
 		t.app.Warnf("%s has noop = true, so nothing is written; --dry-run=false overrides that", s.file)
@@ -152,7 +158,10 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 		r := &resources[i]
 		r.Prefix = cmp.Or(t.given.Prefix, r.Prefix)
 		if len(r.Keys) == 0 {
-			r.Keys = []string{"/"}
+			r.Keys = []string{""}
+		}
+		if r.confd { // confd's keys begin with a slash, whatever its files say
+			r.Prefix = treefile.Clean(r.Prefix)
 		}
 		if d, err := findDestination(r.Dest); err != nil || !d.stream {
 			dest, _ := filepath.Abs(cmp.Or(d.path, r.Dest))
@@ -172,13 +181,13 @@ func (t *templateRun) prepare(ctx context.Context, resources []resource) error {
 }
 
 // renderOnce tries every resource, also after one has failed.
-func (t *templateRun) renderOnce(ctx context.Context, c *client.Client, resources []resource) error {
+func (t *templateRun) renderOnce(ctx context.Context, space keyspace.Space, resources []resource) error {
 	var failures []error
 	for _, r := range resources {
 		if t.dryRun && len(resources) > 1 && !t.app.JSON() {
 			fmt.Fprintf(t.app.Stdout, "==> %s <==\n", t.app.Name(r.Dest))
 		}
-		s, err := readSnapshot(ctx, c, r.Prefix, r.Keys...)
+		s, err := newSource(space, t.app.Warnf, r.Prefix, r.Keys...).read(ctx)
 		if err == nil {
 			err = t.update(ctx, r, s)
 		}
@@ -218,6 +227,9 @@ func (t *templateRun) checkMissing(r resource, missing error, content []byte, re
 	if d, err := findDestination(r.Dest); err == nil && d.existing != nil {
 		old, err := os.ReadFile(d.path)
 		protected = err != nil || !bytes.Equal(old, content)
+	}
+	if protected && !t.dryRun && t.app.V3() {
+		return fmt.Errorf("left unchanged, because %w; check the prefix, put an empty value at its name with a final slash, or add --allow-missing", missing)
 	}
 	if protected && !t.dryRun {
 		return fmt.Errorf("left unchanged, because %w; check the prefix, create an empty directory with 'witanctl mkdir', or add --allow-missing", missing)

@@ -25,6 +25,9 @@ type variables map[string]string
 func newVariables(namePrefix string, values map[string]string) (variables, error) {
 	vars, keys := variables{}, map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if key == "/" && len(values) > 1 { // v3 has a key beside the directory, and it has no name here
+			continue
+		}
 		if key == "/" {
 			return nil, errors.New("not a directory; give the directory above it")
 		}

@@ -15,13 +15,13 @@ import (
 type BackupInfo struct {
 	backup.Info
 	Nodes          int
-	V3Keys, Leases int // verified and counted, but not visited
+	V3Keys, Leases int
 }
 
-// ReadBackup calls visit for each node of a backup. The checksum is verified at
+// ReadBackup calls visit for each node and v3 key of a backup. The checksum is verified at
 // the end, so the nodes may be used only after it has returned without an error.
 // They share memory with a whole chunk of the file.
-func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
+func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 	buffered := bufio.NewReader(r)
 	if start, _ := buffered.Peek(len(backup.Magic)); string(start) != backup.Magic {
 		return BackupInfo{}, errors.New("not a backup of witan; for a dump use 'witanctl load'")
@@ -31,7 +31,7 @@ func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 		return BackupInfo{}, err
 	}
 	defer in.Close()
-	if err := in.ReadFlat(nil, nil); err != nil {
+	if err := readFlat(in, visit); err != nil {
 		return BackupInfo{}, err
 	}
 	info := BackupInfo{Info: in.Info(), V3Keys: int(in.FlatKeys()), Leases: int(in.Leases())}
@@ -45,20 +45,34 @@ func ReadBackup(r io.Reader, visit func(Node)) (BackupInfo, error) {
 		}
 		n := Node{Key: saved.Key, Value: saved.Value, Dir: saved.Dir}
 		if saved.HasTTL {
-			n.TTL = max(int64(saved.Left/time.Second), 1)
+			n.TTL = secondsLeft(saved.Left)
 		}
-		visit(n)
+		visit(Nested, n)
 		info.Nodes++
 	}
 }
 
-// ParseBackup returns the nodes of a backup that are at and below root.
-func ParseBackup(in io.Reader, root string) (*Tree, BackupInfo, error) {
+func readFlat(in *backup.Reader, visit func(Layout, Node)) error {
+	ttls := map[int64]int64{}
+	return in.ReadFlat(func(l *backup.Lease) error {
+		ttls[l.ID] = secondsLeft(l.Left)
+		return nil
+	}, func(k *backup.FlatKey) error {
+		visit(Flat, Node{Key: k.Key, Value: k.Value, TTL: ttls[k.Lease], Lease: k.Lease})
+		return nil
+	})
+}
+
+// secondsLeft is never 0, since a key that is about to expire must not become permanent.
+func secondsLeft(left time.Duration) int64 { return max(int64(left/time.Second), 1) }
+
+// ParseBackup returns the nodes of one key space of a backup that are at and below root.
+func ParseBackup(in io.Reader, layout Layout, root string) (*Tree, BackupInfo, error) {
 	var nodes Builder
 	var invalid string
-	info, err := ReadBackup(in, func(n Node) {
-		if Within(n.Key, root) {
-			if nodes.Add(n); !utf8.ValidString(n.Key) {
+	info, err := ReadBackup(in, func(l Layout, n Node) {
+		if l == layout && Within(n.Key, root) {
+			if nodes.Add(n); l == Nested && !utf8.ValidString(n.Key) {
 				invalid = n.Key
 			}
 		}
@@ -66,5 +80,5 @@ func ParseBackup(in io.Reader, root string) (*Tree, BackupInfo, error) {
 	if err == nil && invalid != "" { // a listing would show it under another name
 		err = fmt.Errorf("the key %q is not UTF-8; name a DIR without it, or use 'witan restore'", invalid)
 	}
-	return nodes.Tree(root), info, err
+	return nodes.Tree(layout, root), info, err
 }

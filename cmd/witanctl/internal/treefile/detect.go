@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/witan-kv/witan/internal/formats"
 )
 
 // Format is the layout of a file, as messages name it.
@@ -16,6 +18,7 @@ type Format string
 const (
 	Plain        Format = "a plain document"
 	Dump         Format = "a dump"
+	FlatDump     Format = "a dump of v3's keys"
 	ConsulExport Format = "an export of Consul"
 	EtcdV3Export Format = "the output of etcdctl get -w json"
 	EtcdV2Answer Format = "an answer of GET /v2/keys"
@@ -26,11 +29,17 @@ const (
 )
 
 // HasRoot reports whether a file of the format says which directory was read.
-func (f Format) HasRoot() bool { return f == Dump || f == EtcdV2Answer || f == EtcdV2Node }
+func (f Format) HasRoot() bool { return f.IsDump() || f == EtcdV2Answer || f == EtcdV2Node }
+
+// IsDump reports whether witanctl writes the format.
+func (f Format) IsDump() bool { return f == Dump || f == FlatDump }
+
+// hasPaths reports whether the keys of the format are read as the paths of a tree.
+func (f Format) hasPaths() bool { return f != FlatDump && f != ConsulExport && f != EtcdV3Export }
 
 // The names that the formats have at their top level, and in the items of those that are lists.
 const (
-	topNames  = " format root nodes index header kvs more count action node prevnode errorcode message cause " + nodeNames
+	topNames  = " format root rootencoding nodes index revision header kvs more count action node prevnode errorcode message cause " + nodeNames
 	nodeNames = " key value dir ttl expiration encoding nodes index createdindex modifiedindex "
 	itemNames = " flags namespace partition session lockindex createindex modifyindex " + nodeNames
 )
@@ -92,6 +101,8 @@ func (d *detector) topField(name string, v value) error {
 	switch {
 	case !slices.Contains(strings.Fields(topNames), name):
 		return errDecided
+	case name == "format" && v.text == formats.DumpFlat:
+		return d.decide(FlatDump)
 	case name == "format" && strings.HasPrefix(v.text, dumpFormatPrefix):
 		return d.decide(Dump)
 	case name == "header" && v.kind == mapping:

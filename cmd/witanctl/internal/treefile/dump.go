@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -18,131 +17,84 @@ import (
 	"github.com/witan-kv/witan/internal/formats"
 )
 
-const (
-	dumpFormatPrefix = "witan-dump/"
-	dumpFormat       = formats.Dump
-)
+const dumpFormatPrefix = "witan-dump/"
 
-type dumpNode struct {
-	Key      string `json:"key" yaml:"key"`
-	Dir      bool   `json:"dir,omitempty" yaml:"dir,omitempty"`
-	Value    string `json:"value,omitempty" yaml:"value,omitempty"`
-	Encoding string `json:"encoding,omitempty" yaml:"encoding,omitempty"`
-	TTL      int64  `json:"ttl,omitempty" yaml:"ttl,omitempty"`
+// dumpKinds has the format of each layout's dump, and the name of its last field.
+var dumpKinds = [...]struct{ format, last string }{Nested: {formats.Dump, "index"}, Flat: {formats.DumpFlat, "revision"}}
+
+// DumpNode is a node in a dump.
+type DumpNode struct {
+	Key         string `json:"key" yaml:"key"`
+	KeyEncoding string `json:"keyEncoding,omitempty" yaml:"keyEncoding,omitempty"`
+	Dir         bool   `json:"dir,omitempty" yaml:"dir,omitempty"`
+	Value       string `json:"value,omitempty" yaml:"value,omitempty"`
+	Encoding    string `json:"encoding,omitempty" yaml:"encoding,omitempty"`
+	Lease       string `json:"lease,omitempty" yaml:"lease,omitempty"`
+	TTL         int64  `json:"ttl,omitempty" yaml:"ttl,omitempty"`
 }
 
-func (n Node) dumpNode() dumpNode {
-	d := dumpNode{Key: n.Key, Dir: n.Dir, Value: n.Value, TTL: n.TTL}
-	if !utf8.ValidString(n.Value) {
-		d.Value, d.Encoding = base64.StdEncoding.EncodeToString([]byte(n.Value)), "base64"
-	}
+// Dump returns the node as a dump spells it.
+func (n Node) Dump() DumpNode {
+	d := DumpNode{Dir: n.Dir, Lease: FormatLease(n.Lease), TTL: n.TTL}
+	d.Key, d.KeyEncoding = encode(n.Key)
+	d.Value, d.Encoding = encode(n.Value)
 	return d
 }
 
-// MarshalJSON encodes the node as in a dump: a value that is not UTF-8 is in base64.
-func (n Node) MarshalJSON() ([]byte, error) { return compactJSON(n.dumpNode()), nil }
-
-// readDump reads the fields of a dump. The index is written last: YAML that was cut short is often
-// still valid, and is recognized by the missing index.
-func (l *loader) readDump(root value) error {
-	complete := false
-	err := root.fields(func(name string, v value) (err error) {
-		switch name {
-		case "format":
-			if v.text != dumpFormat {
-				err = fmt.Errorf("the format %q needs a newer witanctl", v.text)
-			}
-		case "root":
-			l.root, err = v.asText(name)
-		case "nodes":
-			err = v.items(l.readDumpNode)
-		case "index":
-			if l.index, err = strconv.ParseUint(v.text, 10, 64); err != nil {
-				err = errorAt(v.line, `"index" must be a whole number`)
-			}
-			complete = true
-		default:
-			err = v.unknown(name)
-		}
-		return err
-	})
-	if err == nil && !complete {
-		err = errors.New(`the dump is cut short: its last field, "index", is missing`)
+// encode returns data in base64 unless it is UTF-8.
+func encode(data string) (text, encoding string) {
+	if utf8.ValidString(data) {
+		return data, ""
 	}
-	return err
+	return base64.StdEncoding.EncodeToString([]byte(data)), "base64"
 }
 
-func (l *loader) readDumpNode(item value) error {
-	n := nodeFields{record: record{line: item.line}}
-	if err := item.fields(n.read); err != nil {
-		return err
+// FormatLease spells a lease in hexadecimal, as the command lease takes it. No lease is "".
+func FormatLease(id int64) string {
+	if id == 0 {
+		return ""
 	}
-	if err := n.finish(); err != nil {
-		return err
-	}
-	return l.nodes.add(n.record)
+	return strconv.FormatInt(id, 16)
 }
 
-// nodeFields collects the fields that a node has both in a dump and in an answer of the v2 API.
-type nodeFields struct {
-	record
-	encoding string
-}
-
-// read is a visitor that refuses every other field.
-func (n *nodeFields) read(name string, v value) (err error) {
-	switch name {
-	case "key":
-		n.Key, err = v.asText(name)
-	case "value":
-		n.Value, err = v.asText(name)
-	case "encoding":
-		n.encoding, err = v.asText(name)
-	case "dir":
-		n.Dir, err = v.asBool(name)
-	case "ttl":
-		n.TTL, err = v.asInt(name)
-	default:
-		err = v.unknown(name)
-	}
-	return err
-}
-
-// finish decodes the value and cleans the key.
-func (n *nodeFields) finish() error {
-	if n.encoding != "" {
-		data, err := base64.StdEncoding.DecodeString(n.Value)
-		if err != nil || n.encoding != "base64" {
-			return errorAt(n.line, "%q has an encoding, but is not valid base64", n.Key)
-		}
-		n.Value = string(data)
-	}
-	n.Key = Clean(n.Key)
-	return nil
-}
+// MarshalJSON encodes the node as in a dump: a key or value that is not UTF-8 is in base64.
+func (n Node) MarshalJSON() ([]byte, error) { return compactJSON(n.Dump()), nil }
 
 // DumpWriter writes a dump node by node.
 type DumpWriter struct {
 	out       *bufio.Writer
 	yaml      bool
+	last      string // the name of the last field
 	separator string // before the next node in JSON
 }
 
 // NewDumpWriter starts a dump of the tree at root, in JSON or YAML.
-func NewDumpWriter(out io.Writer, root string, asYAML bool) *DumpWriter {
-	w := &DumpWriter{out: bufio.NewWriter(out), yaml: asYAML}
+func NewDumpWriter(out io.Writer, l Layout, root string, asYAML bool) *DumpWriter {
+	w := &DumpWriter{out: bufio.NewWriter(out), yaml: asYAML, last: dumpKinds[l].last}
+	encoding := ""
+	if l == Flat {
+		root, encoding = encode(root)
+	}
 	if asYAML {
-		fmt.Fprintf(w.out, "format: %s\nroot: %q\nnodes:\n", dumpFormat, root)
+		fmt.Fprintf(w.out, "format: %s\nroot: %q\n%snodes:\n", dumpKinds[l].format, root, optional("rootEncoding: %s\n", encoding))
 	} else {
-		fmt.Fprintf(w.out, `{"format":%q,"root":%s,"nodes":[`, dumpFormat, compactJSON(root))
+		fmt.Fprintf(w.out, `{"format":%q,"root":%s,%s"nodes":[`, dumpKinds[l].format, compactJSON(root), optional(`"rootEncoding":%q,`, encoding))
 	}
 	return w
+}
+
+// optional formats a field unless it is empty.
+func optional(format, field string) string {
+	if field == "" {
+		return ""
+	}
+	return fmt.Sprintf(format, field)
 }
 
 // Add writes one node.
 func (w *DumpWriter) Add(n Node) error {
 	if w.yaml {
-		_, err := w.out.Write(yamlItem(n.dumpNode()))
+		_, err := w.out.Write(yamlItem(n.Dump()))
 		return err
 	}
 	_, err := fmt.Fprintf(w.out, "%s\n  %s", w.separator, compactJSON(n))
@@ -150,12 +102,12 @@ func (w *DumpWriter) Add(n Node) error {
 	return err
 }
 
-// Finish ends the dump with the index at which the tree was read.
+// Finish ends the dump with the index or revision at which the tree was read.
 func (w *DumpWriter) Finish(index uint64) error {
 	if w.yaml {
-		fmt.Fprintf(w.out, "index: %d\n", index)
+		fmt.Fprintf(w.out, "%s: %d\n", w.last, index)
 	} else {
-		fmt.Fprintf(w.out, "\n],\"index\":%d}\n", index)
+		fmt.Fprintf(w.out, "\n],%q:%d}\n", w.last, index)
 	}
 	return w.out.Flush()
 }
@@ -163,14 +115,15 @@ func (w *DumpWriter) Finish(index uint64) error {
 // yamlItem encodes a node as a list item. The library's block style is easier
 // to read, but does not keep all white space, so it is used only if it reads
 // back the same and has no control character.
-func yamlItem(n dumpNode) []byte {
-	var back []dumpNode
-	item, err := yaml.Marshal([]dumpNode{n})
+func yamlItem(n DumpNode) []byte {
+	var back []DumpNode
+	item, err := yaml.Marshal([]DumpNode{n})
 	if err == nil && yaml.Unmarshal(item, &back) == nil && len(back) == 1 && back[0] == n &&
 		!strings.ContainsAny(n.Key+n.Value, "\u0085\u2028\u2029") && !bytes.HasSuffix(item, []byte("\n...\n")) && cli.Escape(string(item)) == string(item) {
 		return item
 	}
-	return fmt.Appendf(nil, "- {key: %q, dir: %t, value: %q, encoding: %q, ttl: %d}\n", n.Key, n.Dir, n.Value, n.Encoding, n.TTL)
+	return fmt.Appendf(nil, "- {key: %q, dir: %t, value: %q, encoding: %q, ttl: %d%s%s}\n", n.Key, n.Dir, n.Value, n.Encoding, n.TTL,
+		optional(", keyEncoding: %s", n.KeyEncoding), optional(", lease: %q", n.Lease))
 }
 
 // compactJSON leaves <, > and & readable, and no control character.

@@ -5,14 +5,17 @@ import (
 	"strings"
 )
 
-// addFlat adds a key of a store without directories. A key that ends with a slash stands for one.
+// addFlat adds a key of a store without directories. In a tree, a key that ends with a slash stands for one.
 func (l *loader) addFlat(r record) error {
+	if l.Layout == Flat {
+		return l.nodes.addExact(r)
+	}
 	name, isDir := strings.CutSuffix(strings.TrimPrefix(r.Key, "/"), "/")
 	key := Clean(name)
 	if key != "/"+name || r.Key == "" {
 		return errorAt(r.line, `%q cannot be a key: one of its parts is empty, "." or ".."`, r.Key)
 	}
-	r.Key, r.Dir = key, isDir || key == "/"
+	r.Key, r.Dir, r.Lease = key, isDir || key == "/", 0
 	return l.nodes.add(r)
 }
 

@@ -20,6 +20,7 @@ import (
 // Options say how to read a file.
 type Options struct {
 	Name       string // of the file; its extension tells JSON from YAML
+	Layout     Layout // of the key space that the keys are for
 	Syntax     string // "json" or "yaml"; "" to go by the name and the content
 	Plain      bool   // read a plain document, even if it looks like a dump or an export
 	ListDigits int    // the names of list items get leading zeros up to this length
@@ -80,7 +81,7 @@ func parse(in io.Reader, o Options, pieceBytes int) (*File, error) {
 	}
 	l := &loader{Options: o}
 	if err := read(in)(l.readerOf(format)); err != nil {
-		if format != Plain && format != Dump {
+		if format != Plain && !format.IsDump() {
 			err = fmt.Errorf("%w (read as %s)", err, format)
 		}
 		return nil, err
@@ -99,8 +100,8 @@ func (r *replay) Write(p []byte) (int, error) {
 
 func (l *loader) readerOf(format Format) func(value) error {
 	switch format {
-	case Dump:
-		return l.readDump
+	case Dump, FlatDump:
+		return func(root value) error { return l.readDump(root, format) }
 	case ConsulExport:
 		return l.readConsul
 	case EtcdV3Export:
@@ -116,12 +117,26 @@ func (l *loader) readerOf(format Format) func(value) error {
 }
 
 func (l *loader) file(format Format) (*File, error) {
-	t, err := l.nodes.complete(l.root)
+	f := &File{Format: format}
+	var emptyDirs []string
+	var err error
+	switch {
+	case l.Layout == Nested:
+		f.Tree, err = l.nodes.complete(l.root)
+	case format.hasPaths():
+		f.Tree, emptyDirs, err = l.nodes.flatten(Clean(l.root))
+	default:
+		f.Tree, _, err = l.nodes.flatten(l.root)
+	}
 	if err != nil {
 		return nil, err
 	}
-	t.Index = l.index
-	f := &File{Tree: t, Format: format}
+	if (format == FlatDump) == (l.Layout == Flat) { // an index says nothing about revisions
+		f.Tree.Index = l.index
+	}
+	if len(emptyDirs) > 0 {
+		f.Warnings = append(f.Warnings, emptyDirsWarning(emptyDirs))
+	}
 	for _, n := range l.notes {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("%s (%s, such as %q)", n.text, cli.Count(n.count, "key"), n.first))
 	}

@@ -18,7 +18,7 @@ func TestDumpKeepsEveryValue(t *testing.T) {
 	pieces := []string{" ", "\n", "\r", "\t", "a", "#", ": ", "- ", "---", "...", "'", `"`, `\`, "null", "1.0", "\x00", "\x7f", "\xff", "\u0085", "\u2028", "\ufeff", "😀", "\x1b", "\u009b", "\u202e"}
 	rapid.Check(t, func(t *rapid.T) {
 		var file bytes.Buffer
-		w, want := NewDumpWriter(&file, "/", rapid.Bool().Draw(t, "yaml")), []Node{{Key: "/a"}, {Key: "/b: #"}}
+		w, want := NewDumpWriter(&file, Nested, "/", rapid.Bool().Draw(t, "yaml")), []Node{{Key: "/a"}, {Key: "/b: #"}}
 		for i := range want {
 			want[i].Value = strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, want[i].Key), "")
 			_ = w.Add(want[i])

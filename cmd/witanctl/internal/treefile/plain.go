@@ -35,6 +35,9 @@ func (l *loader) addPlain(key string, v value, implied bool) error {
 			position++
 		}
 		isPath := strings.Contains(name, "/")
+		if l.Layout == Flat && name != "" && name != "/" { // nothing is cleaned but the slash that joins the two
+			return l.addPlain(Below(key)+strings.TrimPrefix(name, "/"), child, isPath)
+		}
 		if name == "" || name == "." || name == ".." || isPath && (Clean(name) == "/" || slices.Contains(strings.Split(name, "/"), "..")) {
 			return errorAt(child.line, "%q in %q is not a valid name for a key", name, key)
 		}

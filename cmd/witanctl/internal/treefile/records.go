@@ -19,6 +19,7 @@ const (
 	flagDir = 1 << iota
 	flagImplied
 	flagNumbers
+	flagLease
 )
 
 // ref says where a record begins.
@@ -32,7 +33,7 @@ type ref struct{ chunk, offset uint32 }
 //
 //	length of the shared prefix; if that is not 0, the distance back to the base's key
 //	length of the rest of the key; that rest
-//	flags; with flagNumbers, TTL and index; line; length of the value; the value
+//	flags; with flagNumbers, TTL and index; with flagLease, the lease; line; length of the value; the value
 type records struct {
 	chunks []string
 	open   *strings.Builder // the shared chunk that is being filled
@@ -47,7 +48,7 @@ type records struct {
 const newBaseGain = 8
 
 func (s *records) add(r record) ref {
-	size := len(r.Key) + len(r.Value) + 8*binary.MaxVarintLen64 // at most
+	size := len(r.Key) + len(r.Value) + 9*binary.MaxVarintLen64 // at most
 	if size > chunkBytes/16 {
 		s.chunks = append(s.chunks, string(s.encodeHead(r, 0, 0))+r.Value)
 		return ref{chunk: uint32(len(s.chunks) - 1)}
@@ -84,10 +85,16 @@ func (s *records) encodeHead(r record, shared, distance int) []byte {
 	if r.implied {
 		flags |= flagImplied
 	}
+	if r.Lease != 0 {
+		flags |= flagLease
+	}
 	if r.TTL == 0 && r.Index == 0 {
 		b = append(b, flags)
 	} else {
 		b = binary.AppendUvarint(binary.AppendUvarint(append(b, flags|flagNumbers), uint64(r.TTL)), r.Index)
+	}
+	if r.Lease != 0 {
+		b = binary.AppendUvarint(b, uint64(r.Lease))
 	}
 	s.head = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.line)), uint64(len(r.Value)))
 	return s.head
@@ -116,15 +123,18 @@ func (s *records) key(at ref, buffer []byte) []byte {
 func (s *records) get(at ref) record {
 	prefix, suffix, rest := s.cutKey(at)
 	flags, rest := cutNumber(rest)
-	var ttl, index uint64
+	var ttl, index, lease uint64
 	if flags&flagNumbers != 0 {
 		ttl, rest = cutNumber(rest)
 		index, rest = cutNumber(rest)
 	}
+	if flags&flagLease != 0 {
+		lease, rest = cutNumber(rest)
+	}
 	line, rest := cutNumber(rest)
 	length, rest := cutNumber(rest)
 	return record{
-		Node: Node{Key: prefix + suffix, Value: rest[:length], Dir: flags&flagDir != 0, TTL: int64(ttl), Index: index},
+		Node: Node{Key: prefix + suffix, Value: rest[:length], Dir: flags&flagDir != 0, TTL: int64(ttl), Lease: int64(lease), Index: index},
 		line: int(line), implied: flags&flagImplied != 0,
 	}
 }

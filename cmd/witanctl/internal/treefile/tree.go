@@ -9,18 +9,20 @@ import (
 
 // Node is a key or a directory.
 type Node struct {
-	Key   string // a clean, absolute path
+	Key   string // as its Layout says
 	Value string // any bytes
 	Dir   bool
 	TTL   int64  // seconds left; 0 for none
-	Index uint64 // modifiedIndex; only for nodes read from a cluster
+	Lease int64  // only in the layout Flat; 0 for none
+	Index uint64 // modifiedIndex or mod_revision; only for nodes read from a cluster
 }
 
-// Tree is nodes at and below one path, in the order of CompareKeys. The directory "/" is never
+// Tree is nodes at and below one root, in the order of its layout. The directory "/" is never
 // among them. Its nodes do not change.
 type Tree struct {
-	Root  string
-	Index uint64 // at which it was read; 0 if unknown
+	Layout Layout
+	Root   string
+	Index  uint64 // at which it was read; 0 if unknown
 
 	records  records
 	refs     []ref
@@ -28,20 +30,14 @@ type Tree struct {
 }
 
 // New returns an empty tree.
-func New(root string) *Tree { return &Tree{Root: Clean(root)} }
+func New(l Layout, root string) *Tree { return &Tree{Layout: l, Root: l.Key(root)} }
 
-// Clean returns a key as the server stores it.
+// Clean returns a key as v2 stores it.
 func Clean(key string) string {
 	if strings.HasPrefix(key, "/") {
 		return path.Clean(key)
 	}
 	return path.Clean("/" + key)
-}
-
-// Within reports whether key is dir or lies below it. Both must be clean.
-func Within(key, dir string) bool {
-	rest, found := strings.CutPrefix(key, dir)
-	return dir == "/" || found && (rest == "" || rest[0] == '/')
 }
 
 // Len returns the number of nodes.
@@ -67,23 +63,26 @@ func (t *Tree) All() iter.Seq[Node] {
 	}
 }
 
-// Find returns the position of a clean key, or where it would be.
+// Find returns the position of a key, or where it would be.
 func (t *Tree) Find(key string) (position int, found bool) {
 	if t.from != t.to {
-		if t.to != "" && !Within(key, t.to) {
-			return max(CompareKeys(key, t.to), 0) * t.Len(), false
+		if !strings.HasPrefix(key, t.to) || t.Layout == Nested && !Within(key, t.to) {
+			return max(t.Layout.Compare(key, t.to), 0) * t.Len(), false
 		}
 		key = t.from + key[len(t.to):]
 	}
 	var stored []byte
 	return slices.BinarySearchFunc(t.refs, []byte(key), func(r ref, key []byte) int {
 		stored = t.records.key(r, stored)
-		return CompareKeys(stored, key)
+		return t.Layout.compareBytes(stored, key)
 	})
 }
 
 // Moved returns the tree with another root. It shares the memory of t.
 func (t *Tree) Moved(root string) (*Tree, error) {
+	if t.Layout == Flat {
+		return t.movedFlat(root)
+	}
 	moved := *t
 	moved.Root = Clean(root)
 	if moved.Root == t.Root || t.Len() == 0 {
@@ -111,6 +110,9 @@ func (t *Tree) Moved(root string) (*Tree, error) {
 // Narrowed returns the tree with the deepest root that leaves out nothing but the permanent
 // directories above it. Comparing it with a cluster then needs no rights on other keys.
 func (t *Tree) Narrowed() *Tree {
+	if t.Layout == Flat {
+		return t.narrowedFlat()
+	}
 	narrow := *t
 	for i := 0; i < t.Len() && Within(t.At(t.Len()-1).Key, t.At(i).Key); i++ {
 		n := t.At(i)

@@ -57,7 +57,7 @@ func TestBuilderKeepsEveryNode(t *testing.T) {
 			return Node{
 				Key:   "/" + strings.Join(rapid.SliceOfN(names, 1, 4).Draw(t, "key"), "/"),
 				Value: strings.Repeat("v", rapid.SampledFrom([]int{0, 1, 15_000, 15_000, 20_000}).Draw(t, "size")),
-				Dir:   rapid.Bool().Draw(t, "dir"), TTL: rapid.Int64Range(0, 300).Draw(t, "ttl"), Index: rapid.Uint64().Draw(t, "index"),
+				Dir:   rapid.Bool().Draw(t, "dir"), TTL: rapid.Int64Range(0, 300).Draw(t, "ttl"), Lease: rapid.Int64().Draw(t, "lease"), Index: rapid.Uint64().Draw(t, "index"),
 			}
 		})
 		want := rapid.SliceOfNDistinct(node, 0, 80, func(n Node) string { return n.Key }).Draw(t, "nodes")
@@ -65,7 +65,7 @@ func TestBuilderKeepsEveryNode(t *testing.T) {
 		for _, n := range want {
 			b.Add(n)
 		}
-		tree := b.Tree("/")
+		tree := b.Tree(Nested, "/")
 		for _, n := range want {
 			if at, found := tree.Find(n.Key); !found || tree.At(at) != n {
 				t.Fatalf("%s is not found, or has changed", n.Key)

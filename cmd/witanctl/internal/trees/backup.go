@@ -131,47 +131,8 @@ func download(ctx context.Context, app *cli.App, c *client.Client, out io.Writer
 	progress, nodes := app.Progress(), 0
 	defer progress.Clear()
 	out = io.MultiWriter(out, arrivals(func() { stalled.Reset(stallTimeout) }))
-	return treefile.ReadBackup(io.TeeReader(resp.Body, out), func(treefile.Node) {
+	return treefile.ReadBackup(io.TeeReader(resp.Body, out), func(treefile.Layout, treefile.Node) {
 		nodes++
 		progress.Updatef("%d nodes", nodes)
 	})
-}
-
-func restoreCommand(app *cli.App) *cobra.Command {
-	r := review{app: app}
-	cmd := &cobra.Command{
-		Use:   "restore FILE [DIR]",
-		Short: "Write keys from a backup into the running cluster",
-		Long: `Write the keys of a backup, or only those at and below DIR, into the running
-cluster, in the same way as load. They get new indexes, and watchers see them.
-Users, roles, and the keys and leases of v3 are not restored. To make a new
-cluster from a backup, with all of that and its indexes, run "witan restore" on
-each member.`,
-		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app",
-		Args:    cobra.RangeArgs(1, 2),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			if cli.Arg(args, 1, "/") == "" { // an unset shell variable must not mean "everything"
-				return cli.Usagef("DIR is empty; give / for all keys")
-			}
-			root := treefile.Clean(cli.Arg(args, 1, "/"))
-			var info treefile.BackupInfo
-			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (tree *treefile.Tree, err error) {
-				tree, info, err = treefile.ParseBackup(in, root)
-				return tree, err
-			})
-			if err != nil {
-				return err
-			}
-			if info.HasFlat {
-				app.Warnf("the backup also has %s, which only 'witan restore' restores.", describeV3(&info))
-			}
-			if wanted.Len() == 0 {
-				return fmt.Errorf("%s has nothing at %s", args[0], root)
-			}
-			return r.run(ctx, c, wanted)
-		}),
-	}
-	r.bind(cmd)
-	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
-	return cmd
 }

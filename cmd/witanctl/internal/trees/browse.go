@@ -2,58 +2,72 @@ package trees
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"path"
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
 func treeCommand(app *cli.App) *cobra.Command {
-	opts := client.GetOptions{Recursive: true, Sorted: true, Base64: true}
+	var opts keyspace.OutlineOptions
 	cmd := &cobra.Command{
-		Use:               "tree [DIR]",
-		Short:             "Draw a directory and everything below it",
-		Long:              "Draw a directory and everything below it. For one line per key, use `ls -rl`.",
-		Example:           "  witanctl tree /app\n  witanctl tree --depth 2 --keys-only",
+		Use:   "tree [DIR]",
+		Short: "Draw a directory and everything below it",
+		Long: `Draw a directory and everything below it. For one line per key, use ` + "`ls -rl`" + `.
+
+In v3 each slash counts as the end of a directory, and a name may be there twice:
+as a key and as a directory. Without DIR, "." stands for all keys.`,
+		Example:           "  witanctl tree /app\n  witanctl tree --depth 2 --keys-only\n  witanctl v3 tree /registry --depth 1",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			dir := client.CleanKey(cli.Arg(args, 0, "/"))
-			r, err := c.Get(ctx, dir, &opts)
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			root := rootArg(s, args, 0)
+			tops, err := s.Outline(ctx, root, opts)
 			if err != nil {
 				return err
 			}
-			if app.JSON() {
-				return app.PrintJSON(r.Node)
-			}
-			out := bufio.NewWriter(app.Stdout)
-			drawing{app: app, out: out, values: !opts.KeysOnly}.draw(r.Node, strings.TrimSuffix(dir, "/"), "")
-			return out.Flush()
+			return drawing{app: app, out: bufio.NewWriter(app.Stdout), values: !opts.KeysOnly}.print(root, tops)
 		}),
 	}
 	cmd.Flags().IntVarP(&opts.Depth, "depth", "L", 0, "show at most this many `levels`")
 	cmd.Flags().BoolVar(&opts.KeysOnly, "keys-only", false, "leave out the values")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also show keys that begin with an underscore")
-	cmd.Flags().Uint64Var(&opts.AtIndex, "at-index", 0, "show the state right after this `index`")
+	cmd.Flags().Uint64Var(&opts.At, "at-index", 0, "show the state right after this `index` or revision")
 	return cmd
 }
 
 type drawing struct {
 	app    *cli.App
-	out    io.Writer
+	out    *bufio.Writer
 	values bool
 }
 
-func (d drawing) draw(n *client.Node, name, indent string) {
+func (d drawing) print(root string, tops []*keyspace.Entry) error {
+	for _, top := range tops {
+		if !d.app.JSON() {
+			d.draw(top, strings.TrimSuffix(cmp.Or(root, "."), "/"), "")
+		} else if err := d.app.PrintJSON(top.JSON); err != nil {
+			return err
+		}
+	}
+	return d.out.Flush()
+}
+
+func (d drawing) draw(n *keyspace.Entry, name, indent string) {
 	label := cli.Printable(name)
+	if name == "" && !n.Dir {
+		label = `""`
+	}
 	if n.Dir {
 		label = d.app.Paint(cli.Blue, label+"/")
 	} else if d.values {
@@ -63,16 +77,16 @@ func (d drawing) draw(n *client.Node, name, indent string) {
 		label += d.app.Paint(cli.Faint, fmt.Sprintf(" (ttl %d)", n.TTL))
 	}
 	fmt.Fprintln(d.out, label)
-	if slices.ContainsFunc(n.Nodes, func(child *client.Node) bool { return path.Base(child.Key) == "0" }) { // a list
-		slices.SortFunc(n.Nodes, func(a, b *client.Node) int { return treefile.CompareKeys(a.Key, b.Key) })
+	if slices.ContainsFunc(n.Children, func(child *keyspace.Entry) bool { return treefile.LastName(child.Key) == "0" }) { // a list
+		slices.SortStableFunc(n.Children, func(a, b *keyspace.Entry) int { return treefile.CompareKeys(a.Key, b.Key) })
 	}
-	for i, child := range n.Nodes {
+	for i, child := range n.Children {
 		branch, below := "├── ", "│   "
-		if i == len(n.Nodes)-1 {
+		if i == len(n.Children)-1 {
 			branch, below = "└── ", "    "
 		}
 		fmt.Fprint(d.out, indent+branch)
-		d.draw(child, path.Base(child.Key), indent+below)
+		d.draw(child, treefile.LastName(child.Key), indent+below)
 	}
 }
 
@@ -82,22 +96,17 @@ func findCommand(app *cli.App) *cobra.Command {
 		Use:   "find TEXT [DIR]",
 		Short: "Search keys and values",
 		Long: `Print key, modified index, TTL and value of everything whose path or value
-contains TEXT. As with grep, the exit code is 1 if nothing is found.`,
+contains TEXT. As with grep, the exit code is 1 if nothing is found.
+
+v3 has no search, so there all keys at and below DIR are read.`,
 		Example: `  witanctl find 10.0.0.7
   witanctl find -i --in value postgres /app
   witanctl find --glob '/services/*/port' | cut -f1`,
 		Args: cobra.RangeArgs(1, 2),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			opts.Prefix = cli.Arg(args, 1, "/")
-			found := false
-			err := app.PrintNodes(func(yield func(*client.Node, error) bool) {
-				for n, err := range c.Search(ctx, args[0], &opts) {
-					if found = true; !yield(n, err) {
-						return
-					}
-				}
-			})
-			if !found {
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			opts.Prefix = rootArg(s, args, 1)
+			found, err := printMatches(app, s.Search(ctx, args[0], opts))
+			if !found && err == nil {
 				return cli.Exit(cli.ExitFailure)
 			}
 			return err
@@ -108,4 +117,17 @@ contains TEXT. As with grep, the exit code is 1 if nothing is found.`,
 	cmd.Flags().BoolVarP(&opts.IgnoreCase, "ignore-case", "i", false, "match case-insensitively")
 	cmd.Flags().BoolVarP(&opts.Hidden, "hidden", "a", false, "also search keys that begin with an underscore")
 	return cmd
+}
+
+func printMatches(app *cli.App, matches iter.Seq2[*keyspace.Entry, error]) (found bool, _ error) {
+	table := app.NodeTable()
+	for e, err := range matches {
+		if found = true; err == nil {
+			err = table.Add(e.Node, e.JSON)
+		}
+		if err != nil {
+			return found, errors.Join(err, table.Flush())
+		}
+	}
+	return found, table.Flush()
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 // copier is cp or mv.
@@ -28,7 +28,8 @@ func cpCommand(app *cli.App) *cobra.Command {
 		Use:   "cp SOURCE TARGET",
 		Short: "Copy a key or a directory",
 		Long: `Copy a key or a directory as it is at one index, with TTLs and hidden keys.
-TARGET is the path of the copy. If it ends with a slash, the copy is made inside it.`,
+TARGET is the path of the copy. If it ends with a slash, the copy is made inside it.
+In v3 a copy has the lease of its original.`,
 		Example: "  witanctl cp -r /app/staging /app/production\n  witanctl cp --force /defaults/timeout /app/",
 	})
 	cmd.Flags().BoolVarP(&cp.recursive, "recursive", "r", false, "allow a directory")
@@ -43,9 +44,10 @@ func mvCommand(app *cli.App) *cobra.Command {
 		Long: `Move a key or a directory in one atomic batch, with TTLs and hidden keys. TARGET
 is the new path. If it ends with a slash, SOURCE is moved inside it.
 
-A batch moves up to about 500 keys or 1 MiB within one group. Other moves need
---non-atomic, which copies everything and then removes each key that is still
-unchanged. If that is interrupted, the same command finishes it.`,
+A batch moves up to about 500 keys or 1 MiB within one group, and in v3 half of
+--max-txn-ops, 64 keys by default. Other moves need --non-atomic, which copies
+everything and then removes each key that is still unchanged. If that is
+interrupted, the same command finishes it.`,
 		Example: "  witanctl mv /app/db /app/database\n  witanctl mv --non-atomic /app /archive/",
 	})
 	cmd.Flags().BoolVar(&mv.nonAtomic, "non-atomic", false, "use several batches if one is not enough")
@@ -53,37 +55,39 @@ unchanged. If that is interrupted, the same command finishes it.`,
 }
 
 func (p *copier) bind(cmd *cobra.Command) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction, cmd.RunE = cobra.ExactArgs(2), p.app.CompleteKeys(2), withClient(p.app, p.run)
+	cmd.Args, cmd.ValidArgsFunction, cmd.RunE = cobra.ExactArgs(2), p.app.CompleteKeys(2), withSpace(p.app, p.run)
 	cmd.Flags().BoolVarP(&p.force, "force", "f", false, "overwrite keys that have another value")
 	cmd.Flags().BoolVarP(&p.dryRun, "dry-run", "n", false, "show the changes and make none")
 	return cmd
 }
 
-func (p *copier) run(ctx context.Context, c *client.Client, args []string) error {
-	from, to := client.CleanKey(args[0]), client.CleanKey(args[1])
+func (p *copier) run(ctx context.Context, s keyspace.Space, args []string) error {
+	from, to := s.Layout().Key(args[0]), s.Layout().Key(args[1])
 	if strings.HasSuffix(args[1], "/") {
-		to = path.Join(to, path.Base(from))
+		to = s.Layout().Key(treefile.Below(to) + treefile.LastName(strings.TrimSuffix(from, "/")))
 	}
 	if treefile.Within(to, from) || treefile.Within(from, to) {
 		return fmt.Errorf("%s and %s overlap; choose another target", from, to)
 	}
-	source, err := plan.Read(ctx, c, from, 0)
+	source, err := plan.Read(ctx, s, from, 0)
 	switch {
 	case err != nil:
 		return err
+	case source.Len() == 0 && p.app.V3():
+		return cli.Failf(cli.ExitServer, "there is no v3 key at or below %q", from)
 	case source.Len() == 0:
 		return cli.Failf(cli.ExitServer, "%s does not exist; see: witanctl ls %s", from, cli.ShellQuote(path.Dir(from)))
-	case source.At(0).Dir && !p.recursive:
+	case (source.At(0).Dir || source.At(source.Len()-1).Key != from) && !p.recursive:
 		return fmt.Errorf("%s is a directory; add --recursive", from)
 	}
-	writes, err := p.writes(ctx, c, source, to)
+	writes, err := p.writes(ctx, s, source, to)
 	if err != nil {
 		return err
 	}
 	if !p.move {
-		source = treefile.New(from)
+		source = treefile.New(s.Layout(), from)
 	}
-	removals := plan.Replace(source, treefile.New(from))
+	removals := plan.Replace(source, treefile.New(s.Layout(), from))
 	changes := concat(writes.InOrder(), removals.InOrder())
 	switch {
 	case p.dryRun && from < to:
@@ -91,22 +95,22 @@ func (p *copier) run(ctx context.Context, c *client.Client, args []string) error
 	case p.dryRun:
 		return printChanges(ctx, p.app, concat(writes.ByKey(), removals.ByKey()))
 	case p.nonAtomic:
-		return apply(ctx, p.app, c, changes)
+		return apply(ctx, p.app, s, changes)
 	}
-	err = plan.ApplyAtomically(ctx, c, changes)
-	if errors.Is(err, plan.ErrTooLarge) || errors.Is(err, plan.ErrSeveralGroups) {
+	err = keyspace.ApplyAtomically(ctx, s, changes)
+	if errors.Is(err, keyspace.ErrTooLarge) || errors.Is(err, keyspace.ErrSeveralGroups) {
 		return fmt.Errorf("nothing was moved: %w; add --non-atomic to copy first and remove afterwards", err)
 	}
 	return err
 }
 
 // writes returns the plan that copies source to the path to.
-func (p *copier) writes(ctx context.Context, c *client.Client, source *treefile.Tree, to string) (*plan.Plan, error) {
+func (p *copier) writes(ctx context.Context, s keyspace.Space, source *treefile.Tree, to string) (*plan.Plan, error) {
 	wanted, err := source.Moved(to)
 	if err != nil {
 		return nil, err
 	}
-	writes, err := plan.Compare(ctx, c, wanted, false)
+	writes, err := plan.Compare(ctx, s, wanted, false)
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first, or end the target with a slash to write inside a directory", err)
 	}
@@ -121,8 +125,8 @@ func (p *copier) writes(ctx context.Context, c *client.Client, source *treefile.
 	return writes, nil
 }
 
-func concat(parts ...iter.Seq[plan.Change]) iter.Seq[plan.Change] {
-	return func(yield func(plan.Change) bool) {
+func concat(parts ...iter.Seq[keyspace.Change]) iter.Seq[keyspace.Change] {
+	return func(yield func(keyspace.Change) bool) {
 		for _, part := range parts {
 			for change := range part {
 				if !yield(change) {

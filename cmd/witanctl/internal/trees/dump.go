@@ -6,9 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 func dumpCommand(app *cli.App) *cobra.Command {
@@ -18,23 +17,30 @@ func dumpCommand(app *cli.App) *cobra.Command {
 		Use:   "dump [DIR]",
 		Short: "Print a tree as JSON or YAML, for load",
 		Long: `Print a tree as it is at one index, with TTLs, empty directories and hidden keys.
-Values that are not UTF-8 are in base64.`,
-		Example:           "  witanctl dump > all.json\n  witanctl dump --yaml /app > app.yaml",
+Values that are not UTF-8 are in base64.
+
+A dump of v3 has each key as it is, in base64 if it is not UTF-8, with its lease
+and the seconds that the lease has left.`,
+		Example:           "  witanctl dump > all.json\n  witanctl dump --yaml /app > app.yaml\n  witanctl v3 dump > v3.json",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			root := client.CleanKey(cli.Arg(args, 0, "/"))
-			return cli.Interruptible(ctx, func() error { return dump(ctx, c, treefile.NewDumpWriter(app.Stdout, root, asYAML), root, at) })
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			root := rootArg(s, args, 0)
+			return cli.Interruptible(ctx, func() error {
+				return dump(ctx, s, treefile.NewDumpWriter(app.Stdout, s.Layout(), root, asYAML), root, at)
+			})
 		}),
 	}
 	cmd.Flags().BoolVar(&asYAML, "yaml", false, "write YAML instead of JSON")
-	cmd.Flags().Uint64Var(&at, "at-index", 0, "dump the state right after this `index`")
+	cmd.Flags().Uint64Var(&at, "at-index", 0, "dump the state right after this `index` or revision")
 	return cmd
 }
 
-func dump(ctx context.Context, c *client.Client, w *treefile.DumpWriter, root string, at uint64) error {
+func dump(ctx context.Context, s keyspace.Space, w *treefile.DumpWriter, root string, at uint64) error {
 	ordered := treefile.ListOrder[treefile.Node]{Visit: w.Add}
-	index, err := plan.Walk(ctx, c, root, at, func(n treefile.Node) error { return ordered.Add(n.Key, n.Value, n) })
+	index, err := s.Walk(ctx, root, keyspace.WalkOptions{At: at, Hidden: true, TTLs: true}, func(n treefile.Node) error {
+		return ordered.Add(n.Key, n.Value, n)
+	})
 	if err == nil {
 		err = ordered.Flush()
 	}

@@ -14,9 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 func editCommand(app *cli.App) *cobra.Command {
@@ -25,27 +24,29 @@ func editCommand(app *cli.App) *cobra.Command {
 		Short: "Change a value in your editor",
 		Long: `Open a value in $VISUAL, $EDITOR or vi. It is saved only if nobody has changed the
 key meanwhile; otherwise your text stays in a file. A missing key is created, and
-a key with a TTL keeps one. A final newline or a byte order mark that the editor
+a key keeps its TTL or lease. A final newline or a byte order mark that the editor
 adds is dropped, unless the value had one.`,
 		Example:           "  witanctl edit /app/config.json\n  EDITOR='code --wait' witanctl edit /app/config.json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			key := client.CleanKey(args[0])
-			change := plan.Change{New: &treefile.Node{Key: key}}
-			switch r, err := c.Get(ctx, key, &client.GetOptions{Quorum: true, Base64: true}); {
-			case errors.Is(err, client.ErrKeyNotFound):
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			key := s.Layout().Key(args[0])
+			change := keyspace.Change{New: &treefile.Node{Key: key}}
+			switch old, err := s.Get(ctx, key); {
 			case err != nil:
 				return err
-			case r.Node.Dir:
+			case old == nil:
+			case old.Dir:
 				return fmt.Errorf("%s is a directory; edit the output of 'witanctl dump' and load it", key)
-			case !isText(r.Node.Value):
+			case !isText(old.Value) && app.V3():
+				return fmt.Errorf("%s is binary; use 'witanctl v3 get' and 'witanctl put'", key)
+			case !isText(old.Value):
 				return fmt.Errorf("%s is binary; use 'witanctl get --raw' and 'witanctl set'", key)
 			default:
-				change.Old, change.New = new(plan.NodeOf(r.Node)), new(plan.NodeOf(r.Node))
+				change.Old, change.New = old, new(*old)
 			}
 			// Ctrl-C in the editor also reaches this process, and must not prevent saving.
-			return edit(context.WithoutCancel(ctx), app, c, change)
+			return edit(context.WithoutCancel(ctx), app, s, change)
 		}),
 	}
 }
@@ -54,7 +55,7 @@ adds is dropped, unless the value had one.`,
 var extension = regexp.MustCompile(`\.\w{1,15}$`)
 
 // edit lets the user change the new value, and makes the change.
-func edit(ctx context.Context, app *cli.App, c *client.Client, change plan.Change) error {
+func edit(ctx context.Context, app *cli.App, s keyspace.Space, change keyspace.Change) error {
 	file, err := os.CreateTemp("", "witanctl-*"+extension.FindString(change.Key()))
 	if err != nil {
 		return err
@@ -67,7 +68,7 @@ func edit(ctx context.Context, app *cli.App, c *client.Client, change plan.Chang
 		app.Warnf("Nothing to change.")
 		return os.Remove(file.Name())
 	}
-	if err := plan.ApplyAtomically(ctx, c, slices.Values([]plan.Change{change})); err != nil {
+	if err := keyspace.ApplyAtomically(ctx, s, slices.Values([]keyspace.Change{change})); err != nil {
 		return fmt.Errorf("%w; your text is in %s", err, file.Name())
 	}
 	app.Warnf("Saved %s.", change.Key())

@@ -3,51 +3,64 @@ package trees
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 func historyCommand(app *cli.App) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
-		Use:               "history KEY",
-		Short:             "List the retained versions of a key",
-		Long:              "List the retained versions of a key, newest first: index, time, user, action and value.",
+		Use:   "history KEY",
+		Short: "List the retained versions of a key",
+		Long: `List the retained versions of a key, newest first: index, time, user, action and value.
+
+In v3 those are the revisions that are not compacted, each with revision, version,
+lease, action and value.`,
 		Example:           "  witanctl history /app/db/host\n  witanctl history --limit 1 -o json /app/db/host",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
-			table, shown := app.Table("INDEX", "TIME", "USER", "ACTION", "VALUE"), 0
-			for e, err := range c.History(ctx, args[0]) {
-				if err == nil && app.JSON() {
-					err = app.PrintJSON(e)
-				} else if err == nil {
-					table.Row(e.Node.ModifiedIndex, formatTime(e.Time), cli.Printable(cmp.Or(e.User, "-")), e.Action, app.Preview(e.Node.Value))
-				}
-				if err != nil {
-					return err
-				}
-				if shown++; shown == limit {
-					break
-				}
-			}
-			if shown == 0 {
-				app.Warnf("The history has no change of %s.", client.CleanKey(args[0]))
-			}
-			return table.Flush()
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			return printHistory(app, s.History(ctx, args[0]), s.Layout().Key(args[0]), limit)
 		}),
 	}
 	cmd.Flags().IntVar(&limit, "limit", 0, "show at most this `number` of versions")
 	return cmd
+}
+
+func printHistory(app *cli.App, versions iter.Seq2[keyspace.Version, error], key string, limit int) error {
+	table, shown := app.Table("INDEX", "TIME", "USER", "ACTION", "VALUE"), 0
+	details := func(v keyspace.Version) (any, any) { return formatTime(v.Time), cli.Printable(cmp.Or(v.User, "-")) }
+	if app.V3() { // which records neither times nor users
+		table = app.Table("REVISION", "VERSION", "LEASE", "ACTION", "VALUE")
+		details = func(v keyspace.Version) (any, any) { return v.Number, cmp.Or(treefile.FormatLease(v.Lease), "-") }
+	}
+	for v, err := range versions {
+		if err == nil && app.JSON() {
+			err = app.PrintJSON(v.JSON)
+		} else if err == nil {
+			first, second := details(v)
+			table.Row(v.Index, first, second, v.Action, app.Preview(v.Value))
+		}
+		if err != nil {
+			return err
+		}
+		if shown++; shown == limit {
+			break
+		}
+	}
+	if shown == 0 {
+		app.Warnf("The history has no change of %s.", key)
+	}
+	return table.Flush()
 }
 
 func formatTime(t *time.Time) string {
@@ -59,15 +72,16 @@ func formatTime(t *time.Time) string {
 
 func diffCommand(app *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:     "diff INDEX1 INDEX2 [DIR]",
-		Short:   "Show what changed between two indexes",
-		Long:    `Compare the states right after two indexes. An index may be "now".`,
+		Use:   "diff INDEX1 INDEX2 [DIR]",
+		Short: "Show what changed between two indexes",
+		Long: `Compare the states right after two indexes. An index may be "now".
+In v3 give revisions.`,
 		Example: "  witanctl diff 40 52\n  witanctl diff 40 now /app",
 		Args:    cobra.RangeArgs(2, 3),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) (err error) {
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) (err error) {
 			var states [2]*treefile.Tree
 			for i := range states {
-				if states[i], err = readAt(ctx, c, cli.Arg(args, 2, "/"), args[i]); err != nil {
+				if states[i], err = readAt(ctx, app, s, cli.Arg(args, 2, ""), args[i]); err != nil {
 					return err
 				}
 			}
@@ -83,22 +97,23 @@ func rollbackCommand(app *cli.App) *cobra.Command {
 		Short: "Revert a key or a directory to its state at an index",
 		Long: `Revert a key, or a directory with everything below it, to its state right after
 INDEX. Keys that were added to the directory since are removed. The changes are
-shown and made as by load. They are new writes, so they can be rolled back too.`,
+shown and made as by load. They are new writes, so they can be rolled back too.
+In v3, INDEX is a revision, and a key whose lease has ended expires again at once.`,
 		Example:           "  witanctl rollback /app/db/host 41\n  witanctl rollback --dry-run /app 41",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: app.CompleteKeys(1),
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, args []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
 			if args[0] == "" { // an unset shell variable must not mean "everything"
 				return cli.Usagef("key required")
 			}
-			wanted, err := readAt(ctx, c, args[0], args[1])
+			wanted, err := readAt(ctx, app, s, args[0], args[1])
 			if err != nil {
 				return err
 			}
 			if wanted.Len() == 0 {
-				return fmt.Errorf("there was nothing at %s at index %s; see: witanctl history %s", wanted.Root, args[1], cli.ShellQuote(wanted.Root))
+				return fmt.Errorf("there was nothing at %s at %s %s; see: %s history %s", wanted.Root, app.IndexName(), args[1], app.Program(), cli.ShellQuote(wanted.Root))
 			}
-			return r.run(ctx, c, wanted)
+			return r.run(ctx, s, wanted)
 		}),
 	}
 	r.bind(cmd)
@@ -106,14 +121,14 @@ shown and made as by load. They are new writes, so they can be rolled back too.`
 }
 
 // readAt reads a tree at an index that the user has given.
-func readAt(ctx context.Context, c *client.Client, root, index string) (*treefile.Tree, error) {
+func readAt(ctx context.Context, app *cli.App, s keyspace.Space, root, index string) (*treefile.Tree, error) {
 	at, err := strconv.ParseUint(index, 10, 64)
 	if index != "now" && (err != nil || at == 0) {
-		return nil, cli.Usagef("%q is not an index; give a number from 'witanctl history KEY'", index)
+		return nil, cli.Usagef("%q is not an index; give a number from '%s history KEY'", index, app.Program())
 	}
-	t, err := plan.Read(ctx, c, root, at)
-	if errors.Is(err, client.ErrInvalidIndex) {
-		return nil, cli.Usagef("the cluster has not reached index %d; give a number from 'witanctl history KEY'", at)
+	t, err := plan.Read(ctx, s, s.Layout().Key(root), at)
+	if keyspace.IsFuture(err) {
+		return nil, cli.Usagef("the cluster has not reached %s %d; give a number from '%s history KEY'", app.IndexName(), at, app.Program())
 	}
 	return t, err
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 const (
@@ -65,13 +65,19 @@ not allow.
 
 The changes are shown first, and on a terminal you are asked. A key that is
 modified after that is not overwritten: load stops. After a stop or an
-interruption the same command makes the remaining changes. TTLs restart.`,
+interruption the same command makes the remaining changes. TTLs restart.
+
+A file of either API loads into the other. In v2, a key that is not a clean path,
+or that also has keys below it, is refused by name. In v3, empty directories are
+left out with a warning, and keys with the same TTL share a new lease. A lease of
+a dump keeps its id: it is used if it exists, and else granted for the time left.`,
 		Example: `  witanctl load --dry-run app.yaml
   witanctl load --prune settings.json /app/settings
   consul kv export app/ | witanctl load -
-  witanctl dump /app | witanctl --endpoints http://staging:2379 load -`,
+  witanctl dump /app | witanctl --endpoints http://staging:2379 load -
+  witanctl dump /app | witanctl v3 load -`,
 		Args: cobra.RangeArgs(1, 2),
-		RunE: withClient(app, l.load),
+		RunE: withSpace(app, l.load),
 	}
 	l.bind(cmd)
 	cmd.Flags().BoolVar(&l.prune, "prune", false, "also remove what is below DIR and not in the file")
@@ -82,14 +88,14 @@ interruption the same command makes the remaining changes. TTLs restart.`,
 	return cmd
 }
 
-func (l *loader) load(ctx context.Context, c *client.Client, args []string) error {
+func (l *loader) load(ctx context.Context, s keyspace.Space, args []string) error {
 	if l.Syntax != "" && l.Syntax != "json" && l.Syntax != "yaml" {
 		return cli.Usagef("--syntax must be json or yaml")
 	}
 	if l.ListDigits < 0 || l.ListDigits > maxListDigits {
 		return cli.Usagef("--list-digits must be 0 to %d", maxListDigits)
 	}
-	l.Name = args[0]
+	l.Name, l.Layout = args[0], s.Layout()
 	file, err := readFile(ctx, l.app, "load", l.Name, func(in io.Reader) (*treefile.File, error) { return treefile.Parse(in, l.Options) })
 	if err != nil {
 		return err
@@ -100,17 +106,19 @@ func (l *loader) load(ctx context.Context, c *client.Client, args []string) erro
 		wanted, err = wanted.Moved(dir)
 	case file.Format == treefile.Plain:
 		err = fmt.Errorf("%s is not a dump, so say where it goes: witanctl load %s DIR", l.Name, cli.ShellQuote(l.Name))
+	case l.prune && !file.Format.HasRoot() && l.Layout == treefile.Flat:
+		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR")
 	case l.prune && !file.Format.HasRoot():
 		err = errors.New("the file does not say which keys were exported, so --prune needs a DIR; / removes all other keys of the cluster")
 	}
 	if err != nil {
 		return err
 	}
-	if file.Format != treefile.Plain && file.Format != treefile.Dump {
+	if file.Format != treefile.Plain && !file.Format.IsDump() {
 		l.app.Warnf("Reading %s as %s.", l.Name, file.Format)
 	}
 	warn(l.app, file)
-	return l.run(ctx, c, wanted)
+	return l.run(ctx, s, wanted)
 }
 
 func warn(app *cli.App, file *treefile.File) {
@@ -129,7 +137,7 @@ func importCommand(app *cli.App) *cobra.Command {
 		Long:    "Import a JSON snapshot of etcd 0.4, as etcdctl 2.3 does. TTLs become at least 300 seconds.",
 		Example: "  witanctl import --snap snapshot.json --hidden /_coreos.com",
 		Args:    cobra.NoArgs,
-		RunE: withClient(app, func(ctx context.Context, c *client.Client, _ []string) error {
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, _ []string) error {
 			snapshot, err := readFile(ctx, app, "import", file, func(in io.Reader) (*treefile.File, error) {
 				return treefile.ParseEtcdSnapshot(in, hidden, time.Now())
 			})
@@ -137,14 +145,14 @@ func importCommand(app *cli.App) *cobra.Command {
 				return err
 			}
 			warn(app, snapshot)
-			changes, err := (&review{}).compare(ctx, c, snapshot.Tree)
+			changes, err := (&review{}).compare(ctx, s, snapshot.Tree)
 			if err != nil {
 				return err
 			}
 			if !app.JSON() {
 				fmt.Fprintf(app.Stdout, "starting to import snapshot %s with %d clients\n", app.Name(file), clients)
 			}
-			if err := apply(ctx, app, c, changes.InOrder()); err != nil {
+			if err := apply(ctx, app, s, changes.InOrder()); err != nil {
 				return err
 			}
 			return app.Result(map[string]int{"nodes": snapshot.Tree.Len()}, "finished importing %d keys", snapshot.Tree.Len())

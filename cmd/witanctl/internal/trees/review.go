@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/plan"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 // review implements the steps that load, restore and rollback share: compare, show, confirm, apply.
@@ -27,8 +27,8 @@ func (r *review) bind(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&r.quiet, "quiet", "q", false, "do not show the changes")
 }
 
-func (r *review) run(ctx context.Context, c *client.Client, wanted *treefile.Tree) error {
-	p, err := r.compare(ctx, c, wanted)
+func (r *review) run(ctx context.Context, s keyspace.Space, wanted *treefile.Tree) error {
+	p, err := r.compare(ctx, s, wanted)
 	if err != nil {
 		return err
 	}
@@ -50,20 +50,20 @@ func (r *review) run(ctx context.Context, c *client.Client, wanted *treefile.Tre
 	if !r.yes && !r.app.Confirm(ctx, "Make "+count+"?") {
 		return cli.Plainf("Nothing was changed.")
 	}
-	if err := apply(ctx, r.app, c, p.InOrder()); err != nil {
+	if err := apply(ctx, r.app, s, p.InOrder()); err != nil {
 		return err
 	}
 	r.app.Warnf("Made %s.", count)
 	return nil
 }
 
-func (r *review) compare(ctx context.Context, c *client.Client, wanted *treefile.Tree) (*plan.Plan, error) {
+func (r *review) compare(ctx context.Context, s keyspace.Space, wanted *treefile.Tree) (*plan.Plan, error) {
 	if r.ifUnchanged && wanted.Index == 0 {
-		return nil, errors.New("--if-unchanged needs a file made by 'witanctl dump'")
+		return nil, fmt.Errorf("--if-unchanged needs a file made by '%s dump'", r.app.Program())
 	}
-	p, err := plan.Compare(ctx, c, wanted, r.prune)
-	if errors.Is(err, client.ErrUnauthorized) && !r.prune { // the user may still read all that the merge touches
-		p, err = plan.Compare(ctx, c, wanted.Narrowed(), false)
+	p, err := plan.Compare(ctx, s, wanted, r.prune)
+	if keyspace.IsDenied(err) && !r.prune { // the user may still read all that the merge touches
+		p, err = plan.Compare(ctx, s, wanted.Narrowed(), false)
 	}
 	if _, conflict := errors.AsType[*plan.ConflictError](err); conflict {
 		return nil, fmt.Errorf("%w; remove it first", err)
@@ -73,22 +73,22 @@ func (r *review) compare(ctx context.Context, c *client.Client, wanted *treefile
 	}
 	for change := range p.ByKey() {
 		if change.Destroys() && change.Old.Index > wanted.Index {
-			return nil, fmt.Errorf("%s was written after the dump; see: witanctl diff %d now %s", change.Key(), wanted.Index, cli.ShellQuote(wanted.Root))
+			return nil, fmt.Errorf("%s was written after the dump; see: %s diff %d now %s", change.Key(), r.app.Program(), wanted.Index, cli.ShellQuote(wanted.Root))
 		}
 	}
 	return p, nil
 }
 
-// apply is plan.Apply with a progress line. Its error says how far it came, and advises another
+// apply is keyspace.Apply with a progress line. Its error says how far it came, and advises another
 // run only if that can end differently.
-func apply(ctx context.Context, app *cli.App, c *client.Client, changes iter.Seq[plan.Change]) error {
+func apply(ctx context.Context, app *cli.App, s keyspace.Space, changes iter.Seq[keyspace.Change]) error {
 	progress, total := app.Progress(), plan.Count(changes)
 	defer progress.Clear()
-	done, err := plan.Apply(ctx, c, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
+	done, err := keyspace.Apply(ctx, s, changes, func(done int) { progress.Updatef("%d of %d changes", done, total) })
 	switch {
 	case err == nil:
 		return nil
-	case ctx.Err() != nil, errors.Is(err, plan.ErrChanged), errors.Is(err, context.DeadlineExceeded), client.IsTemporary(err):
+	case ctx.Err() != nil, errors.Is(err, keyspace.ErrChanged), keyspace.IsTemporary(err):
 		return fmt.Errorf("%w; stopped after %d of %s; run the command again for the rest", err, done, cli.Count(total, "change"))
 	case done == 0:
 		return fmt.Errorf("%w; nothing was changed", err)

@@ -1,4 +1,4 @@
-package plan
+package keyspace
 
 import (
 	"context"
@@ -13,28 +13,27 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// The API does not tell its limits, and has no dry run. But a server checks sizes and permissions
+// The v2 API does not tell its limits, and has no dry run. But a server checks sizes and permissions
 // before it looks at a condition, so a write whose condition cannot hold finds out about both and
 // changes nothing.
 
 // unreachedIndex is a prevIndex that no key has.
 const unreachedIndex = math.MaxInt64
 
-// check returns an error if the server would refuse one of the changes for its size or for the user's roles.
-func check(ctx context.Context, c *client.Client, changes iter.Seq[Change]) error {
+func (s v2) check(ctx context.Context, changes iter.Seq[Change]) error {
 	var largest Largest
 	for change := range changes {
-		if change.New != nil && !change.implied {
+		if change.New != nil && !change.Implied {
 			largest.Add(*change.New)
 		}
 	}
-	if err := largest.Check(ctx, c); err != nil {
+	if err := largest.Check(ctx, s.client); err != nil {
 		return err
 	}
-	return checkPermissions(ctx, c, changes)
+	return checkPermissions(ctx, s.client, changes)
 }
 
-// Largest keeps the nodes that come closest to each of a server's limits.
+// Largest keeps the nodes that come closest to each of a server's limits for v2.
 type Largest struct {
 	nodes [4]treefile.Node
 	sizes [4]int
@@ -86,7 +85,7 @@ func checkPermissions(ctx context.Context, c *client.Client, changes iter.Seq[Ch
 	case !me.Enabled, slices.Contains(me.Roles, "root"):
 		return nil
 	}
-	return inBatches(changes, maxBatchOps-1, func(batch []Change, _ bool) error {
+	return inBatches(changes, batchLimits{maxOps: maxBatchOps - 1, fit: fitBatch}, func(batch []Change, _ bool) error {
 		ops := make([]client.Op, 1, maxBatchOps)
 		for _, change := range batch {
 			for _, op := range change.ops() {

@@ -1,10 +1,9 @@
-package plan
+package keyspace
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"net/http"
 	"strings"
 	"time"
@@ -12,65 +11,80 @@ import (
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// ErrTooLarge says that changes do not fit into one batch.
-var ErrTooLarge = errors.New("too large for one atomic batch")
+// The limits of a batch.
+const (
+	maxBatchOps = 1000
+	// MaxBatchDepth is how many parts a key in a batch of v2 may have.
+	MaxBatchDepth = 128
+	// maxReplacedBytes stays below the 16 MiB that a batch may touch, for which an old value counts more than once.
+	maxReplacedBytes = 4 << 20
+	// opBytes is about what the JSON of an operation takes besides key and value.
+	opBytes = 64
+)
 
-// ErrSeveralGroups says that changes cannot be in one batch because of their keys.
-var ErrSeveralGroups = errors.New("the keys are in different groups")
+func (v2) limits() batchLimits { return batchLimits{maxOps: maxBatchOps, fit: fitBatch} }
 
-// ErrChanged says that a node is not as it was when the plan was made.
-var ErrChanged = errors.New("was changed meanwhile")
-
-// Apply makes the changes in order, in as few batches as it can. It calls progress after each
-// batch, and returns how many changes are known to be made. If they need several batches, it first
-// checks that the server's limits and the user's roles allow all of them.
-func Apply(ctx context.Context, c *client.Client, changes iter.Seq[Change], progress func(done int)) (done int, err error) {
-	checked := false
-	err = inBatches(changes, maxBatchOps, func(batch []Change, last bool) error {
-		if !checked && !last {
-			if err := check(ctx, c, changes); err != nil {
-				return err
-			}
-			checked = true
+func fitBatch(changes []Change, maxOps int) int {
+	ops, bytes, replaced := 0, 0, 0
+	for i, c := range changes {
+		if c.isDeep() {
+			return max(i, 1)
 		}
-		if err := send(ctx, c, batch); err != nil {
-			return err
+		for _, op := range c.ops() {
+			ops, bytes = ops+1, bytes+opBytes+len(op.Key)+len(op.Value)
 		}
-		done += len(batch)
-		progress(done)
-		return nil
-	})
-	return done, err
-}
-
-// ApplyAtomically makes all changes or none.
-func ApplyAtomically(ctx context.Context, c *client.Client, changes iter.Seq[Change]) error {
-	var batch []Change
-	ops := 0
-	for change := range changes {
-		if batch, ops = append(batch, change), ops+len(change.ops()); ops > maxBatchOps {
-			return ErrTooLarge
+		if c.Old != nil {
+			replaced += len(c.Old.Value)
+		}
+		if i > 0 && (ops > maxOps || bytes > maxBatchBytes || replaced > maxReplacedBytes) {
+			return i
 		}
 	}
-	return send(ctx, c, batch)
+	return len(changes)
 }
 
-// send makes changes with one request.
-func send(ctx context.Context, c *client.Client, changes []Change) error {
+// isDeep reports whether the key has too many parts for a batch. The server writes such a key if
+// its directory exists, and a plan creates parents first.
+func (c Change) isDeep() bool { return depth(c.Key()) > MaxBatchDepth }
+
+func depth(key string) int { return strings.Count(key, "/") }
+
+// ops returns the change as operations of a batch. A directory is removed only
+// when it is empty, so a key that was added to it meanwhile fails the batch.
+func (c Change) ops() []client.Op {
+	key := c.Key()
+	if c.Implied {
+		return nil
+	}
+	if c.Old == nil {
+		return []client.Op{{Op: client.OpCreate, Key: key, Value: c.New.Value, Dir: c.New.Dir, TTL: c.New.TTL}}
+	}
+	check := client.Op{Op: client.OpCheck, Key: key, PrevIndex: c.Old.Index}
+	switch {
+	case c.Old.Dir && c.New == nil:
+		return []client.Op{check, {Op: client.OpDelete, Key: key, Dir: true}}
+	case c.Old.Dir:
+		return []client.Op{check, {Op: client.OpUpdate, Key: key, Dir: true, TTL: c.New.TTL}}
+	case c.New == nil:
+		return []client.Op{{Op: client.OpCompareAndDelete, Key: key, PrevIndex: c.Old.Index}}
+	}
+	return []client.Op{{Op: client.OpCompareAndSwap, Key: key, Value: c.New.Value, TTL: c.New.TTL, PrevIndex: c.Old.Index}}
+}
+
+func (s v2) send(ctx context.Context, changes []Change) error {
 	var ops []client.Op
 	for _, change := range changes {
-		if len(changes) > 1 && change.isDeep() {
+		if ops = append(ops, change.ops()...); len(ops) > maxBatchOps || len(changes) > 1 && change.isDeep() {
 			return ErrTooLarge
 		}
-		ops = append(ops, change.ops()...)
 	}
 	switch {
 	case len(ops) == 0:
 		return nil
 	case len(changes) == 1 && (len(ops) == 1 || changes[0].isDeep()):
-		return explain(sendAlone(ctx, c, changes[0]), changes[0].Key())
+		return explain(sendAlone(ctx, s.client, changes[0]), changes[0].Key())
 	}
-	_, err := c.Batch(ctx, ops...)
+	_, err := s.client.Batch(ctx, ops...)
 	return explainBatch(err, ops)
 }
 

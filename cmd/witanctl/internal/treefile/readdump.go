@@ -1,0 +1,145 @@
+package treefile
+
+import (
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// readDump reads the fields of a dump. The index or revision is written last: YAML that was cut short
+// is often still valid, and is recognized by the missing field.
+func (l *loader) readDump(root value, format Format) error {
+	kind, readNode := dumpKinds[Nested], l.readDumpNode
+	if format == FlatDump {
+		kind, readNode = dumpKinds[Flat], l.readFlatDumpNode
+	}
+	complete, rootEncoding := false, ""
+	err := root.fields(func(name string, v value) (err error) {
+		switch {
+		case name == "format":
+			if v.text != kind.format {
+				err = fmt.Errorf("the format %q needs a newer witanctl", v.text)
+			}
+		case name == "root":
+			l.root, err = v.asText(name)
+		case name == "rootencoding" && format == FlatDump:
+			rootEncoding, err = v.asText(name)
+		case name == "nodes":
+			err = v.items(readNode)
+		case name == kind.last:
+			if l.index, err = strconv.ParseUint(v.text, 10, 64); err != nil {
+				err = errorAt(v.line, "%q must be a whole number", name)
+			}
+			complete = true
+		default:
+			err = v.unknown(name)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case !complete:
+		return fmt.Errorf("the dump is cut short: its last field, %q, is missing", kind.last)
+	case !decode(&l.root, rootEncoding):
+		return errEncoding(root.line, l.root)
+	}
+	return nil
+}
+
+func (l *loader) readDumpNode(item value) error {
+	n := nodeFields{record: record{line: item.line}}
+	if err := item.fields(n.read); err != nil {
+		return err
+	}
+	if err := n.finish(); err != nil {
+		return err
+	}
+	return l.nodes.add(n.record)
+}
+
+func (l *loader) readFlatDumpNode(item value) error {
+	n := nodeFields{record: record{line: item.line}}
+	keyEncoding := ""
+	err := item.fields(func(name string, v value) (err error) {
+		switch name {
+		case "keyencoding":
+			keyEncoding, err = v.asText(name)
+		case "lease":
+			if n.Lease, err = strconv.ParseInt(v.text, 16, 64); err != nil {
+				err = errorAt(v.line, `"lease" must be a hexadecimal number of at most 63 bits`)
+			}
+		default:
+			err = n.read(name, v)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case !decode(&n.Key, keyEncoding), !decode(&n.Value, n.encoding):
+		return errEncoding(n.line, n.Key)
+	case n.Dir:
+		return errorAt(n.line, "%q is a directory, and v3 has none", n.Key)
+	case n.Lease != 0 && n.TTL == 0:
+		return errorAt(n.line, `%q has a "lease" but no "ttl"`, n.Key)
+	}
+	if l.Layout == Nested && !strings.HasPrefix(n.Key, "/") {
+		l.note(n.Key, "keys get a slash at their start")
+	}
+	if l.Layout == Nested && n.Lease != 0 {
+		l.note(n.Key, "v2 has no leases, so each key gets a TTL of its own")
+	}
+	return l.addFlat(n.record)
+}
+
+// nodeFields collects the fields that a node has both in a dump and in an answer of the v2 API.
+type nodeFields struct {
+	record
+	encoding string
+}
+
+// read is a visitor that refuses every other field.
+func (n *nodeFields) read(name string, v value) (err error) {
+	switch name {
+	case "key":
+		n.Key, err = v.asText(name)
+	case "value":
+		n.Value, err = v.asText(name)
+	case "encoding":
+		n.encoding, err = v.asText(name)
+	case "dir":
+		n.Dir, err = v.asBool(name)
+	case "ttl":
+		n.TTL, err = v.asInt(name)
+	default:
+		err = v.unknown(name)
+	}
+	return err
+}
+
+// finish decodes the value and cleans the key.
+func (n *nodeFields) finish() error {
+	if !decode(&n.Value, n.encoding) {
+		return errEncoding(n.line, n.Key)
+	}
+	n.Key = Clean(n.Key)
+	return nil
+}
+
+// decode is the inverse of encode. It leaves a text that is invalid as it is.
+func decode(text *string, encoding string) (valid bool) {
+	if encoding == "" {
+		return true
+	}
+	data, err := base64.StdEncoding.DecodeString(*text)
+	if valid = err == nil && encoding == "base64"; valid {
+		*text = string(data)
+	}
+	return valid
+}
+
+func errEncoding(line int, key string) error {
+	return errorAt(line, "%q has an encoding, but is not valid base64", key)
+}

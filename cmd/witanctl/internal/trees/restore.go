@@ -1,0 +1,57 @@
+package trees
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
+)
+
+func restoreCommand(app *cli.App) *cobra.Command {
+	r := review{app: app}
+	cmd := &cobra.Command{
+		Use:   "restore FILE [DIR]",
+		Short: "Write keys from a backup into the running cluster",
+		Long: `Write the keys of a backup, or only those at and below DIR, into the running
+cluster, in the same way as load. They get new indexes, and watchers see them.
+Only the keys of the chosen API are restored, those of v3 with their leases, and
+no users or roles. To make a new cluster from a backup, with all of that and its
+indexes, run "witan restore" on each member.`,
+		Example: "  witanctl restore --dry-run nightly.wbk\n  witanctl restore --prune nightly.wbk /app\n  witanctl v3 restore nightly.wbk /app",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: withSpace(app, func(ctx context.Context, s keyspace.Space, args []string) error {
+			if cli.Arg(args, 1, "/") == "" { // an unset shell variable must not mean "everything"
+				return cli.Usagef("DIR is empty; %s for all keys", map[bool]string{false: "give /", true: "leave it out"}[app.V3()])
+			}
+			root := rootArg(s, args, 1)
+			var info treefile.BackupInfo
+			wanted, err := readFile(ctx, app, "restore", args[0], func(in io.Reader) (tree *treefile.Tree, err error) {
+				tree, info, err = treefile.ParseBackup(in, s.Layout(), root)
+				return tree, err
+			})
+			if err != nil {
+				return err
+			}
+			if app.V3() && info.Nodes > 0 {
+				app.Warnf("the backup also has %s of v2, which 'witanctl --api 2 restore' restores.", cli.Count(info.Nodes, "node"))
+			} else if !app.V3() && info.HasFlat {
+				app.Warnf("the backup also has %s, which 'witanctl v3 restore' restores.", describeV3(&info))
+			}
+			if wanted.Len() == 0 && root == "" {
+				return fmt.Errorf("%s has no v3 keys", args[0])
+			}
+			if wanted.Len() == 0 {
+				return fmt.Errorf("%s has nothing at %s", args[0], root)
+			}
+			return r.run(ctx, s, wanted)
+		}),
+	}
+	r.bind(cmd)
+	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
+	return cmd
+}
