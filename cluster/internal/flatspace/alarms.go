@@ -34,6 +34,9 @@ func (s *Space) quotaSize() int64 {
 // NoSpace reports whether the alarm NOSPACE is raised.
 func (s *Space) NoSpace() bool { return s.activated(pb.AlarmType_NOSPACE) || s.full() }
 
+// Corrupt reports whether a client has activated the alarm CORRUPT.
+func (s *Space) Corrupt() bool { return s.activated(pb.AlarmType_CORRUPT) }
+
 func (s *Space) activated(alarm pb.AlarmType) bool { return s.raised.Load()&(1<<uint32(alarm)) != 0 }
 
 // loadAlarms copies the types of the store's alarms to where a write reads them cheaply.
@@ -58,7 +61,7 @@ func (s *Space) admit(op any) error {
 		noSpace = s.NoSpace() && flat.HasPuts(op)
 	}
 	switch {
-	case s.activated(pb.AlarmType_CORRUPT):
+	case s.Corrupt():
 		return rpctypes.ErrGRPCCorrupt
 	case noSpace:
 		return rpctypes.ErrGRPCNoSpace

@@ -221,4 +221,5 @@ func collectFlat(s samples, space *flatspace.Space, status *pb.StatusResponse) {
 	s.gauge("witan_v3_used_bytes", "The part of the store's disk space that keys and history need.", float64(status.DbSizeInUse))
 	s.gauge("witan_v3_quota_bytes", "The quota, or else the size to which the disk lets the store grow.", float64(status.DbSizeQuota))
 	s.flag("witan_v3_no_space", "Whether the alarm NOSPACE refuses puts.", space.NoSpace())
+	s.flag("witan_v3_corrupt", "Whether the alarm CORRUPT refuses writes.", space.Corrupt())
 }

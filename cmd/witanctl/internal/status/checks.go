@@ -12,7 +12,6 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 // Where warnings begin.
@@ -41,15 +40,15 @@ type findings []finding
 
 func (f *findings) add(s severity, what, advice string) { *f = append(*f, finding{s, what, advice}) }
 
-// diagnose returns the findings, the most severe first. guest may be nil. gateways has the metrics
-// of gateways by their URLs.
-func diagnose(members []*member, guest *client.Identity, gateways map[string]string) findings {
+// diagnose returns the findings, the most severe first. gateways has the metrics of gateways by their URLs.
+func diagnose(members []*member, a access, gateways map[string]string) findings {
 	f := findings{}
 	f.checkQuorum(members)
 	f.checkReplicas(members)
 	for _, m := range members {
 		f.checkState(m, members)
 		f.checkResources(m)
+		f.checkFlat(m)
 		f.checkCertificates(m.label(), m.metricsText, time.Now())
 	}
 	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
@@ -58,7 +57,7 @@ func diagnose(members []*member, guest *client.Identity, gateways map[string]str
 	f.checkSetup(members)
 	f.checkUpgrade(members)
 	f.checkEtcdVersion(members)
-	f.checkAccess(members, guest)
+	f.checkAccess(members, a)
 	order := []severity{problem, warning, note}
 	slices.SortStableFunc(f, func(a, b finding) int { return slices.Index(order, a.Severity) - slices.Index(order, b.Severity) })
 	return f
@@ -92,9 +91,8 @@ func (f *findings) checkReplicas(members []*member) {
 			if r.Skipped > 0 {
 				f.add(problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Keep its log and report a bug.")
 			}
-			differs := func(o replica) bool { return o.name() == r.name() && o.RaftIndex == r.RaftIndex && o.Hash != r.Hash }
 			for _, b := range members[i+1:] {
-				if slices.ContainsFunc(b.replicas(), differs) {
+				if slices.ContainsFunc(b.replicas(), r.differs) {
 					f.add(problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()),
 						"Make a backup of each, replace the member that differs from the rest, and report a bug.")
 				}
@@ -127,10 +125,6 @@ func (f *findings) checkResources(m *member) {
 	} else if free < 2*m.metrics["witan_disk_required_bytes"] || free < m.metrics["witan_disk_size_bytes"]/20 {
 		f.add(warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes.")
 	}
-	if m.metrics["witan_v3_no_space"] > m.metrics["witan_read_only"] {
-		f.add(problem, m.label()+" refuses v3 puts with the alarm NOSPACE",
-			"Delete keys or raise --quota-backend-bytes. If a client has activated the alarm: etcdctl alarm disarm")
-	}
 	const fsync = "witan_raft_log_fsync_duration_seconds"
 	if mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1); mean > maxFsyncSeconds {
 		f.add(warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own.")
@@ -159,7 +153,7 @@ func (f *findings) checkSetup(members []*member) {
 	}
 }
 
-func (f *findings) checkAccess(members []*member, guest *client.Identity) {
+func (f *findings) checkAccess(members []*member, a access) {
 	var urls []string
 	for _, m := range members {
 		urls = slices.Concat(urls, m.PeerURLs, m.ClientURLs)
@@ -167,8 +161,9 @@ func (f *findings) checkAccess(members []*member, guest *client.Identity) {
 	if i := slices.IndexFunc(urls, isExposed); i >= 0 {
 		f.add(warning, urls[i]+" is on the network without TLS", "See docs/security.md.")
 	}
-	switch {
-	case guest == nil || guest.User != "":
+	f.checkLoneAuth(a)
+	switch guest := a.guest; {
+	case guest == nil || guest.User != "", !guest.Enabled && a.v3Auth:
 	case !guest.Enabled:
 		f.add(note, "authentication is off", "Every client may change everything. See witanctl help auth enable.")
 	default:

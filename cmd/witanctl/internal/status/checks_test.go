@@ -12,13 +12,20 @@ import (
 
 func TestDiagnose(t *testing.T) {
 	for want, fault := range map[string]func(*member){
-		"different data":             func(m *member) { m.Groups[0].Hash = "other" },
-		"data in group flat":         func(m *member) { m.Added[0].Hash = "other" },
-		"unreadable log":             func(m *member) { m.Groups[0].Skipped = 1 },
-		"8999 log entries":           func(m *member) { m.Groups[0] = replica{RaftIndex: 1, Hash: "older"} },
-		"different versions":         func(m *member) { m.readMetrics(`witan_build_info{commit="c",version="2"} 1`) },
-		"refuses writes":             func(m *member) { m.readMetrics("witan_read_only 1") },
-		"alarm NOSPACE":              func(m *member) { m.readMetrics("witan_v3_no_space 1") },
+		"different data":     func(m *member) { m.Groups[0].Hash = "other" },
+		"data in group flat": func(m *member) { m.Added[0].Hash = "other" },
+		"unreadable log":     func(m *member) { m.Groups[0].Skipped = 1 },
+		"8999 log entries":   func(m *member) { m.Groups[0] = replica{RaftIndex: 1, Hash: "older"} },
+		"different versions": func(m *member) { m.readMetrics(`witan_build_info{commit="c",version="2"} 1`) },
+		"refuses writes":     func(m *member) { m.readMetrics("witan_read_only 1") },
+		"alarm NOSPACE":      func(m *member) { m.readMetrics("witan_v3_no_space 1") },
+		"alarm CORRUPT":      func(m *member) { m.readMetrics("witan_v3_corrupt 1") },
+		"90 B of a quota": func(m *member) {
+			m.readMetrics("witan_v3_revision 9\nwitan_v3_quota_bytes 100\nwitan_v3_live_bytes 90")
+		},
+		"never compacted": func(m *member) {
+			m.readMetrics("witan_v3_revision 9\nwitan_v3_quota_bytes 100\nwitan_v3_history_bytes 90")
+		},
 		"free disk space":            func(m *member) { m.readMetrics("witan_disk_free_bytes 1e+06\nwitan_disk_size_bytes 1e+09") },
 		"90 of 100 file":             func(m *member) { m.readMetrics("process_open_fds 90\nprocess_max_fds 100") },
 		"no recent backup":           func(m *member) { m.readMetrics("witan_backup_interval_seconds 60\nwitan_backup_age_seconds +Inf") },
@@ -33,12 +40,12 @@ func TestDiagnose(t *testing.T) {
 			members[i] = &member{State: stateReady, Version: "1", EtcdVersion: "3.7.4", Groups: []replica{{RaftIndex: 9000}}, Added: []replica{{Kind: "flat", RaftIndex: 9000}}}
 			members[i].readMetrics("witan_backup_interval_seconds 60")
 		}
-		if found := diagnose(members, nil, nil); len(found) > 0 {
+		if found := diagnose(members, access{}, nil); len(found) > 0 {
 			t.Fatalf("a healthy cluster: %v", found)
 		}
 		fault(members[0])
 		measureLag(members)
-		if found := diagnose(members, nil, nil); len(found) == 0 || !strings.Contains(found[0].What, want) {
+		if found := diagnose(members, access{}, nil); len(found) == 0 || !strings.Contains(found[0].What, want) {
 			t.Errorf("found %v, want %q", found, want)
 		}
 	}

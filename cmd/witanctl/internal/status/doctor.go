@@ -3,15 +3,12 @@ package status
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/openapi/client"
 )
 
 func doctorCommand(app *cli.App) *cobra.Command {
@@ -20,8 +17,10 @@ func doctorCommand(app *cli.App) *cobra.Command {
 		Short: "Say what looks wrong with the cluster, and what to do",
 		Long: `Check quorum, members, versions, clocks, lag, agreement of the replicas, disk
 space and speed, file descriptors, backups, TLS, the expiry of certificates, CAs
-and revocation lists, and access without a user. Nothing is written. The exit code
-is 5 if there is a problem; warnings and notes give 0.`,
+and revocation lists, v3's alarms and quota, and access without a user, also where
+only one API has authentication. It checks both APIs, whatever --api says, and
+needs no user. Nothing is written. The exit code is 5 if there is a problem;
+warnings and notes give 0.`,
 		Example: "  witanctl doctor\n  witanctl doctor -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -33,7 +32,7 @@ is 5 if there is a problem; warnings and notes give 0.`,
 			if err != nil {
 				return err
 			}
-			found := diagnose(members, guestIdentity(cmd.Context(), c, members), gatewayMetrics(cmd.Context(), c, members))
+			found := diagnose(members, probeAccess(cmd.Context(), c, members), gatewayMetrics(cmd.Context(), c, members))
 			if err := printFindings(app, found); err != nil {
 				return err
 			}
@@ -44,20 +43,6 @@ is 5 if there is a problem; warnings and notes give 0.`,
 			return nil
 		},
 	}
-}
-
-// guestIdentity returns the permissions of a client without a password, or nil if they are unknown.
-func guestIdentity(ctx context.Context, c *cli.Cluster, members []*member) (guest *client.Identity) {
-	for _, m := range members {
-		if m.metrics == nil {
-			continue
-		}
-		answer, err := c.AsGuest().Probe(ctx, m.Endpoint, "/v2/auth/whoami")
-		if err == nil && answer.Status == http.StatusOK && json.Unmarshal(answer.Body, &guest) == nil {
-			return guest
-		}
-	}
-	return nil
 }
 
 // gatewayMetrics returns the metrics of those given endpoints that are gateways.

@@ -20,7 +20,7 @@ import (
 
 // Commands returns the commands of this package.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{statusCommand(app), doctorCommand(app)}
+	return []*cobra.Command{cli.BothAPIs(statusCommand(app)), cli.BothAPIs(doctorCommand(app))}
 }
 
 func statusCommand(app *cli.App) *cobra.Command {
@@ -34,8 +34,12 @@ leads, its index, how many log entries it lags behind, its size on disk and its
 memory. A learner has "(learner)" in place of its groups. A terminal also shows
 the newest cluster version that each supports. A last line has the cluster's
 version, and the members for which the next one waits.
-The exit code is 5 unless all members are ready.`,
-		Example: "  witanctl status\n  witanctl status --watch\n  witanctl status -o json    # also term, index and voters of each group",
+The exit code is 5 unless all members are ready.
+
+With --api 3 these follow the groups: the revision, the oldest that can be read,
+keys, leases, the bytes of the keys, of their history and of the quota, alarms,
+and whether the hash is the same as that of the members at the same log entry.`,
+		Example: "  witanctl status\n  witanctl status --watch\n  witanctl v3 status\n  witanctl status -o json    # also term, index and voters of each group",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := app.Cluster(cmd.Context())
@@ -85,6 +89,9 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 }
 
 func printStatus(app *cli.App, members []*member) error {
+	if app.V3() && !addFlatSpaces(members) && slices.ContainsFunc(members, func(m *member) bool { return m.State == stateReady }) {
+		app.Warnf("The cluster does not serve the v3 API yet; docs/operations.md says how to upgrade it.")
+	}
 	if app.JSON() {
 		return app.PrintJSON(map[string]any{"members": members})
 	}
@@ -94,11 +101,13 @@ func printStatus(app *cli.App, members []*member) error {
 		}
 		return bytes
 	}
-	columns := []string{"NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS", "INDEX", "LAG", "SIZE", "MEMORY"}
-	if app.Pretty() { // programs rely on the columns of a pipe
+	columns := []string{"INDEX", "LAG", "SIZE", "MEMORY"}
+	if app.V3() {
+		columns = flatColumns
+	} else if app.Pretty() { // programs rely on the columns of a pipe
 		columns = append(columns, "SUPPORTS")
 	}
-	table := app.Table(columns...)
+	table := app.Table(slices.Concat([]string{"NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS"}, columns)...)
 	for _, m := range members {
 		color, figures := cli.Red, []any{"-", "-", "-", "-", "-", "-"}
 		if m.State == stateReady {
@@ -110,7 +119,9 @@ func printStatus(app *cli.App, members []*member) error {
 		if m.IsLearner { // it leads nothing
 			figures[1] = "(learner)"
 		}
-		if app.Pretty() {
+		if app.V3() {
+			figures = append(figures[:2], m.V3.figures(size)...)
+		} else if app.Pretty() {
 			figures = append(figures, m.supports())
 		}
 		table.Row(append([]any{cli.Printable(cmp.Or(m.Name, "-")), m.ID, cmp.Or(m.Endpoint, "-"), app.Paint(color, m.State)}, figures...)...)

@@ -31,18 +31,19 @@ var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]
 // member is the status that one member reports.
 type member struct {
 	client.Member
-	State       string    `json:"state"`
-	Reason      string    `json:"reason,omitempty"` // why it is not ready
-	Endpoint    string    `json:"endpoint,omitempty"`
-	Version     string    `json:"version,omitempty"`
-	EtcdVersion string    `json:"etcdVersion,omitempty"` // that /version claims
-	Index       uint64    `json:"index"`
-	Lag         uint64    `json:"lag"` // log entries behind the most advanced replicas
-	SizeBytes   uint64    `json:"sizeBytes"`
-	MemoryBytes uint64    `json:"memoryBytes"`
-	Groups      []replica `json:"groups,omitempty"`
-	Added       []replica `json:"added,omitempty"`
-	Upgrade     *upgrade  `json:"upgrade,omitempty"`
+	State       string     `json:"state"`
+	Reason      string     `json:"reason,omitempty"` // why it is not ready
+	Endpoint    string     `json:"endpoint,omitempty"`
+	Version     string     `json:"version,omitempty"`
+	EtcdVersion string     `json:"etcdVersion,omitempty"` // that /version claims
+	Index       uint64     `json:"index"`
+	Lag         uint64     `json:"lag"` // log entries behind the most advanced replicas
+	SizeBytes   uint64     `json:"sizeBytes"`
+	MemoryBytes uint64     `json:"memoryBytes"`
+	Groups      []replica  `json:"groups,omitempty"`
+	Added       []replica  `json:"added,omitempty"`
+	Upgrade     *upgrade   `json:"upgrade,omitempty"`
+	V3          *flatSpace `json:"v3,omitempty"` // only for status with --api 3
 
 	err         error // why it is unreachable
 	leaderless  bool  // it is not ready for lack of a quorum
@@ -66,6 +67,14 @@ type replica struct {
 
 // name returns the number of a key group, or the kind of an added one.
 func (r *replica) name() string { return cmp.Or(cli.Printable(r.Kind), strconv.Itoa(r.Group)) }
+
+// levelWith reports whether two replicas have applied the same log entries.
+func (r *replica) levelWith(o replica) bool {
+	return o.name() == r.name() && o.RaftIndex == r.RaftIndex
+}
+
+// differs reports whether two replicas should hold the same data, and do not.
+func (r *replica) differs(o replica) bool { return r.levelWith(o) && o.Hash != r.Hash }
 
 // replicas returns those of the key groups and of the added groups.
 func (m *member) replicas() []replica { return slices.Concat(m.Groups, m.Added) }
