@@ -24,7 +24,7 @@ type BackupInfo struct {
 func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 	buffered := bufio.NewReader(r)
 	if start, _ := buffered.Peek(len(backup.Magic)); string(start) != backup.Magic {
-		return BackupInfo{}, errors.New("not a backup of witan; for a dump use 'witanctl load'")
+		return BackupInfo{}, errors.New("not a backup of witan; for a dump use 'witanctl load', and for a snapshot of etcd 'witan restore'")
 	}
 	in, err := backup.NewReader(buffered)
 	if err != nil {

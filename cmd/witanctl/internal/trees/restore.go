@@ -37,11 +37,7 @@ indexes, run "witan restore" on each member.`,
 			if err != nil {
 				return err
 			}
-			if app.V3() && info.Nodes > 0 {
-				app.Warnf("the backup also has %s of v2, which 'witanctl --api 2 restore' restores.", cli.Count(info.Nodes, "node"))
-			} else if !app.V3() && info.HasFlat {
-				app.Warnf("the backup also has %s, which 'witanctl v3 restore' restores.", describeV3(&info))
-			}
+			warnOfTheRest(app, &info)
 			if wanted.Len() == 0 && root == "" {
 				return fmt.Errorf("%s has no v3 keys", args[0])
 			}
@@ -54,4 +50,16 @@ indexes, run "witan restore" on each member.`,
 	r.bind(cmd)
 	cmd.Flags().BoolVar(&r.prune, "prune", false, "also remove what is below DIR and not in the backup")
 	return cmd
+}
+
+// warnOfTheRest says what else a backup has.
+func warnOfTheRest(app *cli.App, info *treefile.BackupInfo) {
+	if app.V3() && info.Nodes > 0 {
+		app.Warnf("the backup also has %s of v2, which 'witanctl --api 2 restore' restores.", cli.Count(info.Nodes, "node"))
+	} else if !app.V3() && info.HasFlat {
+		app.Warnf("the backup also has %s, which 'witanctl v3 restore' restores.", describeV3(info))
+	}
+	if info.FlatAuth != "" || info.Auth != "" && app.V3() {
+		app.Warnf("the backup also has users and roles, which only 'witan restore' restores.")
+	}
 }
