@@ -48,8 +48,7 @@ func etcdName(d protoreflect.Descriptor) string {
 
 // isUnimplemented reports whether the document leaves a path to /v3/{call}, because it is always refused.
 func isUnimplemented(rt *route.Route) bool {
-	users := strings.HasPrefix(rt.Pattern, "/v3/auth/") && rt.Pattern != "/v3/auth/status"
-	return users || rt.Pattern == "/v3/maintenance/downgrade"
+	return rt.Pattern == "/v3/maintenance/downgrade"
 }
 
 // The table has the paths of etcd's rpc.proto, and no others for its services.

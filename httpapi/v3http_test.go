@@ -126,7 +126,7 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 	expect(t, address, "GET /v3/keys/large", "", 503, "holds as much")
 }
 
-// While v2's auth is enabled, /v3 is no way around it, not even for root.
+// While v2's auth is enabled, v3's keys are refused, even to root.
 func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
 	t.Parallel()
 	address := serve(t, flatNode(t), httpapi.Config{})
@@ -135,8 +135,9 @@ func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
 	for _, line := range []string{
 		"GET /v3/keys/a", "GET /v3/keys/health", "GET /v3/keys?prefix=true", "GET /v3/keys/health?prefix=true", "GET /v3/keys/a?prefix=true&revision=1",
 		"GET /v3/keys/a?wait=true", "PUT /v3/keys/a", "PUT /v3/keys/a?ttl=5", "DELETE /v3/keys/a",
-		"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock", "POST /v3/cluster/member/remove",
+		"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock",
 	} {
 		expect(t, address, line, "", 403, "auth is enabled", basic("root:pw"))
 	}
+	expect(t, address, "POST /v3/cluster/member/remove", "", 403, "needs a user of v2 with the role root")
 }

@@ -44,6 +44,7 @@ servers:
 security:
   - {}
   - basic: []
+  - token: []
 tags:
   - name: keys
     description: Read, write and watch the tree.
@@ -1152,6 +1153,8 @@ paths:
       responses:
         '200': { $ref: '#/components/responses/FlatPut' }
         '201': { $ref: '#/components/responses/FlatPut' }
+        '401': { $ref: '#/components/responses/FlatUnauthorized' }
+        '403': { $ref: '#/components/responses/FlatForbidden' }
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
     get:
@@ -1220,6 +1223,8 @@ paths:
         '200': { $ref: '#/components/responses/FlatRead' }
         '204': { $ref: '#/components/responses/FlatNothing' }
         '304': { $ref: '#/components/responses/FlatNothing' }
+        '401': { $ref: '#/components/responses/FlatUnauthorized' }
+        '403': { $ref: '#/components/responses/FlatForbidden' }
         '404': { $ref: '#/components/responses/V3Error' }
         '410': { $ref: '#/components/responses/V3Error' }
         '412': { $ref: '#/components/responses/FlatConflict' }
@@ -1237,6 +1242,8 @@ paths:
         - $ref: '#/components/parameters/flatIfMatch'
       responses: &flatDeleteResponses
         '200': { $ref: '#/components/responses/FlatDeleted' }
+        '401': { $ref: '#/components/responses/FlatUnauthorized' }
+        '403': { $ref: '#/components/responses/FlatForbidden' }
         '404': { $ref: '#/components/responses/V3Error' }
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
@@ -1597,11 +1604,171 @@ paths:
     post:
       tags: [v3]
       operationId: v3AuthStatus
-      summary: Say that v3 has no users
+      summary: Say whether auth is enabled
       x-grpc: /etcdserverpb.Auth/AuthStatus
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthStatusRequest' } } } }
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthStatusResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/enable:
+    post:
+      tags: [v3]
+      operationId: v3AuthEnable
+      summary: Enable auth
+      x-grpc: /etcdserverpb.Auth/AuthEnable
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthEnableRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthEnableResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/disable:
+    post:
+      tags: [v3]
+      operationId: v3AuthDisable
+      summary: Disable auth
+      x-grpc: /etcdserverpb.Auth/AuthDisable
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthDisableRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthDisableResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/authenticate:
+    post:
+      tags: [v3]
+      operationId: v3Authenticate
+      summary: Log in, and get a token
+      x-grpc: /etcdserverpb.Auth/Authenticate
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthenticateResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/add:
+    post:
+      tags: [v3]
+      operationId: v3UserAdd
+      summary: Add a user
+      x-grpc: /etcdserverpb.Auth/UserAdd
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserAddResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/get:
+    post:
+      tags: [v3]
+      operationId: v3UserGet
+      summary: Get the roles of a user
+      x-grpc: /etcdserverpb.Auth/UserGet
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGetResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/list:
+    post:
+      tags: [v3]
+      operationId: v3UserList
+      summary: List the users
+      x-grpc: /etcdserverpb.Auth/UserList
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserListRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserListResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/delete:
+    post:
+      tags: [v3]
+      operationId: v3UserDelete
+      summary: Delete a user
+      x-grpc: /etcdserverpb.Auth/UserDelete
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserDeleteResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/changepw:
+    post:
+      tags: [v3]
+      operationId: v3UserChangePassword
+      summary: Change the password of a user
+      x-grpc: /etcdserverpb.Auth/UserChangePassword
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserChangePasswordResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/grant:
+    post:
+      tags: [v3]
+      operationId: v3UserGrantRole
+      summary: Give a role to a user
+      x-grpc: /etcdserverpb.Auth/UserGrantRole
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserGrantRoleResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/user/revoke:
+    post:
+      tags: [v3]
+      operationId: v3UserRevokeRole
+      summary: Take a role from a user
+      x-grpc: /etcdserverpb.Auth/UserRevokeRole
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthUserRevokeRoleResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/add:
+    post:
+      tags: [v3]
+      operationId: v3RoleAdd
+      summary: Add a role
+      x-grpc: /etcdserverpb.Auth/RoleAdd
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleAddResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/get:
+    post:
+      tags: [v3]
+      operationId: v3RoleGet
+      summary: Get the permissions of a role
+      x-grpc: /etcdserverpb.Auth/RoleGet
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGetResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/list:
+    post:
+      tags: [v3]
+      operationId: v3RoleList
+      summary: List the roles
+      x-grpc: /etcdserverpb.Auth/RoleList
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleListRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleListResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/delete:
+    post:
+      tags: [v3]
+      operationId: v3RoleDelete
+      summary: Delete a role
+      x-grpc: /etcdserverpb.Auth/RoleDelete
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleDeleteResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/grant:
+    post:
+      tags: [v3]
+      operationId: v3RoleGrantPermission
+      summary: Give a role a permission on a key or a range
+      x-grpc: /etcdserverpb.Auth/RoleGrantPermission
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleGrantPermissionResponse' } } } }
+        default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/role/revoke:
+    post:
+      tags: [v3]
+      operationId: v3RoleRevokePermission
+      summary: Take a permission from a role
+      x-grpc: /etcdserverpb.Auth/RoleRevokePermission
+      requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionRequest' } } } }
+      responses:
+        '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3AuthRoleRevokePermissionResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
   /v3/{call}:
     parameters: &v3Parameters
@@ -1610,7 +1777,7 @@ paths:
       tags: [v3]
       operationId: postV3
       summary: Any other path
-      description: Those of users and downgrades are refused, mostly with 501, and unknown ones with 404.
+      description: Those of downgrades are refused, mostly with 501, and unknown ones with 404.
       responses: &v3Responses
         '501': { $ref: '#/components/responses/V3Error' }
         default: { $ref: '#/components/responses/V3Error' }
@@ -1840,7 +2007,11 @@ components:
     basic:
       type: http
       scheme: basic
-      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies.
+      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies in v2. Below `/v3` the user is one of v3.
+    token:
+      type: http
+      scheme: bearer
+      description: A token of the v3 API, from `/v3/auth/authenticate`. The word `Bearer` may be left out.
 
   parameters:
     key:
@@ -2326,6 +2497,16 @@ components:
       headers:
         X-Witan-Revision: { $ref: '#/components/headers/X-Witan-Revision' }
         Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/V3Error' }
+    FlatUnauthorized:
+      description: Auth is enabled, and the request has no credentials, a wrong password, or a token that has ended.
+      content:
+        application/json:
+          schema: { $ref: '#/components/schemas/V3Error' }
+    FlatForbidden:
+      description: The user lacks the permission, only v2 has auth enabled, or a page of another origin asks for a change.
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
@@ -3161,3 +3342,183 @@ components:
         header: { $ref: '#/components/schemas/V3ResponseHeader' }
         enabled: { type: boolean }
         authRevision: { type: string, format: uint64 }
+    V3AuthEnableRequest:
+      type: object
+      x-proto: etcdserverpb.AuthEnableRequest
+    V3AuthEnableResponse:
+      type: object
+      x-proto: etcdserverpb.AuthEnableResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthDisableRequest:
+      type: object
+      x-proto: etcdserverpb.AuthDisableRequest
+    V3AuthDisableResponse:
+      type: object
+      x-proto: etcdserverpb.AuthDisableResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthenticateRequest:
+      type: object
+      x-proto: etcdserverpb.AuthenticateRequest
+      properties:
+        name: { type: string }
+        password: { type: string }
+    V3AuthenticateResponse:
+      type: object
+      x-proto: etcdserverpb.AuthenticateResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        token: { type: string }
+    V3AuthUserAddRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserAddRequest
+      properties:
+        name: { type: string }
+        password: { type: string }
+        options: { $ref: '#/components/schemas/V3UserAddOptions' }
+        hashedPassword: { type: string, description: A bcrypt hash in base64. It counts if `password` is empty. }
+    V3AuthUserAddResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserAddResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthUserGetRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserGetRequest
+      properties:
+        name: { type: string }
+    V3AuthUserGetResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserGetResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        roles: { type: array, items: { type: string } }
+    V3AuthUserListRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserListRequest
+    V3AuthUserListResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserListResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        users: { type: array, items: { type: string } }
+    V3AuthUserDeleteRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserDeleteRequest
+      properties:
+        name: { type: string }
+    V3AuthUserDeleteResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserDeleteResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthUserChangePasswordRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserChangePasswordRequest
+      properties:
+        name: { type: string }
+        password: { type: string }
+        hashedPassword: { type: string }
+    V3AuthUserChangePasswordResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserChangePasswordResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthUserGrantRoleRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserGrantRoleRequest
+      properties:
+        user: { type: string }
+        role: { type: string }
+    V3AuthUserGrantRoleResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserGrantRoleResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthUserRevokeRoleRequest:
+      type: object
+      x-proto: etcdserverpb.AuthUserRevokeRoleRequest
+      properties:
+        name: { type: string }
+        role: { type: string }
+    V3AuthUserRevokeRoleResponse:
+      type: object
+      x-proto: etcdserverpb.AuthUserRevokeRoleResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthRoleAddRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleAddRequest
+      properties:
+        name: { type: string }
+    V3AuthRoleAddResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleAddResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthRoleGetRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleGetRequest
+      properties:
+        role: { type: string }
+    V3AuthRoleGetResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleGetResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        perm: { type: array, items: { $ref: '#/components/schemas/V3Permission' } }
+    V3AuthRoleListRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleListRequest
+    V3AuthRoleListResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleListResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+        roles: { type: array, items: { type: string } }
+    V3AuthRoleDeleteRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleDeleteRequest
+      properties:
+        role: { type: string }
+    V3AuthRoleDeleteResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleDeleteResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthRoleGrantPermissionRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleGrantPermissionRequest
+      properties:
+        name: { type: string }
+        perm: { $ref: '#/components/schemas/V3Permission' }
+    V3AuthRoleGrantPermissionResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleGrantPermissionResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3AuthRoleRevokePermissionRequest:
+      type: object
+      x-proto: etcdserverpb.AuthRoleRevokePermissionRequest
+      properties:
+        role: { type: string }
+        key: { type: string, format: byte }
+        range_end: { type: string, format: byte }
+    V3AuthRoleRevokePermissionResponse:
+      type: object
+      x-proto: etcdserverpb.AuthRoleRevokePermissionResponse
+      properties:
+        header: { $ref: '#/components/schemas/V3ResponseHeader' }
+    V3UserAddOptions:
+      type: object
+      x-proto: authpb.UserAddOptions
+      properties:
+        no_password: { type: boolean }
+    V3Permission:
+      type: object
+      x-proto: authpb.Permission
+      properties:
+        permType: { type: string, enum: [READ, WRITE, READWRITE] }
+        key: { type: string, format: byte }
+        range_end: { type: string, format: byte }

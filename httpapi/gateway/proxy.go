@@ -46,8 +46,10 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 		h.Set("X-Forwarded-For", strings.Join(append(h["X-Forwarded-For"], client), ", "))
 	}
 	h.Add("Via", "1.1 "+g.name) // stops members from taking the gateway's certificate for the client's
-	// The members' --cors need not list the origin. The v3 API takes no credentials, so "*" covers its posts.
-	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) || slices.Contains(g.config.CORS, "*") && route.Of(p.In).V3 {
+	// The members' --cors need not list the origin. "*" covers the posts of the v3 API too, unless they have
+	// a password, which a browser adds by itself.
+	_, _, basic := p.In.BasicAuth()
+	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) || slices.Contains(g.config.CORS, "*") && route.Of(p.In).V3 && !basic {
 		h.Del("Origin")
 		h.Del("Sec-Fetch-Site")
 	}
