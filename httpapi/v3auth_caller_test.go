@@ -52,7 +52,9 @@ func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {
 		expect(t, address, "POST /v3/kv/range", read, 403, "another origin", foreign, basic("hal:pw"))
 		expect(t, address, "POST /v3/kv/range", read, 200, b64("value"), foreign, "Authorization: "+token)
 
-		socket, err := websocket.Dial("ws://"+address+"/v3/watch", "Bearer, "+token, "http://"+address)
+		config, _ := websocket.NewConfig("ws://"+address+"/v3/watch", "http://"+address) // the URLs are valid
+		config.Protocol = []string{"Bearer", token}
+		socket, err := websocket.DialConfig(config)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +145,11 @@ func testV3AuthAudit(t *testing.T, node *cluster.Node) {
 		`//Put denied null`,
 	}
 	var text []byte
-	defer func() { t.Logf("missing: %q", missing) }()
+	defer func() {
+		if t.Failed() {
+			t.Logf("missing: %q", missing)
+		}
+	}()
 	clustertest.Eventually(t, "the audit log has the calls", func() bool {
 		text, _ = os.ReadFile(file)
 		for line := range bytes.Lines(text) {
