@@ -75,7 +75,7 @@ race: ## run the tests with the race detector
 	$(IN_MEMORY) go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
-e2e: ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
+e2e: bin/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
 	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
 

@@ -19,8 +19,9 @@ import (
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
-// startTimeout limits every wait. It is long because of race-detector builds on busy machines.
-const startTimeout = 60 * time.Second
+// startTimeout limits every wait. It is long because of race-detector builds on busy machines, where
+// members with several groups can need more than a minute to restart.
+const startTimeout = 3 * time.Minute
 
 // Options says what cluster to start.
 type Options struct {
