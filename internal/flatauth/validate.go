@@ -17,7 +17,7 @@ const (
 	MaxNameBytes = 1024
 
 	// MaxTableBytes bounds an encoded table, which has to fit into one log entry after a restore. It is
-	// enough for 10,000 users with a role and a few ranges each.
+	// enough for 10,000 users with a role and two ranges each.
 	MaxTableBytes = 4 << 20
 
 	maxHashBytes = 255     // bcrypt's have 60

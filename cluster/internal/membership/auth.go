@@ -3,11 +3,13 @@ package membership
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
 )
@@ -136,8 +138,28 @@ func (m *Manager) SeedAuth(ctx context.Context, seed *auth.Table) error {
 	return err
 }
 
-// SeedFlatAuth is SeedAuth for the v3 API. The cluster must have begun at version 2.
+// SeedFlatAuth is SeedAuth for the v3 API. The cluster must have begun at version 2. A seed may have
+// megabytes, and each copy would delay the first. So it is sent once, and any founder's seed ends the wait.
 func (m *Manager) SeedFlatAuth(ctx context.Context, seed *flatauth.Table) error {
-	_, err := m.propose(ctx, &command{Op: opFlatAuthSeed, FlatAuthSeed: seed})
-	return err
+	ctx, cancel := context.WithTimeoutCause(ctx, m.MetaGroup.Timeout, replica.ErrTimeout)
+	defer cancel()
+	seeded := func() bool { return m.State.Auth().Flat != noAuth.Flat }
+	if seeded() {
+		return nil
+	}
+	data, err := (&command{Op: opFlatAuthSeed, FlatAuthSeed: seed}).encode()
+	if err != nil {
+		return err
+	}
+	if res, err := proposeOnce(ctx, m.MetaGroup, data); !errors.Is(err, replica.ErrRetry) {
+		return cmp.Or(err, res.err())
+	}
+	for changed := m.State.Changed(); !seeded(); changed = m.State.Changed() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }

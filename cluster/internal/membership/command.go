@@ -2,6 +2,7 @@ package membership
 
 import (
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -82,6 +83,16 @@ func (o op) format() int {
 		return formats.MetaVersioned
 	}
 	return formats.MetaPlain
+}
+
+// encode sets the format of the command, and returns its log entry.
+func (c *command) encode() ([]byte, error) {
+	c.Format.Format = c.Op.format()
+	data, err := json.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: %w", err)
+	}
+	return data, nil
 }
 
 // decodeCommand reads a log entry. Its error wraps stored.ErrNotUnderstood.

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -76,10 +75,9 @@ func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
 // propose commits a command and waits until this member has applied it. A refusal is returned as an
 // error. Commands are idempotent, so it retries until the request times out.
 func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
-	cmd.Format.Format = cmd.Op.format()
-	data, err := json.Marshal(cmd)
+	data, err := cmd.encode()
 	if err != nil {
-		return result{}, fmt.Errorf("cluster: %w", err)
+		return result{}, err
 	}
 	g := m.MetaGroup
 	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, replica.ErrTimeout)
