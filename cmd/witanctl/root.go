@@ -23,7 +23,10 @@ func newRoot(app *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "witanctl",
 		Short: "The command line client of witan",
-		Long: `The command line client of witan, and a replacement for etcdctl in its v2 form.
+		Long: `The command line client of witan, and a replacement for etcdctl.
+
+The APIs v2 and v3 have separate keys and users. A command that both have, such
+as get, is v2's unless it follows the word v3: see "witanctl v3 --help".
 
 Each global flag has two environment variables: --ca-file can also be given as
 WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
@@ -35,7 +38,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 		DisableAutoGenTag: true,
 	}
 	root.SetOut(app.Stdout)
-	root.SetVersionTemplate(versionText())
+	root.SetVersionTemplate(versionText("2"))
 	app.BindFlags(root.PersistentFlags())
 
 	addGroup(root, "Keys", keys.Commands(app))
@@ -48,7 +51,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), bench.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
 	addGroup(root, "Users and roles", users.Commands(app))
-	addGroup(root, "Other", []*cobra.Command{versionCommand(app), cli.BothAPIs(completionCommand(app))}, manual.Commands())
+	addGroup(root, "Other", []*cobra.Command{cli.BothAPIs(versionCommand(app)), cli.BothAPIs(completionCommand(app))}, manual.Commands())
 	addV3(root, app)
 	root.SetHelpCommandGroupID("Other")
 	return root
@@ -57,8 +60,14 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 // addGroup adds commands under one heading of the help and of docs/cli.md.
 func addGroup(root *cobra.Command, title string, commands ...[]*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	for _, cmd := range slices.Concat(commands...) {
+	root.AddCommand(under(title, commands...)...)
+}
+
+// under joins lists of commands, and gives them a heading.
+func under(title string, lists ...[]*cobra.Command) []*cobra.Command {
+	commands := slices.Concat(lists...)
+	for _, cmd := range commands {
 		cmd.GroupID = title
-		root.AddCommand(cmd)
 	}
+	return commands
 }

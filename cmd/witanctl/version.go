@@ -7,13 +7,14 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/buildinfo"
+	"github.com/witan-kv/witan/internal/etcdversion"
 )
 
 var builtVersion, builtCommit = buildinfo.Complete(version, commit)
 
 // versionText has the two lines of `etcdctl --version`, which scripts parse.
-func versionText() string {
-	return fmt.Sprintf("witanctl version: %s\nAPI version: 2\n", builtVersion)
+func versionText(api string) string {
+	return fmt.Sprintf("witanctl version: %s\nAPI version: %s\n", builtVersion, api)
 }
 
 func versionCommand(app *cli.App) *cobra.Command {
@@ -24,10 +25,14 @@ func versionCommand(app *cli.App) *cobra.Command {
 		Example: "  witanctl version\n  witanctl version -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if app.JSON() {
-				return app.PrintJSON(map[string]string{"version": builtVersion, "commit": builtCommit, "api": "2"})
+			api := "2"
+			if app.V3() {
+				api = etcdversion.Series(etcdversion.V3)
 			}
-			_, err := fmt.Fprint(app.Stdout, versionText())
+			if app.JSON() {
+				return app.PrintJSON(map[string]string{"version": builtVersion, "commit": builtCommit, "api": api})
+			}
+			_, err := fmt.Fprint(app.Stdout, versionText(api))
 			return err
 		},
 	}

@@ -144,6 +144,7 @@ var bans = []struct{ pkgs, except, libraries, reason string }{
 	{"...", "mvcc badgerguard", badger, "the storage engine is hidden below store"},
 	{"...", "cluster cluster/internal/... offline peer", dragonboat, "raft is hidden in cluster"},
 	{"...", "etcdsnap", "go.etcd.io/bbolt/...", "only etcd's snapshots are databases of bbolt"},
+	{"...", "cmd/witanctl/... scripts/...", "go.etcd.io/etcd/client/...", "the server is no client of the v3 API, and does not link etcd's"},
 	{"...", "route", chi, "routes stand in one table"},
 	{"cluster/...", "peer discovery", "net/http", "in cluster only the peer port and discovery speak HTTP"},
 	{"cluster/auth", "", "time", noClock},

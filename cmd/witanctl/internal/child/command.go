@@ -114,12 +114,22 @@ func (c *Command) Run(ctx context.Context, app *cli.App, env []string) error {
 	return err
 }
 
+// Check is Run, but also fails if the command does.
+func (c *Command) Check(ctx context.Context, app *cli.App, env []string) error {
+	return checkHook(ctx, job{Argv: c.Argv, Env: env}, streams{out: app.Stdout, err: app.Stderr}, c.KillTimeout)
+}
+
 // Shell runs a line with /bin/sh and further variables. After timeout, or when
 // ctx ends, it kills the shell and its descendants. A nil output is discarded.
 func Shell(ctx context.Context, line string, timeout time.Duration, output io.Writer, env ...string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not finished after %s", timeout))
 	defer cancel()
-	r, err := runHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: append(os.Environ(), env...)}, streams{out: output, err: output}, 0)
+	return checkHook(ctx, job{Argv: []string{"/bin/sh", "-c", line}, Env: append(os.Environ(), env...)}, streams{out: output, err: output}, 0)
+}
+
+// checkHook is runHook with an error unless the command succeeds.
+func checkHook(ctx context.Context, j job, std streams, grace time.Duration) error {
+	r, err := runHook(ctx, j, std, grace)
 	switch {
 	case err == nil && r.Status.ExitStatus() == 0:
 		return nil

@@ -40,6 +40,14 @@ func (a *App) Program() string {
 	return "witanctl"
 }
 
+// V3ByDefault reports whether the environment makes v3 the API of a command that names none.
+func (*App) V3ByDefault() bool {
+	var api API
+	return api.Set(getenv(apiVariable)) == nil && api == 3
+}
+
+const apiVariable = "WITANCTL_API"
+
 // The annotations that say which APIs a command has. Without one it has only v2.
 const (
 	apisAnnotation = "apis"

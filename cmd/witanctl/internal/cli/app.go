@@ -21,7 +21,8 @@ type App struct {
 	TotalTimeout time.Duration // 0 for none
 	Hex          bool
 
-	etcdctlV3         bool // the command is one of etcdctl v3
+	etcdctlV3         bool   // the command is one of etcdctl v3
+	usageHint         string // follows a mistake in the command line
 	insecureTransport bool
 }
 
@@ -58,7 +59,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return ExitOK
 	}
 	if !parsed {
-		err = Usagef("%w; usage: %s (see --help)", err, cmd.UseLine())
+		err = Usagef("%w; usage: %s (see --help)%s", err, cmd.UseLine(), a.usageHint)
 	}
 	return a.report(ctx, cmd, err)
 }

@@ -2,11 +2,11 @@ package cli
 
 import (
 	"context"
-	"io"
 	"path"
 	"strings"
 
 	"github.com/spf13/cobra"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -19,13 +19,14 @@ func (a *App) CompleteKeys(n int) cobra.CompletionFunc {
 		if len(args) >= n {
 			return nil, directive
 		}
-		silent := *a // it must not ask for a password in the middle of the user's line
-		silent.Stdin, silent.Stderr = strings.NewReader(""), io.Discard
+		if a.V3() {
+			return a.silent().completeV3(cmd.Context(), typed)
+		}
 		dir, prefix := path.Split(typed)
 		if typed == "" {
 			dir = "/"
 		}
-		_ = silent.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+		_ = a.silent().Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 			for node, err := range c.List(ctx, dir, &client.GetOptions{KeysOnly: true, Hidden: strings.HasPrefix(prefix, "_")}) {
 				if err != nil {
 					return err
@@ -44,4 +45,38 @@ func (a *App) CompleteKeys(n int) cobra.CompletionFunc {
 		})
 		return keys, directive
 	}
+}
+
+// completeV3 completes up to the next slash, and skips the keys behind it.
+func (a *App) completeV3(ctx context.Context, typed string) (keys []string, directive cobra.ShellCompDirective) {
+	const page, maxPages = 200, 20
+	directive = cobra.ShellCompDirectiveNoFileComp
+	from, end, _ := Span{Prefix: true}.Range([]string{typed})
+	_ = a.DoV3(ctx, func(ctx context.Context, c *clientv3.Client) error {
+		for range maxPages {
+			r, err := c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(page), clientv3.WithKeysOnly(), clientv3.WithSerializable())
+			if err != nil {
+				return err
+			}
+			for _, kv := range r.Kvs {
+				key := string(kv.Key)
+				if key < from {
+					continue
+				}
+				from = key + "\x00"
+				if name, _, below := strings.Cut(key[len(typed):], "/"); below {
+					key = typed + name + "/"
+					from, directive = clientv3.GetPrefixRangeEnd(key), directive|cobra.ShellCompDirectiveNoSpace
+				}
+				if Printable(key) == key {
+					keys = append(keys, key)
+				}
+			}
+			if !r.More {
+				break
+			}
+		}
+		return nil
+	})
+	return keys, directive
 }

@@ -108,6 +108,8 @@ func (d *V3Dialer) Dial(ctx context.Context, endpoints ...string) (*clientv3.Cli
 	config.Endpoints = endpoints
 	config.DialOptions = []grpc.DialOption{
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: max(d.connection.Timeout, writeTimeout)}),
+		// The clients of single services, such as clientv3.RetryAuthClient, pass none of the client's options.
+		grpc.WithDefaultCallOptions(grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(cmp.Or(config.MaxCallRecvMsgSize, math.MaxInt32))),
 		grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 			if err := reach(conn); err != nil {
 				return err
@@ -169,14 +171,13 @@ func (d *V3Dialer) await(ctx context.Context, conn *grpc.ClientConn, endpoints [
 // diagnose says why no endpoint can be connected. gRPC keeps only the text of
 // its errors, so it asks again with HTTP, whose errors have hints.
 func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
-	cluster := d.app.prober(d.connection, d.config.TLS)
 	var errs []error
 	for _, endpoint := range endpoints {
 		if isSocket(endpoint) {
 			errs = append(errs, fmt.Errorf("cannot connect to %s", endpoint))
 			continue
 		}
-		answer, err := cluster.Probe(ctx, d.URL(endpoint), "/version")
+		answer, err := d.Probe(ctx, endpoint, "/version")
 		if err != nil {
 			err = unreachableError{err}
 		} else {
@@ -186,6 +187,11 @@ func (d *V3Dialer) diagnose(ctx context.Context, endpoints []string) error {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// Probe is Cluster.Probe for an endpoint of v3.
+func (d *V3Dialer) Probe(ctx context.Context, endpoint, path string) (Answer, error) {
+	return d.app.prober(d.connection, d.config.TLS).Probe(ctx, d.URL(endpoint), path)
 }
 
 func isSocket(endpoint string) bool {

@@ -27,3 +27,16 @@ func (c Connection) credentials(ctx context.Context, app *App) (user, password s
 	}
 	return user, password, err
 }
+
+// AskCredentials asks for the password now, if one is needed. A command calls it before it reads
+// standard input, whose first line may be that password.
+func (a *App) AskCredentials(ctx context.Context) error {
+	if a.Connection.Token != "" {
+		return nil
+	}
+	user, password, err := a.Connection.credentials(ctx, a)
+	if password != "" {
+		a.Connection.Username, a.Connection.Password = user, password
+	}
+	return err
+}

@@ -51,6 +51,14 @@ func Failf(code int, format string, args ...any) error {
 	return &exitError{code: code, err: fmt.Errorf(format, args...)}
 }
 
+// ExitCode returns the code that err was given by Exit, Failf or Plain, or ExitOK if it has none.
+func ExitCode(err error) int {
+	if exit, coded := errors.AsType[*exitError](err); coded {
+		return exit.code
+	}
+	return ExitOK
+}
+
 // Usagef returns an error about the arguments.
 func Usagef(format string, args ...any) error { return Failf(ExitFailure, format, args...) }
 
@@ -109,6 +117,9 @@ func (a *App) report(ctx context.Context, cmd *cobra.Command, err error) int {
 		line += "; " + hint
 	}
 	a.Warnf("%s", line)
+	if hinted, ok := errors.AsType[hintedError](err); ok {
+		a.Hint(hinted.hint)
+	}
 	return exit.code
 }
 

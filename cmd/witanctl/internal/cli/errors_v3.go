@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -75,4 +77,13 @@ func hintForV3(err error) string {
 		return "try 'witanctl doctor'"
 	}
 	return ""
+}
+
+// WhyWatchEnded returns the likely reason for the end of a watch. clientv3 drops the one that
+// the member gives for a running watch, which is mostly that a read would be refused too.
+func (a *App) WhyWatchEnded(ctx context.Context, c *clientv3.Client, key string, span clientv3.OpOption) error {
+	ctx, cancel := a.Bounded(ctx)
+	defer cancel()
+	_, err := c.Get(ctx, key, span, clientv3.WithLimit(1), clientv3.WithKeysOnly())
+	return cmp.Or(err, errors.New("no reason was given"))
 }

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/term"
 	"golang.org/x/text/encoding/unicode"
@@ -54,6 +57,22 @@ func (a *App) AskPassword(ctx context.Context, prompt string) (string, error) {
 	return string(password), err
 }
 
+// AskNewPassword is AskPassword for one that is to be set. It reads a file on
+// standard input as --password-file would.
+func (a *App) AskNewPassword(ctx context.Context, prompt string) (string, error) {
+	line, err := a.AskPassword(ctx, prompt)
+	if err != nil {
+		return "", err
+	}
+	if strings.HasPrefix(line, "\xfe\xff") && len(line)%2 == 1 {
+		line = line[:len(line)-1] // the first byte of the newline in big-endian UTF-16
+	}
+	if text, err := DecodeText([]byte(line)); err == nil && !bytes.ContainsRune(text, utf8.RuneError) {
+		line = string(text) // otherwise it is damaged, and refused as it is
+	}
+	return strings.TrimSuffix(line, "\r"), nil
+}
+
 // Confirm asks a question that is answered with yes or no. Without a terminal
 // the answer is yes.
 func (a *App) Confirm(ctx context.Context, question string) bool {
@@ -78,6 +97,12 @@ func (a *App) readLine(ctx context.Context) (string, error) {
 		err = nil
 	}
 	return strings.TrimSuffix(string(line), "\r"), err
+}
+
+// ReadLine returns the next whole line without its end. It returns early when ctx ends.
+func ReadLine(ctx context.Context, in *bufio.Reader) (string, error) {
+	line, err := interruptible(ctx, func() (string, error) { return in.ReadString('\n') })
+	return strings.TrimRight(line, "\r\n"), err
 }
 
 // Interruptible returns when work does or when ctx ends. It is for work that cannot watch ctx, such

@@ -42,6 +42,9 @@ func (f *Format) Set(name string) error {
 // JSON reports whether the user asked for JSON.
 func (a *App) JSON() bool { return a.Output == FormatJSON }
 
+// Simple reports whether a command of etcdctl v3 prints its default format.
+func (a *App) Simple() bool { return a.Output == FormatSimple || a.Output == FormatExtended }
+
 // Pretty reports whether standard output is laid out for a person.
 func (a *App) Pretty() bool {
 	return a.Output == FormatTable || !a.JSON() && IsTerminal(a.Stdout)

@@ -16,6 +16,16 @@ import (
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
+// heldLease is a *recipe.Lease of v2, or a *v3Lease of v3.
+type heldLease interface {
+	Key() string
+	Token() uint64
+	Deadline() time.Time
+	Context() context.Context
+	Err() error
+	Release(context.Context) error
+}
+
 // holder implements the steps that lock, elect and queue pop share: wait for a lease, run a command
 // under it, release it.
 type holder struct {
@@ -25,9 +35,9 @@ type holder struct {
 	wait    time.Duration
 }
 
-func (h *holder) bind(cmd *cobra.Command) {
+func (h *holder) bind(cmd *cobra.Command, ttl time.Duration) {
 	h.command.Bind(cmd)
-	h.ttl.Duration = recipe.DefaultTTL
+	h.ttl.Duration = ttl
 	cmd.Flags().Var(&h.ttl, "ttl", "time after which a dead holder is replaced")
 	cmd.Flags().DurationVar(&h.wait, "wait", 0, "give up after this time with exit code 75; 0 tries once (default: no limit)")
 }
@@ -56,7 +66,7 @@ func acquire[T any](cmd *cobra.Command, h *holder, block, try func(context.Conte
 
 // run runs the command, and stops it when ctx ends or the lease is lost. When it returns, the
 // lease protects no process any more.
-func (h *holder) run(ctx context.Context, lease *recipe.Lease, stdin io.Reader, env ...string) error {
+func (h *holder) run(ctx context.Context, lease heldLease, stdin io.Reader, env ...string) error {
 	if err := cmp.Or(ctx.Err(), lease.Err()); err != nil {
 		return lost(err)
 	}
@@ -84,15 +94,20 @@ func finish(ctx context.Context, app *cli.App, command *child.Command, p *child.
 	}
 }
 
-// release releases the lease, also after an interrupt.
-func (h *holder) release(ctx context.Context, lease *recipe.Lease) {
+// release releases the lease, and warns if that fails.
+func (h *holder) release(ctx context.Context, lease heldLease) {
+	if err := h.giveBack(ctx, lease); err != nil {
+		h.app.Warnf("%s stays until its TTL expires: %s", lease.Key(), cli.Message(err))
+	}
+}
+
+// giveBack releases the lease, also after an interrupt.
+func (h *holder) giveBack(ctx context.Context, lease heldLease) error {
 	ctx, cancel := h.app.Bounded(context.WithoutCancel(ctx))
 	defer cancel()
 	ctx, cancelAtExpiry := context.WithTimeout(ctx, h.ttl.Duration)
 	defer cancelAtExpiry()
-	if err := lease.Release(ctx); err != nil {
-		h.app.Warnf("%s stays until its TTL expires: %v", lease.Key(), err)
-	}
+	return lease.Release(ctx)
 }
 
 // lost gives the loss of a lease its exit code, and leaves other errors as they are.

@@ -32,7 +32,7 @@ If the lock is lost, the command is stopped and the exit code is 76.`,
 			return h.lock(cmd, directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()))
 		},
 	}
-	h.bind(cmd)
+	h.bind(cmd, recipe.DefaultTTL)
 	return cmd
 }
 
@@ -86,7 +86,7 @@ and then behave like lock. Without one, print the value of the leader.`,
 			return showLeader(cmd.Context(), app, dir, watch)
 		},
 	}
-	h.bind(cmd)
+	h.bind(cmd, recipe.DefaultTTL)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "print each new leader, and an empty line when there is none")
 	return cmd
 }

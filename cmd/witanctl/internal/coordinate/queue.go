@@ -93,7 +93,7 @@ receipt to 'queue ack' within --ttl.`,
 			return err
 		},
 	}
-	h.bind(cmd)
+	h.bind(cmd, recipe.DefaultTTL)
 	return cmd
 }
 

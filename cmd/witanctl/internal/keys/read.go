@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 	"github.com/witan-kv/witan/openapi/client"
 )
@@ -38,6 +39,8 @@ func getCommand(app *cli.App) *cobra.Command {
 			return app.Do(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				r, err := c.Get(ctx, args[0], &opts)
 				switch {
+				case err != nil && opts.AtIndex == 0:
+					return otherapi.Explain(ctx, app, err, args[0], otherapi.Read)
 				case err != nil:
 					return err
 				case r.Node.Dir:
@@ -73,7 +76,12 @@ func lsCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.Interruptible(cmd.Context(), func() error { return l.run(cmd.Context(), c, cli.Arg(args, 0, "/")) })
+			ctx, dir := cmd.Context(), cli.Arg(args, 0, "/")
+			err = cli.Interruptible(ctx, func() error { return l.run(ctx, c, dir) })
+			if l.AtIndex > 0 {
+				return err
+			}
+			return otherapi.Explain(ctx, app, err, dir, otherapi.Read)
 		},
 	}
 	bindReadFlags(cmd, &l.GetOptions)
@@ -104,7 +112,7 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 		return l.app.PrintNodes(l.nodes(ctx, c, dir))
 	}
 	l.KeysOnly = true
-	out := bufio.NewWriter(l.app.Stdout)
+	out, empty := bufio.NewWriter(l.app.Stdout), true
 	for n, err := range l.nodes(ctx, c, dir) {
 		if err != nil {
 			return err
@@ -113,6 +121,10 @@ func (l *listing) run(ctx context.Context, c *client.Client, dir string) error {
 			n.Key += "/"
 		}
 		fmt.Fprintln(out, l.app.Name(n.Key))
+		empty = false
+	}
+	if empty && l.AtIndex == 0 {
+		l.app.Hint(otherapi.InV3(ctx, l.app, dir, otherapi.Read))
 	}
 	return out.Flush()
 }

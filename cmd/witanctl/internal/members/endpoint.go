@@ -3,20 +3,12 @@ package members
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
-
-type endpointHealth struct {
-	Endpoint string `json:"endpoint"`
-	Health   bool   `json:"health"`
-	Took     string `json:"took"`
-	Error    string `json:"error,omitempty"`
-}
 
 func endpointHealthCommand(app *cli.App) *cobra.Command {
 	var all bool
@@ -34,12 +26,12 @@ func endpointHealthCommand(app *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var results []endpointHealth
+			var results []cli.EndpointHealth
 			var unhealthy error
 			for _, endpoint := range endpoints {
 				start := time.Now()
 				err := checkHealth(cmd.Context(), c, endpoint)
-				result := endpointHealth{Endpoint: endpoint, Health: err == nil, Took: time.Since(start).String()}
+				result := cli.EndpointHealth{Endpoint: endpoint, Health: err == nil, Took: time.Since(start).String()}
 				if err != nil {
 					result.Error, unhealthy = err.Error(), errors.New("unhealthy cluster; try 'witanctl doctor'")
 				}
@@ -63,19 +55,16 @@ func endpointsToCheck(ctx context.Context, app *cli.App, c *cli.Cluster, all boo
 	return c.Endpoints(), nil
 }
 
-func printEndpoints(app *cli.App, results []endpointHealth) error {
+func printEndpoints(app *cli.App, results []cli.EndpointHealth) error {
 	if app.JSON() {
 		return app.PrintJSON(results)
 	}
 	table := app.Table("ENDPOINT", "HEALTH", "TOOK", "ERROR")
 	for _, r := range results {
-		switch {
-		case app.Output == cli.FormatTable:
+		if app.Output == cli.FormatTable {
 			table.Row(r.Endpoint, r.Health, r.Took, r.Error)
-		case r.Health:
-			fmt.Fprintf(app.Stdout, "%s is healthy: successfully committed proposal: took = %s\n", app.Name(r.Endpoint), r.Took)
-		default:
-			app.Warnf("%s is unhealthy: failed to commit proposal: %s", r.Endpoint, r.Error)
+		} else {
+			app.PrintHealth(r)
 		}
 	}
 	return table.Flush()

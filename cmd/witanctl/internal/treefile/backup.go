@@ -18,13 +18,16 @@ type BackupInfo struct {
 	V3Keys, Leases int
 }
 
+// ErrNoBackup is the error for a file that does not begin like a backup.
+var ErrNoBackup = errors.New("not a backup of witan; for a dump use 'witanctl load', and for a snapshot of etcd 'witan restore'")
+
 // ReadBackup calls visit for each node and v3 key of a backup. The checksum is verified at
 // the end, so the nodes may be used only after it has returned without an error.
 // They share memory with a whole chunk of the file.
 func ReadBackup(r io.Reader, visit func(Layout, Node)) (BackupInfo, error) {
 	buffered := bufio.NewReader(r)
 	if start, _ := buffered.Peek(len(backup.Magic)); string(start) != backup.Magic {
-		return BackupInfo{}, errors.New("not a backup of witan; for a dump use 'witanctl load', and for a snapshot of etcd 'witan restore'")
+		return BackupInfo{}, ErrNoBackup
 	}
 	in, err := backup.NewReader(buffered)
 	if err != nil {

@@ -1,12 +1,10 @@
 package users
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -69,7 +67,7 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 		return fmt.Errorf("there is no user %s; see 'witanctl user list'", name)
 	}
 	if !given {
-		if password, err = u.askPassword(ctx); err != nil {
+		if password, err = u.AskNewPassword(ctx, "New password: "); err != nil {
 			return err
 		}
 	}
@@ -89,21 +87,6 @@ func (u userCommands) setPassword(ctx context.Context, arg string, create bool) 
 		warnf(u.App, "the user %s existed already; its password is replaced, and it keeps its roles", name)
 	}
 	return u.Result(map[string]string{"user": name}, "User %s created", name)
-}
-
-// askPassword reads a file on standard input as --password-file would.
-func (u userCommands) askPassword(ctx context.Context) (string, error) {
-	line, err := u.AskPassword(ctx, "New password: ")
-	if err != nil {
-		return "", err
-	}
-	if strings.HasPrefix(line, "\xfe\xff") && len(line)%2 == 1 {
-		line = line[:len(line)-1] // the first byte of the newline in big-endian UTF-16
-	}
-	if text, err := cli.DecodeText([]byte(line)); err == nil && !bytes.ContainsRune(text, utf8.RuneError) {
-		line = string(text) // otherwise it is damaged, and refused as it is
-	}
-	return strings.TrimSuffix(line, "\r"), nil
 }
 
 func (u userCommands) list(ctx context.Context, c *client.Client, _ []string) error {

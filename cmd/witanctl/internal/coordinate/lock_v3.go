@@ -1,0 +1,188 @@
+package coordinate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+// The TTLs that etcdctl v3 uses.
+const (
+	v3LockTTL  = 10 * time.Second
+	v3ElectTTL = time.Minute
+)
+
+// V3Commands returns lock and elect of etcdctl v3. They use clientv3's keys, and so
+// exclude etcdctl, the Go client and the services Lock and Election.
+func V3Commands(app *cli.App) []*cobra.Command {
+	return []*cobra.Command{v3LockCommand(app), v3ElectCommand(app)}
+}
+
+func v3LockCommand(app *cli.App) *cobra.Command {
+	h := &holder{app: app}
+	cmd := &cobra.Command{
+		Use:   "lock NAME [[--] COMMAND [ARG...]]",
+		Short: "Hold a lock of v3 while a command runs",
+		Long: `Wait for the lock, run the command, release the lock, and exit as the command
+did. Without a command, print the lock's key and hold it until interrupted.
+
+The command gets ETCD_LOCK_KEY, ETCD_LOCK_REV and WITAN_FENCING_TOKEN, and no
+input but a terminal. If the lock is lost, it is stopped and the exit code is 76.`,
+		Example: "  witanctl v3 lock migration -- ./migrate.sh --all",
+		Args: func(_ *cobra.Command, own []string) error {
+			if all := slices.Concat(own, h.command.Argv); len(all) > 0 {
+				h.command.Argv = all[1:] // etcdctl needs no "--" before it
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cli.V3Args(1, math.MaxInt)(cmd, args); err != nil {
+				return err
+			}
+			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error { return h.v3Lock(cmd, c, args[0]) })
+		},
+	}
+	h.bind(cmd, v3LockTTL)
+	return cmd
+}
+
+func (h *holder) withV3Client(ctx context.Context, do func(*clientv3.Client) error) error {
+	if !h.command.Given() {
+		if err := output.Refuse(h.app, cli.FormatTable); err != nil {
+			return err
+		}
+	}
+	c, err := h.app.V3Client(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return do(c)
+}
+
+func (h *holder) v3Lock(cmd *cobra.Command, c *clientv3.Client, name string) error {
+	lockWith := func(lock func(*concurrency.Mutex, context.Context) error) func(context.Context) (*v3Lease, error) {
+		return h.contend(c, func(ctx context.Context, s *concurrency.Session) (string, int64, error) {
+			mutex := concurrency.NewMutex(s, name)
+			err := lock(mutex, ctx)
+			if errors.Is(err, concurrency.ErrLocked) {
+				err = recipe.ErrLocked
+			}
+			return mutex.Key(), mutex.Header().GetRevision(), err
+		})
+	}
+	ctx := cmd.Context()
+	s, err := acquire(cmd, h, lockWith((*concurrency.Mutex).Lock), lockWith((*concurrency.Mutex).TryLock))
+	if err != nil {
+		return err
+	}
+	defer h.release(ctx, s)
+	if !h.command.Given() {
+		return h.hold(ctx, s)
+	}
+	var stdin io.Reader // etcdctl gives none, so a loop around it keeps its input
+	if cli.IsTerminal(h.app.Stdin) {
+		stdin = h.app.Stdin
+	}
+	return h.run(ctx, s, stdin, "ETCD_LOCK_KEY="+s.Key(), fmt.Sprint("ETCD_LOCK_REV=", s.revision))
+}
+
+// contend returns a function that wins a contest on a lease of its own, or leaves nothing behind.
+func (h *holder) contend(c *clientv3.Client, enter contest) func(context.Context) (*v3Lease, error) {
+	return func(ctx context.Context) (*v3Lease, error) {
+		s, err := grantV3Lease(ctx, h.app, c, h.ttl.Duration)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.win(ctx, enter); err != nil {
+			_ = h.giveBack(ctx, s) // otherwise it expires
+			return nil, err
+		}
+		return s, nil
+	}
+}
+
+// hold prints the key, and waits for an interrupt or the loss of the lease.
+func (h *holder) hold(ctx context.Context, s *v3Lease) error {
+	if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(s.held))); err != nil {
+		return err
+	}
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-s.Context().Done():
+		return fmt.Errorf("session expired: %w", s.Err())
+	}
+}
+
+func v3ElectCommand(app *cli.App) *cobra.Command {
+	h := &holder{app: app, ttl: ttlFlag{v3ElectTTL}}
+	var listen bool
+	cmd := &cobra.Command{
+		Use:   "elect NAME {PROPOSAL | --listen}",
+		Short: "Become the leader of an election of v3, or follow its leaders",
+		Long:  "Wait to become the leader, print the key and the proposal, and lead until interrupted.",
+		Example: `  witanctl v3 elect scheduler 10.0.0.5:8080
+  witanctl v3 elect --listen scheduler`,
+		PreRunE: cli.V3Args(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if listen != (len(args) == 1) {
+				return cli.BadArgsf("give either a proposal or --listen")
+			}
+			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error {
+				if listen {
+					return h.observe(cmd.Context(), c, args[0])
+				}
+				return h.campaign(cmd.Context(), c, args[0], args[1])
+			})
+		},
+	}
+	cmd.Flags().BoolVarP(&listen, "listen", "l", false, "print the key and the proposal of each leader")
+	cmd.Flags().Var(&h.ttl, "ttl", "time after which a dead leader is replaced")
+	return cmd
+}
+
+func (h *holder) campaign(ctx context.Context, c *clientv3.Client, name, proposal string) error {
+	s, err := child.Suspendable(ctx, h.contend(c, func(ctx context.Context, s *concurrency.Session) (string, int64, error) {
+		election := concurrency.NewElection(s, name)
+		err := election.Campaign(ctx, proposal)
+		return election.Key(), election.Rev(), err
+	}))
+	if err != nil {
+		return err
+	}
+	defer h.release(ctx, s)
+	return h.hold(ctx, s)
+}
+
+func (h *holder) observe(ctx context.Context, c *clientv3.Client, name string) error {
+	// An observer needs no lease, but clientv3 has no election without one.
+	s, err := concurrency.NewSession(c, concurrency.WithContext(ctx))
+	if err != nil {
+		return err
+	}
+	_ = s.Close() // otherwise it expires
+	for leader := range concurrency.NewElection(s, name).Observe(ctx) {
+		if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(leader))); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return fmt.Errorf("elect: observer lost: %w", h.app.WhyWatchEnded(ctx, c, name+"/", clientv3.WithPrefix()))
+}

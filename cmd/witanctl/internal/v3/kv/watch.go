@@ -1,0 +1,192 @@
+package kv
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/otherapi"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/v3/output"
+)
+
+const (
+	// exitCanceled is etcdctl's exit code for a watch that the member has ended.
+	exitCanceled = 5
+	// killDelay is how long a command may take to end after SIGTERM.
+	killDelay = 5 * time.Second
+)
+
+// watchRequest is one watch: the command line, or a line of input.
+type watchRequest struct {
+	span             cli.Span
+	revision         int64
+	prevKV, progress bool
+
+	args     []string // KEY [RANGE_END]
+	key, end string
+	argv     []string // the command to run for each event, if any
+}
+
+func watchCommand(app *cli.App) *cobra.Command {
+	var r watchRequest
+	var interactive bool
+	cmd := &cobra.Command{
+		Use:   "watch KEY [RANGE_END] [-- COMMAND [ARG...]]",
+		Short: "Print the changes of v3's keys, or run a command for each",
+		Long: `Print each change until interrupted. The key and the end may also come from
+ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. If the member ends the watch, for
+example because --rev is compacted, the exit code is 5.
+
+A command runs for one change after the other, with ETCD_WATCH_REVISION and the
+quoted ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE. If it fails,
+the watch ends.`,
+		Example: `  witanctl v3 watch --prefix /app/
+  witanctl v3 watch /app/config -- systemctl reload app`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			err := output.Refuse(app, cli.FormatTable)
+			if err == nil && !interactive {
+				err = r.setArgs(cmd.Flags())
+			}
+			if err != nil {
+				return err
+			}
+			c, err := app.V3Client(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			w := &watcher{app: app, client: c}
+			if interactive {
+				return w.interact(cmd.Context())
+			}
+			go w.hint(cmd.Context(), &r)
+			return w.follow(cmd.Context(), &r, w.start(cmd.Context(), &r))
+		},
+	}
+	r.bind(cmd.Flags())
+	cmd.Flags().BoolVarP(&interactive, "interactive", "i", false, `read lines "watch ARGUMENTS" and "progress" from standard input`)
+	return cmd
+}
+
+func (r *watchRequest) bind(flags *pflag.FlagSet) {
+	r.span.Bind(flags)
+	flags.Int64Var(&r.revision, "rev", 0, "begin at this `revision` (default: the next)")
+	flags.BoolVar(&r.prevKV, "prev-kv", false, "also print each key as it was before")
+	flags.BoolVar(&r.progress, "progress-notify", false, "print the revision now and then while nothing changes")
+}
+
+// setArgs takes the range and the command from the parsed arguments.
+func (r *watchRequest) setArgs(flags *pflag.FlagSet) (err error) {
+	r.args = flags.Args()
+	if dash := flags.ArgsLenAtDash(); dash >= 0 {
+		if r.args, r.argv = r.args[:dash], r.args[dash:]; len(r.argv) == 0 {
+			return cli.BadArgsf("a command must follow --")
+		}
+		if _, err := exec.LookPath(r.argv[0]); err != nil {
+			return err
+		}
+	}
+	switch key, end := os.Getenv("ETCDCTL_WATCH_KEY"), os.Getenv("ETCDCTL_WATCH_RANGE_END"); {
+	case key == "" && end != "":
+		return cli.BadArgsf("ETCDCTL_WATCH_RANGE_END is set, but ETCDCTL_WATCH_KEY is not")
+	case key != "" && len(r.args) > 0:
+		return cli.BadArgsf("the key is given both as an argument and in ETCDCTL_WATCH_KEY")
+	case end != "":
+		r.args = []string{key, end}
+	case key != "":
+		r.args = []string{key}
+	}
+	r.key, r.end, err = r.span.Range(r.args)
+	return err
+}
+
+// watcher prints the watches of one client.
+type watcher struct {
+	app      *cli.App
+	client   *clientv3.Client
+	printing sync.Mutex // keeps the messages of several watches apart
+}
+
+func (w *watcher) start(ctx context.Context, r *watchRequest) clientv3.WatchChan {
+	opts := switches(map[*bool]clientv3.OpOption{&r.prevKV: clientv3.WithPrevKV(), &r.progress: clientv3.WithProgressNotify()})
+	// A member that is cut off from the others would otherwise just fall silent.
+	return w.client.Watch(clientv3.WithRequireLeader(ctx), r.key, append(opts, clientv3.WithRange(r.end), clientv3.WithRev(r.revision))...)
+}
+
+// hint warns of a watch on what only v2 has, since that would wait without a sign.
+func (w *watcher) hint(ctx context.Context, r *watchRequest) {
+	if len(r.args) > 1 {
+		return
+	}
+	hint := otherapi.InV2(ctx, w.app, r.args[0], r.span, otherapi.Watch)
+	if hint == "" {
+		return
+	}
+	own, err := w.client.Get(ctx, r.key, clientv3.WithRange(r.end), clientv3.WithLimit(1), clientv3.WithKeysOnly())
+	if err == nil && len(own.Kvs) == 0 {
+		w.app.Hint(hint)
+	}
+}
+
+// follow prints a watch and runs its command. It returns nil when ctx ends.
+func (w *watcher) follow(ctx context.Context, r *watchRequest, messages clientv3.WatchChan) error {
+	reason := ""
+	for message := range messages {
+		if err := message.Err(); err != nil {
+			reason = cli.Message(err)
+		}
+		if message.CompactRevision != 0 {
+			reason += fmt.Sprintf("; the history begins at revision %d", message.CompactRevision)
+		}
+		err := w.print(ctx, &message)
+		if err == nil {
+			err = w.exec(ctx, r.argv, &message)
+		}
+		if err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	if reason == "" {
+		reason = cli.Message(w.app.WhyWatchEnded(ctx, w.client, r.key, clientv3.WithRange(r.end)))
+	}
+	return cli.Failf(exitCanceled, "watch is canceled by the server: %s", reason)
+}
+
+func (w *watcher) print(ctx context.Context, message *clientv3.WatchResponse) error {
+	w.printing.Lock()
+	defer w.printing.Unlock()
+	if message.IsProgressNotify() {
+		if err := w.app.Printf("progress notify: %d\n", message.Header.GetRevision()); err != nil {
+			return err
+		}
+	}
+	return output.Print(ctx, w.app, output.Watch(message))
+}
+
+func (w *watcher) exec(ctx context.Context, argv []string, message *clientv3.WatchResponse) error {
+	if len(argv) == 0 {
+		return nil
+	}
+	command := child.Command{Argv: argv, KillTimeout: killDelay}
+	for _, event := range message.Events {
+		env := append(os.Environ(),
+			fmt.Sprintf("ETCD_WATCH_REVISION=%d", message.Header.GetRevision()), fmt.Sprintf("ETCD_WATCH_EVENT_TYPE=%q", event.Type),
+			fmt.Sprintf("ETCD_WATCH_KEY=%q", event.Kv.GetKey()), fmt.Sprintf("ETCD_WATCH_VALUE=%q", event.Kv.GetValue()))
+		if err := command.Check(ctx, w.app, env); err != nil {
+			return fmt.Errorf("%s failed for the change of %q at revision %d: %w", argv[0], event.Kv.GetKey(), event.Kv.GetModRevision(), err)
+		}
+	}
+	return nil
+}
