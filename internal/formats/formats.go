@@ -82,6 +82,9 @@ const (
 	Dump        = "witan-dump/1"
 	DumpFlat    = "witan-dump/2"
 	MirrorState = 1
+
+	// MirrorStateFlat is the state of a copy into the flat key space.
+	MirrorStateFlat = 2
 )
 
 // Format is one version of something that is stored or sent.
@@ -127,6 +130,7 @@ var All = []Format{
 	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
 	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
 	{"dump", DumpFlat, Unreleased, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
+	{"mirror state", MirrorStateFlat, Unreleased, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -3,9 +3,10 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,44 +17,48 @@ import (
 
 // Hints name the global flags; each side has its own.
 var (
-	sourceFlags      = strings.NewReplacer("--endpoints", "--from", "--ca-file", "--from-ca-file", "--username", "--from-username")
-	destinationFlags = strings.NewReplacer("--endpoints", "--to")
+	sourceRole = role{"source", strings.NewReplacer(
+		"--endpoints", "--from", "--ca-file", "--from-ca-file", "--username", "--from-username", "--user", "--from-username")}
+	destinationRole = role{"destination", strings.NewReplacer("--endpoints", "--to")}
 )
 
-// listTimeout is the least time that a server gets to answer: etcd builds a
-// listing as a whole before it sends anything.
-const listTimeout = time.Minute
-
-// Commands returns mirror and migrate.
+// Commands returns mirror, migrate and make-mirror.
 func Commands(app *cli.App) []*cobra.Command {
 	mirror := &cobra.Command{
 		Use:   "mirror --from URLS [PREFIX]",
-		Short: "Copy a tree from another v2 cluster, once or continuously",
+		Short: "Copy keys from another cluster, once or continuously",
 		Long: `Make PREFIX (default /) at the destination equal to PREFIX at the source, with
-directories and TTLs. Each side may be witan or etcd with its v2 API.
+directories and TTLs. Each side may be witan or etcd.
+
+With --api 3 it copies the keys of v3 that begin with PREFIX (default all), with
+their leases. With --to-api 3 it copies the files of v2 into keys of v3.
 
 The global flags are for the destination, the --from flags for the source. Only
 the endpoints that you name are used. See docs/migrate.md.`,
 		Example: `  witanctl mirror --from http://main:2379 --to http://standby:2379 --follow --state-key /_mirror
   witanctl mirror --from http://main:2379 --to-prefix /copy/app /app
-  witanctl mirror --from http://main:2379 --verify`,
+  witanctl mirror --from http://main:2379 --verify
+  witanctl mirror --api 3 --from http://main:2379 --to http://standby:2379 --follow /app/`,
 	}
 	bind(mirror, app, &options{})
 
 	migrate := &cobra.Command{
 		Use:   "migrate --from URLS [PREFIX]",
-		Short: "Move from etcd: copy a tree and say when clients can switch",
-		Long: `Copy as mirror does, then compare both sides and print the source index at which
-it is safe to switch. With --follow that is done whenever the source is quiet.
+		Short: "Move from etcd: copy keys and say when clients can switch",
+		Long: `Copy as mirror does, then compare both sides and print the source index or
+revision at which it is safe to switch. With --follow that is done whenever the
+source is quiet.
 
 To switch: stop the writers, wait for "Safe to switch", end this command, and
 start the clients on the destination. See docs/migrate.md.`,
-		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json`,
+		Example: `  witanctl migrate --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
+  witanctl migrate --api 3 --from http://etcd:2379 --to http://witan:2379 --follow --state-file migrate.json
+  witanctl migrate --to-api 3 --from http://witan:2379 --to http://witan:2379 /app`,
 	}
 	o := &options{migrate: true}
 	bind(migrate, app, o)
 	migrate.Flags().DurationVar(&o.untilQuiet, "until-quiet", 0, "with --follow: end when the source has not changed for this long and the switch is safe")
-	return []*cobra.Command{mirror, migrate}
+	return []*cobra.Command{cli.BothAPIs(mirror), cli.BothAPIs(migrate), makeMirrorCommand(app)}
 }
 
 // bind gives a command the flags and the action that both have.
@@ -61,6 +66,7 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	var from cli.Connection
 	var toPrefix string
 	var toEndpoints []string
+	var toAPI cli.API
 	flags := cmd.Flags()
 	flags.StringSliceVar(&from.Endpoints, "from", nil, "client `URLs` of the source")
 	flags.StringVar(&from.Username, "from-username", "", "`user[:password]` at the source")
@@ -70,6 +76,8 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	flags.StringVar(&from.KeyFile, "from-key-file", "", "`file` with the private key of that certificate")
 	flags.StringSliceVar(&toEndpoints, "to", nil, "client `URLs` of the destination (default --endpoints)")
 	flags.StringVar(&toPrefix, "to-prefix", "", "the `key` that PREFIX becomes at the destination (default PREFIX)")
+	flags.Var(&toAPI, "to-api", "the API of the destination, 2 or 3 (default --api)")
+	flags.BoolVar(&o.noLeases, "no-leases", false, "with --api 3: copy keys without their leases")
 	flags.BoolVarP(&o.follow, "follow", "f", false, "keep copying changes until interrupted")
 	flags.BoolVar(&o.verifyOnly, "verify", false, "only list the differences; exit with 1 if there are any")
 	flags.BoolVar(&o.overwrite, "overwrite", false, "allow changing and removing what the destination already has")
@@ -80,48 +88,89 @@ func bind(cmd *cobra.Command, app *cli.App, o *options) {
 	cmd.MarkFlagsMutuallyExclusive("follow", "verify")
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		m := &mirror{options: *o, app: app, progress: app.Progress(), warned: map[string]bool{}}
-		m.source = side{name: "source", flags: sourceFlags, prefix: client.CleanKey(path.Join(args...))}
-		m.destination = side{name: "destination", flags: destinationFlags, prefix: client.CleanKey(cmp.Or(toPrefix, m.source.prefix))}
+		j := &job{options: *o, app: app, progress: app.Progress()}
+		j.fromV3, j.toV3 = app.V3(), cmp.Or(toAPI, app.API) == 3
+		if err := j.checkFlags(from); err != nil {
+			return err
+		}
 		to := app.Connection
 		if len(toEndpoints) > 0 {
 			to.Endpoints, to.DiscoverySRV = toEndpoints, ""
 		}
-		from.Timeout, from.Debug = to.Timeout, to.Debug
-		if err := m.checkFlags(from); err != nil {
-			return err
+		from, prefix := withTiming(from, to), strings.Join(args, "")
+		if j.fromV3 {
+			if !flags.Changed("to-prefix") { // "" is a prefix too
+				toPrefix = prefix
+			}
+			c := &v3copy{job: j, source: &v3side{role: sourceRole, prefix: prefix}, destination: &v3side{role: destinationRole, prefix: toPrefix}}
+			return c.run(cmd.Context(), from, to)
 		}
-		if err := m.source.connect(cmd.Context(), app, from); err != nil {
-			return err
+		source := &side{role: sourceRole, prefix: client.CleanKey(prefix)}
+		if j.toV3 {
+			return treeToV3(cmd.Context(), source, newFlattened(j, cmp.Or(toPrefix, source.prefix)), from, to)
 		}
-		if err := m.destination.connect(cmd.Context(), app, to); err != nil {
-			return err
-		}
-		return m.run(cmd.Context())
+		return treeToTree(cmd.Context(), j, source, &side{role: destinationRole, prefix: client.CleanKey(cmp.Or(toPrefix, source.prefix))}, from, to)
 	}
 }
 
-func (m *mirror) checkFlags(from cli.Connection) error {
-	if m.stateKey != "" {
-		m.stateKey = client.CleanKey(m.stateKey)
-	}
-	switch prefix := m.destination.prefix; {
-	case len(from.Endpoints) == 0:
+// withTiming returns c with those of the global flags that hold for both sides.
+func withTiming(c, global cli.Connection) cli.Connection {
+	c.Timeout, c.Debug, c.AwaitStart = global.Timeout, global.Debug, global.AwaitStart
+	c.KeepAliveTime, c.KeepAliveTimeout = global.KeepAliveTime, global.KeepAliveTimeout
+	return c
+}
+
+func (j *job) checkFlags(from cli.Connection) error {
+	switch {
+	case strings.TrimSpace(strings.Join(from.Endpoints, "")) == "":
 		return cli.Usagef("--from needs the URL of the source")
-	case m.untilQuiet < 0 || m.untilQuiet > 0 && !m.follow:
+	case j.untilQuiet < 0 || j.untilQuiet > 0 && !j.follow:
 		return cli.Usagef("--until-quiet needs --follow and a positive duration")
-	case m.stateKey != "" && (treefile.Within(prefix, m.stateKey) || treefile.Within(m.stateKey, prefix) && path.Dir(m.stateKey) != "/"):
-		return cli.Usagef("--state-key must be outside the copied tree or directly below /, such as /_mirror")
+	case j.fromV3 && !j.toV3:
+		return cli.Usagef("the keys of v3 cannot be copied into v2; leave out --to-api 2")
+	case j.noLeases && !j.fromV3:
+		return cli.Usagef("--no-leases needs --api 3")
 	}
 	return nil
 }
 
-func (s *side) connect(ctx context.Context, app *cli.App, c cli.Connection) error {
-	c.NoSync = true // an advertised URL such as localhost:2379 could lead to the other side
-	config, err := c.Config(ctx, app)
-	if err == nil {
-		config.Timeout = max(config.Timeout, listTimeout)
-		s.client, err = client.New(config)
+// treeToTree connects to both sides, and copies from v2 to v2.
+func treeToTree(ctx context.Context, j *job, source, destination *side, from, to cli.Connection) error {
+	if j.stateKey != "" {
+		j.stateKey = client.CleanKey(j.stateKey)
+		if treefile.Within(destination.prefix, j.stateKey) || treefile.Within(j.stateKey, destination.prefix) && path.Dir(j.stateKey) != "/" {
+			return cli.Usagef("--state-key must be outside the copied tree or directly below /, such as /_mirror")
+		}
 	}
-	return s.wrap(err)
+	if err := source.connect(ctx, j.app, from); err != nil {
+		return err
+	}
+	if err := destination.connect(ctx, j.app, to); err != nil {
+		return err
+	}
+	if err := errors.Join(source.probe(ctx), destination.probe(ctx)); err != nil {
+		return err
+	}
+	nested := treefile.Within(destination.prefix, source.prefix) || treefile.Within(source.prefix, destination.prefix)
+	if nested && source.clusterID == destination.clusterID && source.witan == destination.witan {
+		return fmt.Errorf("source and destination overlap in cluster %s; check --from, --to and --to-prefix "+
+			"(two clusters get different ids by --initial-cluster-token)", source.clusterID)
+	}
+	return copyTree(ctx, j, source, destination)
+}
+
+// treeToV3 connects to both sides, and copies from v2 to v3. They may be one cluster.
+func treeToV3(ctx context.Context, source *side, destination *flattened, from, to cli.Connection) error {
+	j := destination.job
+	if err := source.connect(ctx, j.app, from); err != nil {
+		return err
+	}
+	if err := destination.connect(ctx, j.app, to); err != nil {
+		return err
+	}
+	defer destination.client.Close()
+	if err := errors.Join(source.probe(ctx), destination.probe(ctx)); err != nil {
+		return err
+	}
+	return copyTree(ctx, j, source, destination)
 }

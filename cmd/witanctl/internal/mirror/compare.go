@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 )
 
 // How a node of the destination can differ from that of the source.
@@ -16,6 +14,7 @@ const (
 	diffType    = "type" // a directory on one side, a value on the other
 	diffValue   = "value"
 	diffTTL     = "ttl"
+	diffLease   = "lease" // a key of v3 is on another lease
 )
 
 // TTLs are shown in whole seconds and read at different moments. They count as
@@ -60,46 +59,32 @@ func compareNodes(want, got *node) string {
 
 // compareSides reads both sides, the source last: its index is the newer fact.
 func (m *mirror) compareSides(ctx context.Context) (source snapshot, diffs []difference, err error) {
-	destination, err := m.list(ctx, &m.destination)
+	destination, err := m.list(ctx, m.destination, "destination")
 	if err != nil {
 		return source, nil, err
 	}
-	if source, err = m.list(ctx, &m.source); err != nil {
+	if source, err = m.list(ctx, m.source, "source"); err != nil {
 		return source, nil, err
 	}
-	return source, compare(source, destination), nil
+	return source, compare(m.destination.view(source), destination), nil
 }
 
-// verify prints the differences and writes nothing. It fails if there are any.
 func (m *mirror) verify(ctx context.Context) error {
 	source, diffs, err := m.compareSides(ctx)
 	if err != nil {
 		return err
 	}
-	m.progress.Clear()
 	for i := range diffs {
 		diffs[i].Key = m.destination.absolute(diffs[i].Key)
 	}
-	if m.app.JSON() || len(diffs) == 0 {
-		err = m.app.Result(map[string]any{"index": source.index, "nodes": m.size(source), "differences": diffs},
-			"Both sides are equal at source index %d: %s.", source.index, cli.Count(m.size(source), "node"))
-	} else {
-		table := m.app.Table("DIFFERENCE", "KEY")
-		for _, d := range diffs {
-			table.Row(d.Kind, cli.Printable(d.Key))
-		}
-		err = table.Flush()
-	}
-	if err != nil || len(diffs) == 0 {
-		return err
-	}
-	return cli.Failf(cli.ExitFailure, "%s at source index %d", cli.Count(len(diffs), "difference"), source.index)
+	return m.reportComparison(comparison{index: source.index, noun: "node", size: m.size(source), count: len(diffs), diffs: diffs})
 }
 
-// size returns how many nodes the source has. The root is none.
+// size returns how many nodes of the source are copied. The root is none.
 func (m *mirror) size(source snapshot) int {
-	if m.source.prefix == "/" {
-		return len(source.nodes) - 1
+	nodes := m.destination.view(source).nodes
+	if m.source.prefix == "/" && nodes["/"] != nil {
+		return len(nodes) - 1
 	}
-	return len(source.nodes)
+	return len(nodes)
 }

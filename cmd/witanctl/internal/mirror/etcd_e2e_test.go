@@ -45,24 +45,16 @@ func TestE2EMigrateUnderLoad(t *testing.T) {
 		})
 	}
 	writers.Wait()
-	witanctl, state := witantest.Binary(t, "witanctl"), filepath.Join(t.TempDir(), "state")
-	migrate := func() (*exec.Cmd, output) {
-		cmd, out := exec.CommandContext(t.Context(), witanctl, "migrate", "--from", from.url, "--to", to.url, "--follow", "--state-file", state), newOutput(t)
-		cmd.Stdout, cmd.Stderr = out.File, out.File
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		return cmd, out
-	}
+	args := []string{"migrate", "--from", from.url, "--to", to.url, "--follow", "--state-file", filepath.Join(t.TempDir(), "state")}
 
-	first, out := migrate()
+	first, out := startWitanctl(t, args...)
 	writeLoad(from, 0, 400)
 	out.await(t, "Copied")
 	writeLoad(from, 400, 600)
 	_ = first.Process.Kill()
 	_ = first.Wait()
 	writeLoad(from, 600, 800)
-	second, out := migrate()
+	second, out := startWitanctl(t, args...)
 	writeLoad(from, 800, 1200)
 	last, err := from.Get(t.Context(), "/", nil)
 	if err != nil {
@@ -77,6 +69,16 @@ func TestE2EMigrateUnderLoad(t *testing.T) {
 		t.Errorf("the source has %d nodes; differences:\n%s", len(want), cmp.Diff(want, got))
 	}
 	expectNoRepeats(to)
+}
+
+// startWitanctl starts the real command, which a test can kill.
+func startWitanctl(t *testing.T, args ...string) (*exec.Cmd, output) {
+	cmd, out := exec.CommandContext(t.Context(), witantest.Binary(t, "witanctl"), append(args, "--timeout", "1m")...), newOutput(t)
+	cmd.Stdout, cmd.Stderr = out.File, out.File
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return cmd, out
 }
 
 func loadKey(i int) string { return fmt.Sprintf("/app/%d/%d", i%50, i) }

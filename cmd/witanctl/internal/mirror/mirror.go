@@ -6,78 +6,64 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
-// options are the flags that say what to do.
-type options struct {
-	follow, verifyOnly, overwrite bool
-	stateFile, stateKey           string
-	migrate                       bool          // report when clients can switch
-	untilQuiet                    time.Duration // 0 follows until a signal comes
+// mirror is a copy of v2's keys. Only the goroutine that runs it changes its fields.
+type mirror struct {
+	*job
+	source      *side
+	destination destination
+	expiring    map[string]*expiring
 }
 
-// mirror is one copy. Only the goroutine that runs it changes its fields.
-type mirror struct {
-	options
-	app                 *cli.App
-	progress            *cli.Progress
-	source, destination side
-
-	state    state
-	started  bool // this copy has written to the destination, now or in an earlier run
-	expiring map[string]*expiring
-	applied  int  // events, for the progress line
-	safe     bool // the switch was reported safe, and the source has not changed since
-	warned   map[string]bool
+// destination is where a tree is copied to: another tree, or v3's keys. Keys are relative, as in side.
+type destination interface {
+	target
+	walker
+	absolute(key string) string
+	// takesHidden reports whether hidden keys can be listed, and so compared.
+	takesHidden() bool
+	// view returns the source as walk would show it after a copy.
+	view(source snapshot) snapshot
+	// plan returns the changes that remove the differences.
+	plan(ctx context.Context, source snapshot, diffs []difference) ([]change, error)
+	// wake fails, or moves to another member, if the one in use has frozen.
+	wake(ctx context.Context) error
+	apply(ctx context.Context, changes []change) error
+	// has reports whether the value that a change writes is there already.
+	has(ctx context.Context, c change) (bool, error)
+	// refresh gives a node the TTL of n and keeps its value. It reports whether the node exists.
+	refresh(ctx context.Context, key string, n *node) (bool, error)
+	// warnOfLimits warns of what will be different for clients after a switch.
+	warnOfLimits(ctx context.Context, j *job, source snapshot) error
 }
 
 // copiesHidden reports whether hidden keys are copied. etcd cannot list them.
-func (m *mirror) copiesHidden() bool { return m.source.witan && m.destination.witan }
+func (m *mirror) copiesHidden() bool { return m.source.witan && m.destination.takesHidden() }
 
-func (m *mirror) run(ctx context.Context) error {
-	defer m.progress.Clear()
-	if err := errors.Join(m.source.probe(ctx), m.destination.probe(ctx)); err != nil {
-		return err
-	}
-	from, to := &m.source, &m.destination
-	if from.clusterID == to.clusterID && from.witan == to.witan && (treefile.Within(to.prefix, from.prefix) || treefile.Within(from.prefix, to.prefix)) {
-		return fmt.Errorf("source and destination overlap in cluster %s; check --from, --to and --to-prefix "+
-			"(two clusters get different ids by --initial-cluster-token)", from.clusterID)
-	}
+// isStateKey reports whether a relative key holds the state, and so is not part of the copy.
+func (m *mirror) isStateKey(key string) bool {
+	return m.stateKey != "" && m.destination.absolute(key) == m.stateKey
+}
+
+// copyTree copies from the v2 API of a source.
+func copyTree(ctx context.Context, j *job, from *side, to destination) error {
+	m := &mirror{job: j, source: from, destination: to}
 	if !m.copiesHidden() {
 		m.warnf("Note: etcd does not list hidden keys (names that begin with _); give each as the PREFIX of another run.")
 	}
-	if m.verifyOnly {
-		return m.verify(ctx)
-	}
-	if err := m.loadState(ctx); err != nil {
-		return err
-	}
-	if m.follow {
-		return m.keepFollowing(ctx)
-	}
-	return m.copyOnce(ctx)
+	j.from, j.to = from, to
+	return j.run(ctx, m)
 }
 
-func (m *mirror) copyOnce(ctx context.Context) error {
-	if err := m.checkState(ctx); err != nil {
-		return err
-	}
+func (m *mirror) copyAll(ctx context.Context) error {
 	source, diffs, err := m.compareSides(ctx)
 	if err != nil {
 		return err
 	}
-	if err := m.copyDifferences(ctx, source, diffs); err != nil || !m.migrate {
-		return err
-	}
-	if err := m.checkSwitch(ctx); err != nil || m.safe {
-		return err
-	}
-	return errors.New("the keys changed during the copy; stop the writers, or use --follow")
+	return m.copyDifferences(ctx, source, diffs)
 }
 
 // copyDifferences makes the destination equal to a snapshot of the source.
@@ -85,14 +71,18 @@ func (m *mirror) copyDifferences(ctx context.Context, source snapshot, diffs []d
 	if err := m.checkFirstCopy(source, diffs); err != nil {
 		return err
 	}
-	changes, done := changesFor(source, diffs), 0
-	if err := m.destination.checkSizes(ctx, changes); err != nil {
+	changes, err := m.destination.plan(ctx, source, diffs)
+	if err != nil {
 		return err
 	}
 	if err := m.saveState(ctx, 0); err != nil {
 		return err
 	}
 	m.warnOfBinaryValues(source)
+	if m.size(source) == 0 {
+		m.warnOncef("Note: the source has no v2 keys; --api 3 copies those of v3.")
+	}
+	done := 0
 	for batch := range slices.Chunk(changes, batchChanges) {
 		if err := m.destination.apply(ctx, batch); err != nil {
 			return err
@@ -108,7 +98,7 @@ func (m *mirror) copyDifferences(ctx context.Context, source snapshot, diffs []d
 	if err := errors.Join(m.copyTTLs(ctx, source, true), m.saveState(ctx, source.index)); err != nil {
 		return err
 	}
-	return m.report("copied", "Copied source index %d: %s, %s.", source.index, cli.Count(m.size(source), "node"), cli.Count(len(changes), "write"))
+	return m.reportCopied(cli.Count(m.size(source), "node"), len(changes))
 }
 
 // checkFirstCopy keeps a mistyped command line from destroying data.
@@ -120,8 +110,7 @@ func (m *mirror) checkFirstCopy(source snapshot, diffs []difference) error {
 		return fmt.Errorf("the source has no %q; check PREFIX and --from", m.source.prefix)
 	}
 	if i := slices.IndexFunc(diffs, func(d difference) bool { return d.Kind != diffMissing }); i >= 0 && !m.overwrite {
-		return fmt.Errorf("the destination has data that would be changed or removed, such as %q; "+
-			"--verify lists it, --overwrite allows it", m.destination.absolute(diffs[i].Key))
+		return wouldOverwrite(m.destination.absolute(diffs[i].Key))
 	}
 	return nil
 }
@@ -147,23 +136,4 @@ func changesFor(source snapshot, diffs []difference) (changes []change) {
 		}
 	}
 	return changes
-}
-
-// report prints a step of the copy to standard output.
-func (m *mirror) report(status, format string, args ...any) error {
-	m.progress.Clear()
-	return m.app.Result(map[string]any{"status": status, "index": m.state.Index}, format, args...)
-}
-
-func (m *mirror) warnf(format string, args ...any) {
-	m.progress.Clear()
-	m.app.Warnf(format, args...)
-}
-
-// warnOncef prints only the first warning of each format.
-func (m *mirror) warnOncef(format string, args ...any) {
-	if !m.warned[format] {
-		m.warned[format] = true
-		m.warnf(format, args...)
-	}
 }

@@ -93,12 +93,19 @@ type pair struct {
 	from, to server
 }
 
-func (p pair) execute(ctx context.Context, out output, line string) int {
+func execute(ctx context.Context, out output, line string) int {
 	app := &cli.App{Stdout: out, Stderr: out}
 	root := &cobra.Command{Use: "witanctl"}
 	app.BindFlags(root.PersistentFlags())
 	root.AddCommand(mirror.Commands(app)...)
-	return app.Run(ctx, root, append(strings.Fields(line), "--from", p.from.url, "--to", p.to.url))
+	group := &cobra.Command{Use: "v3"}
+	root.AddCommand(group)
+	app.AddV3(root, group)
+	return app.Run(ctx, root, append(strings.Fields(line), "--timeout", "1m"))
+}
+
+func (p pair) execute(ctx context.Context, out output, line string) int {
+	return execute(ctx, out, line+" --from "+p.from.url+" --to "+p.to.url)
 }
 
 // run checks the exit code of a command, and that it prints text.
@@ -215,8 +222,8 @@ func testResume(p pair) {
 	p.from.set("/resume/b", "1", nil)
 	p.run(line, 0, "Copied")
 	p.run("mirror /other --state-key /_state", 1, "not the state of this copy")
-	p.to.set("/_later", `{"format":2}`, nil)
-	p.run("mirror /resume --state-key /_later", 1, "format 2 is unknown")
+	p.to.set("/_later", `{"format":3}`, nil)
+	p.run("mirror /resume --state-key /_later", 1, "format 3 is unknown")
 
 	// As after a crash between a write and the saving of the state.
 	p.from.set("/resume/c", "1", nil)

@@ -11,17 +11,14 @@ import (
 	"github.com/witan-kv/witan/internal/durable"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/stored"
-	"github.com/witan-kv/witan/openapi/client"
 )
-
-// stateFormat is the version of a saved state.
-const stateFormat = formats.MirrorState
 
 // state records the progress of a copy. If it exists, the destination belongs to this copy and may
 // be overwritten.
 type state struct {
 	stored.Format
-	// Source and Destination are each a cluster id followed by a prefix.
+	// Source and Destination are each a cluster id followed by a prefix. Format 2 marks those of v3,
+	// whose indexes are revisions.
 	Source      string `json:"source"`
 	Destination string `json:"destination"`
 	// Index is the source's index up to which all is copied; 0 while that is unknown.
@@ -31,72 +28,69 @@ type state struct {
 	DestinationIndex uint64 `json:"destinationIndex"`
 }
 
-// isStateKey reports whether a relative key holds the state, and so is not part of the copy.
-func (m *mirror) isStateKey(key string) bool {
-	return m.stateKey != "" && m.destination.absolute(key) == m.stateKey
-}
-
 // loadState continues from the saved state, if there is one.
-func (m *mirror) loadState(ctx context.Context) error {
-	m.state = state{Source: m.source.clusterID + m.source.prefix, Destination: m.destination.clusterID + m.destination.prefix}
-	data, err := m.readState(ctx)
-	if errors.Is(err, fs.ErrNotExist) || client.IsMissing(err) {
+func (j *job) loadState(ctx context.Context) error {
+	j.state = state{Source: j.from.identity(), Destination: j.to.identity(), Index: j.startAfter}
+	data, err := j.readState(ctx)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("read the state: %w", err)
 	}
 	var saved state
-	if err := stored.DecodeFormat(data, &saved, stateFormat); err != nil {
-		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", m.stateFile+m.stateKey, err)
+	if err := stored.DecodeFormat(data, &saved, formats.MirrorStateFlat); err != nil {
+		return fmt.Errorf("the state in %s: %w; if it is not the state of this copy, name another", j.stateFile+j.stateKey, err)
 	}
-	if saved.Source != m.state.Source || saved.Destination != m.state.Destination {
-		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", m.stateFile+m.stateKey)
+	if saved.Source != j.state.Source || saved.Destination != j.state.Destination {
+		return fmt.Errorf("%s is not the state of this copy; remove it, or name another", j.stateFile+j.stateKey)
 	}
-	m.state, m.started = saved, true
+	j.state, j.started = saved, true
 	return nil
 }
 
-func (m *mirror) readState(ctx context.Context) ([]byte, error) {
+func (j *job) readState(ctx context.Context) ([]byte, error) {
 	switch {
-	case m.stateFile != "":
-		return os.ReadFile(m.stateFile)
-	case m.stateKey == "":
+	case j.stateFile != "":
+		return os.ReadFile(j.stateFile)
+	case j.stateKey == "":
 		return nil, fs.ErrNotExist
 	}
-	r, err := m.destination.client.Get(ctx, m.stateKey, &client.GetOptions{Quorum: true})
-	if err != nil {
-		return nil, err
-	}
-	return []byte(r.Node.Value), nil
+	return j.to.readKey(ctx, j.stateKey)
 }
 
 // checkState notices a side that has lost data since the state was saved.
-func (m *mirror) checkState(ctx context.Context) error {
-	index, err := m.source.index(ctx)
+func (j *job) checkState(ctx context.Context) error {
+	index, err := j.from.index(ctx)
 	if err != nil {
 		return err
 	}
-	if index < m.state.Index {
-		return fmt.Errorf("the source is at index %d but was at %d: it has lost data; "+
-			"to copy it anyway, remove the state and add --overwrite", index, m.state.Index)
+	if index < j.startAfter {
+		return fmt.Errorf("the source is at revision %d, so --rev is in the future", index)
 	}
-	if index, err = m.destination.index(ctx); err == nil && index < m.state.DestinationIndex {
-		m.state.Index = 0
+	if index < j.state.Index {
+		return fmt.Errorf("the source is at %s %d but was at %d: it has lost data; "+
+			"to copy it anyway, remove the state and add --overwrite", j.unit(), index, j.state.Index)
+	}
+	if index, err = j.to.index(ctx); err == nil && index < j.state.DestinationIndex {
+		j.state.Index = 0
 	}
 	return err
 }
 
 // saveState records that all is copied up to index.
-func (m *mirror) saveState(ctx context.Context, index uint64) error {
-	m.state.Format.Format, m.state.Index, m.started = stateFormat, index, true
-	data, err := json.Marshal(m.state)
+func (j *job) saveState(ctx context.Context, index uint64) error {
+	j.state.Format.Format, j.state.Index, j.started = formats.MirrorState, index, true
+	if j.toV3 {
+		j.state.Format.Format = formats.MirrorStateFlat
+	}
+	data, err := json.Marshal(j.state)
 	switch {
 	case err != nil:
-	case m.stateKey != "":
-		_, err = m.destination.client.Set(ctx, m.stateKey, string(data), nil)
-	case m.stateFile != "":
-		err = durable.WriteFile(m.stateFile, append(data, '\n'))
+	case j.stateKey != "":
+		err = j.to.writeKey(ctx, j.stateKey, data)
+	case j.stateFile != "":
+		err = durable.WriteFile(j.stateFile, append(data, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)

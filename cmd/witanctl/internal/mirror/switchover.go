@@ -21,10 +21,10 @@ func (m *mirror) checkSwitch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	diffs = slices.DeleteFunc(diffs, func(d difference) bool { return d.Kind == diffTTL && source.nodes[d.Key].expires() })
+	want := m.destination.view(source).nodes
+	diffs = slices.DeleteFunc(diffs, func(d difference) bool { return d.Kind == diffTTL && want[d.Key].expires() })
 	if i := slices.IndexFunc(diffs, func(d difference) bool { return d.Kind != diffMissing || !source.nodes[d.Key].dir }); i >= 0 {
-		m.warnf("Not safe to switch: %s at source index %d, such as %q (%s).",
-			cli.Count(len(diffs), "difference"), source.index, m.destination.absolute(diffs[i].Key), diffs[i].Kind)
+		m.warnNotSafe(source.index, len(diffs), difference{diffs[i].Kind, m.destination.absolute(diffs[i].Key)})
 		return nil
 	}
 	if err := m.destination.apply(ctx, changesFor(source, diffs)); err != nil {
@@ -33,28 +33,23 @@ func (m *mirror) checkSwitch(ctx context.Context) error {
 	if err := m.copyTTLs(ctx, source, true); err != nil {
 		return err
 	}
-	if err := m.warnOfLowerIndex(ctx, source); err != nil {
+	if err := m.destination.warnOfLimits(ctx, m.job, source); err != nil {
 		return err
 	}
-	if err := m.saveState(ctx, source.index); err != nil {
-		return err
-	}
-	m.safe = true
-	return m.report("safe", "Safe to switch at source index %d, if the writers are stopped: both sides have the same %s.",
-		source.index, cli.Count(m.size(source), "node"))
+	return m.reportSafe(ctx, source.index, cli.Count(m.size(source), "node"))
 }
 
-// warnOfLowerIndex warns if new in-order keys would sort before copied ones.
-func (m *mirror) warnOfLowerIndex(ctx context.Context, source snapshot) error {
-	index, err := m.destination.index(ctx)
+// warnOfLimits warns if new in-order keys would sort before copied ones.
+func (s *side) warnOfLimits(ctx context.Context, j *job, source snapshot) error {
+	index, err := s.index(ctx)
 	if err != nil {
 		return err
 	}
 	for key := range source.nodes {
 		name := path.Base(key)
 		if number, err := strconv.ParseUint(name, 10, 64); err == nil && len(name) == inOrderDigits && number > index {
-			m.warnOncef("Warning: the destination is at index %d, so new in-order keys will sort before %q; "+
-				"see \"Indexes\" in docs/migrate.md.", index, m.destination.absolute(key))
+			j.warnOncef("Warning: the destination is at index %d, so new in-order keys will sort before %q; "+
+				"see \"Indexes\" in docs/migrate.md.", index, s.absolute(key))
 		}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// ttlWorkers is how many TTLs are copied at once.
+	// ttlWorkers is how many TTLs or leases are copied at once.
 	ttlWorkers = 16
 	// ttlPolls is the most nodes polled in one tick, so that events get their turn.
 	ttlPolls = 1024
@@ -66,17 +66,7 @@ func (m *mirror) pollTTLs(ctx context.Context, limit int) error {
 			due = append(due, e)
 		}
 	}
-	var workers sync.WaitGroup
-	errs := make([]error, min(ttlWorkers, len(due)))
-	for w := range errs {
-		workers.Go(func() {
-			for i := w; i < len(due) && errs[w] == nil; i += len(errs) {
-				errs[w] = m.pollTTL(ctx, due[i])
-			}
-		})
-	}
-	workers.Wait()
-	return cmp.Or(errs...)
+	return inParallel(due, func(e *expiring) error { return m.pollTTL(ctx, e) })
 }
 
 // pollTTL refreshes the destination's node if that of the source was refreshed.
@@ -93,13 +83,36 @@ func (m *mirror) pollTTL(ctx context.Context, e *expiring) error {
 		e.due = time.Now().Add(time.Until(e.deadline) / 2)
 		return nil
 	}
-	_, err = m.destination.client.Set(ctx, key, "", &client.SetOptions{Dir: n.dir, TTL: n.ttl(), Refresh: true, PrevExist: new(true)})
-	switch {
-	case n.dir && (client.IsMissing(err) || time.Now().After(e.deadline)):
+	exists, err := m.destination.refresh(ctx, e.key, n)
+	switch missing := err == nil && !exists; {
+	case n.dir && (missing || time.Now().After(e.deadline)):
 		return fmt.Errorf("%w: the directory %q may have expired there", errDiverged, key)
-	case client.IsMissing(err):
-		err = m.destination.write(ctx, change{key: e.key, node: n})
+	case missing:
+		err = m.destination.apply(ctx, []change{{key: e.key, node: n}})
 	}
 	e.copied(n)
-	return m.destination.wrap(err)
+	return err
+}
+
+func (s *side) refresh(ctx context.Context, key string, n *node) (bool, error) {
+	_, err := s.client.Set(ctx, s.absolute(key), "", &client.SetOptions{Dir: n.dir, TTL: n.ttl(), Refresh: true, PrevExist: new(true)})
+	if client.IsMissing(err) {
+		return false, nil
+	}
+	return err == nil, s.wrap(err)
+}
+
+// inParallel calls do for each item, for ttlWorkers at once, and returns one of its errors.
+func inParallel[T any](items []T, do func(T) error) error {
+	var workers sync.WaitGroup
+	errs := make([]error, min(ttlWorkers, len(items)))
+	for w := range errs {
+		workers.Go(func() {
+			for i := w; i < len(items) && errs[w] == nil; i += len(errs) {
+				errs[w] = do(items[i])
+			}
+		})
+	}
+	workers.Wait()
+	return cmp.Or(errs...)
 }

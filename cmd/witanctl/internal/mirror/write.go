@@ -27,6 +27,7 @@ type change struct {
 	key   string
 	node  *node  // nil removes the key and all below it
 	index uint64 // of the source's event; 0 if it comes from a comparison
+	file  bool   // the event is known to be about a file
 	// implied marks a directory that later changes create on their way. It may be denied: a role
 	// such as /app/* does not allow writing /app.
 	implied bool
@@ -37,6 +38,13 @@ func (c change) size() int {
 		return len(c.key)
 	}
 	return len(c.key) + len(c.node.value)
+}
+
+func (c change) position() uint64 { return c.index }
+
+func (s *side) plan(ctx context.Context, source snapshot, diffs []difference) ([]change, error) {
+	changes := changesFor(source, diffs)
+	return changes, s.checkSizes(ctx, changes)
 }
 
 // checkSizes fails if the side would refuse one of the changes for its size.
@@ -109,7 +117,6 @@ func (s *side) write(ctx context.Context, c change) error {
 	return err
 }
 
-// has reports whether the side already shows the value that a change writes.
 func (s *side) has(ctx context.Context, c change) (bool, error) {
 	if c.node == nil || c.node.expires() { // TTLs cannot be compared exactly
 		return false, nil

@@ -1,0 +1,128 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+)
+
+// repair writes what differs from the source at a revision, and returns the number of keys there. With
+// onlyLost it just brings back keys that have ended with a lease that still lives at the source.
+func (c *v3copy) repair(ctx context.Context, revision uint64, onlyLost bool) (keys int, err error) {
+	if c.leases != nil {
+		c.leases.keep(ctx)
+		c.leases.lost.Store(false)
+	}
+	var pending operations
+	var ids []int64
+	size := 0
+	flush := func() error {
+		err := c.writeRepairs(ctx, pending, ids, onlyLost)
+		pending, ids, size = nil, nil, 0
+		return err
+	}
+	err = c.walk(ctx, revision, func(p pair) error {
+		if p.want != nil {
+			keys++
+			ids = append(ids, p.want.Lease)
+		}
+		switch kind := c.differenceOf(p); {
+		case kind == "", onlyLost && kind != diffMissing, c.keepExtra && kind == diffExtra:
+		case kind == diffExtra:
+			pending, size = append(pending, remove([]byte(p.key), nil)), size+len(p.key)
+		default:
+			pending, size = append(pending, put(p.key, p.want.Value, c.leaseOf(p.want.Lease))), size+len(p.key)+len(p.want.Value)
+		}
+		c.progress.Updatef("copying: %d keys", keys)
+		if max(len(pending), len(ids)) < maxPageKeys && size < pageBytes {
+			return nil
+		}
+		return flush()
+	})
+	if err == nil {
+		err = flush()
+	}
+	if err != nil && c.leases != nil {
+		c.leases.lost.Store(true)
+	}
+	return keys, err
+}
+
+// writeRepairs copies the leases of some keys, and then makes the writes that those keys need.
+func (c *v3copy) writeRepairs(ctx context.Context, ops operations, ids []int64, onlyLost bool) error {
+	if c.leases != nil {
+		if err := c.leases.ensure(ctx, ids, false); err != nil {
+			return err
+		}
+	}
+	var groups []operations
+	for _, op := range ops {
+		if onlyLost {
+			if entry, _ := c.leases.get(op.GetRequestPut().Lease); !entry.lives() {
+				continue
+			}
+		}
+		groups = append(groups, operations{op})
+	}
+	return c.write(ctx, groups)
+}
+
+// write applies groups of operations in order, after it has copied their leases.
+func (c *v3copy) write(ctx context.Context, groups []operations) error {
+	ops := slices.Concat(groups...)
+	for range leaseRetries {
+		if c.leases != nil {
+			if err := c.leases.ensure(ctx, leasesOf(ops), true); err != nil {
+				return err
+			}
+		}
+		split, err := c.destination.commit(ctx, groups)
+		if split {
+			c.warnOncef("Warning: a transaction of the source is above the destination's --max-txn-ops or --max-request-bytes, and is applied in parts.")
+		}
+		if err == nil {
+			c.writes.Add(int64(len(ops)))
+		}
+		if !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+			return err
+		}
+		if c.leases != nil {
+			err = c.leases.renew(ctx, leasesOf(ops))
+		} else {
+			err = c.dropEnded(ctx, ops)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return errLeasesEnd
+}
+
+// leasesOf returns the leases that ops put keys on, each once.
+func leasesOf(ops operations) (ids []int64) {
+	for _, op := range ops {
+		if id := op.GetRequestPut().GetLease(); id != 0 {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// dropEnded turns the puts on leases that have ended into deletes. It is for a copy within one
+// cluster, where a stand-in would bring the source's own lease back.
+func (c *v3copy) dropEnded(ctx context.Context, ops operations) error {
+	return inParallel(ops, func(op *pb.RequestOp) error {
+		if op.GetRequestPut().GetLease() == 0 {
+			return nil
+		}
+		r, err := c.source.timeToLive(ctx, op.GetRequestPut().Lease, false)
+		if err == nil && r.GrantedTTL == 0 {
+			op.Request = remove(keyOf(op), nil).Request
+		}
+		return err
+	})
+}
