@@ -115,9 +115,14 @@ func (m *stateMachine[C, R]) RecoverFromSnapshot(r io.Reader, stop <-chan struct
 // Close implements sm.IOnDiskStateMachine.
 func (m *stateMachine[C, R]) Close() error { return nil }
 
+// snapshotError returns the errors that only abort a snapshot as Dragonboat's bare values. Dragonboat does not
+// look inside errors.Join, and would end the member because a transfer to another one broke off.
 func snapshotError(err error) error {
-	if errors.Is(err, store.ErrStopped) {
+	switch {
+	case errors.Is(err, store.ErrStopped), errors.Is(err, sm.ErrSnapshotStopped):
 		return sm.ErrSnapshotStopped
+	case errors.Is(err, sm.ErrSnapshotStreaming):
+		return sm.ErrSnapshotStreaming
 	}
 	return fmt.Errorf("cluster: snapshot: %w", err)
 }
