@@ -67,7 +67,19 @@ func EnableAuth(ctx context.Context, base string) error {
 		{"users/" + User, `{"user":"` + User + `","password":"` + Password + `","roles":["keys"]}`},
 		{"enable", ""},
 	} {
-		req, err := http.NewRequestWithContext(ctx, http.MethodPut, base+"/v2/auth/"+step[0], strings.NewReader(step[1]))
+		if err := put(ctx, base+"/v2/auth/"+step[0], step[1]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// put repeats a change of users while it times out, as it may on a disk that stalls. A conflict means that the
+// change is made: by an earlier attempt, or without the confirmation of a slow member.
+func put(ctx context.Context, url, body string) error {
+	const attempts = 10
+	for attempt := 1; ; attempt++ {
+		req, err := http.NewRequestWithContext(ctx, http.MethodPut, url, strings.NewReader(body))
 		if err != nil {
 			return err
 		}
@@ -76,11 +88,13 @@ func EnableAuth(ctx context.Context, base string) error {
 		if err != nil {
 			return err
 		}
-		if resp.Body.Close(); resp.StatusCode > http.StatusCreated {
-			return fmt.Errorf("secure: PUT %s: %s", req.URL, resp.Status)
+		switch resp.Body.Close(); {
+		case resp.StatusCode <= http.StatusCreated, resp.StatusCode == http.StatusConflict:
+			return nil
+		case resp.StatusCode < http.StatusInternalServerError, attempt == attempts:
+			return fmt.Errorf("secure: PUT %s: %s", url, resp.Status)
 		}
 	}
-	return nil
 }
 
 func config(text []byte) *tls.Config {

@@ -17,6 +17,7 @@ import (
 type leases struct {
 	common
 	rounds     int
+	secure     bool
 	corruption workload.V3Corruption
 }
 
@@ -33,6 +34,7 @@ func newLeases() *leases {
 
 func (s *leases) flags(f *flag.FlagSet) {
 	f.IntVar(&s.rounds, "rounds", s.rounds, "number of faults, alternating between a pause and a kill")
+	f.BoolVar(&s.secure, "secure", false, secureHelp)
 	f.StringVar((*string)(&s.corruption), "corruption", "", fmt.Sprintf("clients imitate a faulty server; must fail: %v", workload.V3Corruptions()))
 }
 
@@ -43,10 +45,10 @@ func (s *leases) execute(ctx context.Context, run *harness.Run) error {
 	if s.corruption != "" && !slices.Contains(workload.V3Corruptions(), s.corruption) {
 		return fmt.Errorf("--corruption is %q, not one of %v", s.corruption, workload.V3Corruptions())
 	}
-	if err := run.Boot(ctx, run.Config.Cluster()); err != nil {
+	clients := workload.NewDriver(run)
+	if err := boot(ctx, clients, run.Config.Cluster(), s.secure); err != nil {
 		return err
 	}
-	clients := workload.NewDriver(run)
 	clients.Mutations.V3, clients.V3.MaxLate = s.corruption, maxLateness+latenessPerChange
 	clients.StartV3(ctx, 40)
 	var pauses []workload.Span
@@ -85,7 +87,7 @@ func (s *leases) execute(ctx context.Context, run *harness.Run) error {
 
 // settledLeader lets the workload run for a moment, and returns the leader of the v3 API.
 func settledLeader(ctx context.Context, run *harness.Run) (*procs.Member, error) {
-	ctx, cancel := context.WithTimeout(ctx, harness.ConvergeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, run.Allow(harness.ConvergeTimeout))
 	defer cancel()
 	if err := errors.Join(run.Cluster.ReadyV3(ctx), harness.Sleep(ctx, 2*time.Second)); err != nil {
 		return nil, err

@@ -90,17 +90,20 @@ func (s *mustFind) mutants() []mutant {
 
 func v3Mutants() (out []mutant) {
 	checks := map[workload.V3Corruption]string{
-		workload.V3LostWrite:     "v3-durable",
-		workload.V3OldRead:       "v3-linearizable",
-		workload.V3SplitTxn:      "v3-atomic",
-		workload.V3DroppedEvents: "v3-watch",
-		workload.V3SplitRevision: "v3-watch",
-		workload.V3EarlyProgress: "v3-progress",
-		workload.V3LostRenewal:   "v3-lease-early",
-		workload.V3SharedLock:    "v3-lock",
+		workload.V3LostWrite:      "v3-durable",
+		workload.V3OldRead:        "v3-linearizable",
+		workload.V3SplitTxn:       "v3-atomic",
+		workload.V3DroppedEvents:  "v3-watch",
+		workload.V3SplitRevision:  "v3-watch",
+		workload.V3EarlyProgress:  "v3-progress",
+		workload.V3LostRenewal:    "v3-lease-early",
+		workload.V3SharedLock:     "v3-lock",
+		workload.V3LostRevocation: "v3-revocation",
 	}
 	for _, c := range workload.V3Corruptions() {
-		out = append(out, mutant{"v3 " + string(c), []string{checks[c]}, with(newLeases(), func(s *leases) { s.corruption, s.rounds = c, 1 })})
+		out = append(out, mutant{"v3 " + string(c), []string{checks[c]}, with(newLeases(), func(s *leases) {
+			s.corruption, s.rounds, s.secure = c, 1, c == workload.V3LostRevocation
+		})})
 	}
 	return out
 }

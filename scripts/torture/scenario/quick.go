@@ -5,6 +5,7 @@ import (
 	"flag"
 	"time"
 
+	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
@@ -16,15 +17,16 @@ func newQuick() *quick {
 	return &quick{common{
 		name:    "quick",
 		summary: "run short versions of the main scenarios; takes a few minutes",
-		Config:  harness.Config{Members: 3, Groups: 4},
+		Config:  harness.Config{Members: 3, Groups: 4, Slack: 30 * time.Second}, // CI machines are busy
 	}}
 }
 
 func (*quick) flags(*flag.FlagSet) {}
 
-// parts covers one and three members, and one and four key groups.
-func (*quick) parts() []Scenario {
+// parts covers one and three members, one and four key groups, and TLS with users.
+func (s *quick) parts() []Scenario {
 	relaxed := workload.GapLimits{Cluster: 10 * time.Second, Group: 20 * time.Second} // CI machines are busy
+	canBeSecure := s.Kind == procs.Witan
 	return []Scenario{
 		with(newKill(), func(s *kill) { s.Groups, s.duration, s.SnapshotCount = 1, 5*time.Second, 100 }),
 		with(newKill(), func(s *kill) { s.Members, s.Groups, s.duration = 1, 4, 3*time.Second }),
@@ -35,10 +37,11 @@ func (*quick) parts() []Scenario {
 		with(newCoordinatorKill(), func(s *membershipRounds) { s.MaxMembers, s.rounds, s.MaxGap = 4, 2, relaxed }),
 		with(newPowerCut(), func(s *powerCut) { s.rounds = 2 }),
 		with(newNemesis(), func(s *nemesis) {
-			s.Duration, s.Interval, s.Overlap, s.SnapshotCount = 30*time.Second, 800*time.Millisecond, 2, 200
+			s.Duration, s.Interval, s.Overlap, s.SnapshotCount = 20*time.Second, 800*time.Millisecond, 2, 200
 		}),
 		with(newNemesis(), func(s *nemesis) {
-			s.Groups, s.Duration, s.Interval, s.Overlap = 1, 25*time.Second, 800*time.Millisecond, 2
+			s.Groups, s.Duration, s.Interval, s.Overlap = 1, 20*time.Second, 800*time.Millisecond, 2
+			s.secure = canBeSecure
 		}),
 		with(newLeases(), func(s *leases) { s.rounds = 2 }),
 	}

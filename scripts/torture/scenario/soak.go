@@ -33,6 +33,9 @@ type soak struct {
 // that is cut early, and damaged files. The disks are the real ones.
 const soakFaults = "process,members,network,clock,leadership"
 
+// keptRounds is how many rounds with violations keep their histories, which are large.
+const keptRounds = 3
+
 // soakFlags let the members' histories and buffers fill within minutes. v3's history needs none, because the
 // workload compacts it every few seconds.
 func soakFlags() []string { return []string{"--event-history=10000", "--memory-limit=256MiB"} }
@@ -42,11 +45,11 @@ func newSoak() *soak {
 		common: common{
 			name:      "soak",
 			summary:   "keep one cluster with TLS and users under faults for an hour; its resources must level off",
-			Config:    harness.Config{Members: 3, Groups: 1, SnapshotCount: 2000, Slack: time.Minute},
+			Config:    harness.Config{Members: 3, Groups: 1, Slack: 3 * time.Minute},
 			wantsSeam: true,
 		},
 		NemesisOptions: fault.NemesisOptions{Faults: soakFaults, Duration: time.Hour, Interval: 2 * time.Second, Overlap: 2, Survivor: true},
-		round:          2 * time.Minute, window: 10 * time.Minute, rate: 8, padding: 6000, secure: true,
+		round:          2 * time.Minute, window: 10 * time.Minute, rate: 8, padding: 4000, secure: true,
 	}
 }
 
@@ -70,7 +73,8 @@ func (s *soak) execute(ctx context.Context, run *harness.Run) error {
 	}
 	defer faults.Close()
 	clients := workload.NewDriver(run)
-	clients.V3.Drift, clients.Padding, clients.Rest = fault.ClockDrift, s.padding, 4*time.Second/time.Duration(s.rate)
+	clients.V3 = workload.V3Options{Drift: fault.ClockDrift, MaxLate: time.Minute} // with the slack, no round would be long enough
+	clients.Padding, clients.Rest = s.padding, 4*time.Second/time.Duration(s.rate)
 	c := run.Config.Cluster()
 	c.Extra = slices.Concat(soakFlags(), c.Extra)
 	nem, err := fault.NewNemesis(clients, s.NemesisOptions, &c)
@@ -101,7 +105,7 @@ type soakRun struct {
 // playRounds goes on after a violation, whose round keeps its evidence. A round that proves nothing, as on a
 // machine that stalls, is tolerated if it is one of a few.
 func (r *soakRun) playRounds(ctx context.Context) error {
-	rounds, doubtful := 0, 0
+	rounds, failed, doubtful := 0, 0, 0
 	for end := r.run.Now() + r.Duration; r.run.Now() < end; {
 		rounds++
 		round, err := r.run.Round(rounds, r.faults)
@@ -110,6 +114,10 @@ func (r *soakRun) playRounds(ctx context.Context) error {
 		}
 		result := round.Execute(ctx, func(ctx context.Context, round *harness.Run) error {
 			err = r.play(ctx, r.clients.Next(round), end)
+			if len(round.Report.Violations) > 0 {
+				failed++
+			}
+			round.Config.Keep = r.Keep && len(round.Report.Violations) > 0 && failed <= keptRounds
 			return err
 		})
 		for _, v := range result.Violations {

@@ -142,6 +142,7 @@ func (d *Driver) checkHistory(listings []history.Listing, sequences []check.Sequ
 	d.Report.Violate(check.InOrderNames(ops, order)...)
 	d.Report.Violate(check.Connections(ops, order)...)
 	d.Report.Violate(check.OwnWrites(ops)...)
+	d.Report.Violate(check.Authorized(ops)...)
 	for _, l := range listings {
 		d.Report.Violate(check.Durable(ops, l, allKeys)...)
 		d.Report.Count("listed", len(l.Nodes))

@@ -31,11 +31,12 @@ type Driver struct {
 	V3        V3Options
 	// Padding is the mean number of bytes that are added to the values of the Mix and of v3's transactions.
 	Padding int
-	// Rest is added to the pauses of the clients that have no rate: lockers, appenders and random watchers.
+	// Rest is added to the pauses of the clients that have no rate: lockers, appenders and random watchers. Half
+	// of it is added before a client connects again, or handshakes could starve a member that is starting.
 	Rest time.Duration
 
 	tokens map[v3User]string // nil while v3 has no users
-	empty  emptyState        // where the history of the run begins
+	base   position          // after which the logs of the run begin; the zero value is a new cluster
 
 	// These are nil unless the workload was started.
 	batches        *batchLoad
@@ -49,6 +50,9 @@ type Driver struct {
 
 // NewDriver returns the driver for a run. The cluster must be booted before a client is created.
 func NewDriver(run *harness.Run) *Driver { return &Driver{Run: run} }
+
+// redialPause keeps clients from spinning while no member answers.
+func (d *Driver) redialPause() time.Duration { return 20*time.Millisecond + d.Rest/2 }
 
 // A client's ID selects its random stream and is part of every value it writes, so each workload
 // has its own range of IDs. The main workload of a scenario counts from 0.

@@ -81,7 +81,7 @@ func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w ch
 	ctx, cancel := context.WithTimeout(ctx, harness.Between(rng, 200*time.Millisecond, 4*time.Second))
 	defer cancel()
 	_ = c.Watch(ctx, req, func(index uint64) { w.Accepted = index }, func(e history.Event) bool {
-		if e.Index > r.driver.empty.index { // the log has no earlier round
+		if e.Index > r.driver.base.index { // the log has no earlier round
 			w.Events = append(w.Events, e)
 		}
 		if slow {

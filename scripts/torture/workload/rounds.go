@@ -19,8 +19,8 @@ import (
 // took effect in the next round would count there as one that nobody has asked for.
 const settleTime = 8 * time.Second
 
-// emptyState says when the key spaces were empty. The zero value is that of a new cluster.
-type emptyState struct {
+// position is a point in the histories of both APIs.
+type position struct {
 	index    uint64
 	revision int64
 }
@@ -53,7 +53,6 @@ func (d *Driver) emptyTree(ctx context.Context) error {
 	for {
 		l, err := c.List(ctx, "/", true)
 		if err != nil || len(l.Nodes) == 0 {
-			d.empty.index = l.Index
 			return err
 		}
 		dirs := map[string]bool{}
@@ -87,6 +86,6 @@ func (d *Driver) emptyV3(ctx context.Context, conn *api.V3) error {
 	}
 	key, end := api.Prefix("")
 	r, err := conn.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: key, RangeEnd: end})
-	d.empty.revision = r.GetHeader().GetRevision()
+	d.base.revision = r.GetHeader().GetRevision()
 	return err
 }

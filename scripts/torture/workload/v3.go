@@ -110,9 +110,6 @@ func (l *v3Load) newClient(user v3User) *v3Client {
 	return &v3Client{load: l, id: id, user: user, rng: l.driver.Rand(uint64(id)), timeout: DefaultTimeout, member: id % l.driver.Endpoints.Len()}
 }
 
-// redialPause keeps clients from spinning while no member answers.
-const redialPause = 20 * time.Millisecond
-
 // call connects if need be, and calls do with the client's timeout. The end of ctx does not cancel it,
 // because that would make its outcome unknown.
 func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) error) (err error) {
@@ -130,7 +127,7 @@ func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) e
 	}
 	if denied || api.V3Outcome(err) == history.Unknown {
 		c.moveOn()
-		time.Sleep(redialPause)
+		time.Sleep(c.load.driver.redialPause())
 	}
 	return err
 }
@@ -188,7 +185,7 @@ func (l *v3Load) mark(ctx context.Context) (int64, error) {
 		if c.do(ctx, t) {
 			return t.Revision, nil
 		}
-		if harness.Sleep(ctx, redialPause) != nil {
+		if harness.Sleep(ctx, l.driver.redialPause()) != nil {
 			return 0, fmt.Errorf("no v3 write was taken within %v: %s", limit, t.Err)
 		}
 	}

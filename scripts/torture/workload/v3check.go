@@ -96,7 +96,7 @@ func (l *v3Load) checkHistory() {
 		"txns": l.txns, "watches": watches, "leases": l.leases, "listings": l.listings, "revocations": l.revocations,
 	})
 	l.txns = slices.DeleteFunc(slices.Clone(l.txns), func(t *history.Txn) bool { // the log has no earlier round
-		return t.Stale && t.Outcome == history.OK && t.Revision < l.driver.empty.revision
+		return t.Stale && t.Outcome == history.OK && t.Revision < l.driver.base.revision
 	})
 	log, found := check.NewV3Log(&l.watchers[0].V3Watch)
 	report.Violate(found...)

@@ -14,19 +14,22 @@ type V3Corruption string
 
 // The corruptions.
 const (
-	V3LostWrite     V3Corruption = "lost-write"     // a put is acknowledged, and was never sent
-	V3OldRead       V3Corruption = "old-read"       // a get is answered as an earlier one was
-	V3SplitTxn      V3Corruption = "split-txn"      // the puts of a transaction get a revision each
-	V3DroppedEvents V3Corruption = "dropped-events" // a watch response is lost
-	V3SplitRevision V3Corruption = "split-revision" // a revision comes in two responses
-	V3EarlyProgress V3Corruption = "early-progress" // a progress report overtakes events
-	V3LostRenewal   V3Corruption = "lost-renewal"   // a keep-alive is acknowledged, and was never sent
-	V3SharedLock    V3Corruption = "shared-lock"    // a lock is granted without waiting
+	V3LostWrite      V3Corruption = "lost-write"      // a put is acknowledged, and was never sent
+	V3OldRead        V3Corruption = "old-read"        // a get is answered as an earlier one was
+	V3SplitTxn       V3Corruption = "split-txn"       // the puts of a transaction get a revision each
+	V3DroppedEvents  V3Corruption = "dropped-events"  // a watch response is lost
+	V3SplitRevision  V3Corruption = "split-revision"  // a revision comes in two responses
+	V3EarlyProgress  V3Corruption = "early-progress"  // a progress report overtakes events
+	V3LostRenewal    V3Corruption = "lost-renewal"    // a keep-alive is acknowledged, and was never sent
+	V3SharedLock     V3Corruption = "shared-lock"     // a lock is granted without waiting
+	V3LostRevocation V3Corruption = "lost-revocation" // a revocation is acknowledged, and was never sent; needs users
 )
 
 // V3Corruptions lists them all.
 func V3Corruptions() []V3Corruption {
-	return []V3Corruption{V3LostWrite, V3OldRead, V3SplitTxn, V3DroppedEvents, V3SplitRevision, V3EarlyProgress, V3LostRenewal, V3SharedLock}
+	return []V3Corruption{
+		V3LostWrite, V3OldRead, V3SplitTxn, V3DroppedEvents, V3SplitRevision, V3EarlyProgress, V3LostRenewal, V3SharedLock, V3LostRevocation,
+	}
 }
 
 // corrupts reports whether the client commits a corruption now, which it does once in odds times.
@@ -98,4 +101,12 @@ func (c *v3Client) lock(ctx context.Context, conn *api.V3, name string, lease in
 		return own.Key, conn.Do(ctx, &history.Txn{Puts: []history.KV{own}})
 	}
 	return conn.Lock(ctx, name, lease)
+}
+
+// forbid is api.V3.Forbid for the visitor, with its corruption.
+func (c *v3Client) forbid(ctx context.Context, conn *api.V3, prefix string) error {
+	if c.corrupts(V3LostRevocation, 1) {
+		return nil
+	}
+	return conn.Forbid(ctx, string(v3Visitor), prefix)
 }

@@ -53,11 +53,11 @@ func (l *v3Load) runRevoker(ctx context.Context, c *v3Client) {
 func (c *v3Client) revokePermission(ctx context.Context, r *history.Revocation) {
 	c.load.observe(func() { r.Sent = c.now() })
 	for {
-		err := c.call(ctx, func(ctx context.Context, conn *api.V3) error { return conn.Forbid(ctx, string(v3Visitor), r.Prefix) })
+		err := c.call(ctx, func(ctx context.Context, conn *api.V3) error { return c.forbid(ctx, conn, r.Prefix) })
 		if err == nil {
 			c.load.observe(func() { r.Revoked = c.now() })
 		}
-		if err == nil || errors.Is(err, rpctypes.ErrGRPCPermissionNotGranted) || harness.Sleep(ctx, redialPause) != nil {
+		if err == nil || errors.Is(err, rpctypes.ErrGRPCPermissionNotGranted) || harness.Sleep(ctx, c.load.driver.redialPause()) != nil {
 			return
 		}
 	}

@@ -42,7 +42,7 @@ func (l *v3Load) startWatchers(ctx context.Context) {
 }
 
 // firstRevision returns the revision of the workload's first write. A new key space is at revision 1.
-func (l *v3Load) firstRevision() int64 { return max(l.driver.empty.revision, 1) + 1 }
+func (l *v3Load) firstRevision() int64 { return max(l.driver.base.revision, 1) + 1 }
 
 // follow watches through one member for a while.
 func (w *v3Watcher) follow(ctx context.Context, c *v3Client) {

@@ -28,16 +28,17 @@ type WatchSpec struct {
 // Watcher records every event of the whole tree. After an interruption it resumes behind the last
 // event it received. It is safe for concurrent use.
 type Watcher struct {
-	name       string
-	clock      history.Clock
-	endpoints  *harness.Endpoints
-	member     int // index into endpoints
-	pinned     bool
-	stream     bool
-	corruption api.Corruption
-	cancel     context.CancelFunc
-	done       chan struct{}
-	received   chan struct{} // signalled after each event
+	name        string
+	clock       history.Clock
+	endpoints   *harness.Endpoints
+	member      int // index into endpoints
+	pinned      bool
+	stream      bool
+	redialPause time.Duration
+	corruption  api.Corruption
+	cancel      context.CancelFunc
+	done        chan struct{}
+	received    chan struct{} // signalled after each event
 
 	mu       sync.Mutex
 	next     uint64 // waitIndex of the next watch; 0 means from now on
@@ -54,7 +55,7 @@ func (d *Driver) StartWatcher(ctx context.Context, s WatchSpec) *Watcher {
 	ctx, cancel := context.WithCancel(ctx)
 	w := &Watcher{
 		name: fmt.Sprintf("%s@m%d", kind, s.Member), clock: d.History.Clock, endpoints: d.Endpoints,
-		member: s.Member, pinned: s.Pinned, stream: s.Stream, corruption: d.Mutations.Corruption,
+		member: s.Member, pinned: s.Pinned, stream: s.Stream, corruption: d.Mutations.Corruption, redialPause: d.redialPause(),
 		cancel: cancel, done: make(chan struct{}), next: s.From, received: make(chan struct{}, 1),
 	}
 	w.seq.Watcher, w.seq.From = w.name, s.From
@@ -63,19 +64,20 @@ func (d *Driver) StartWatcher(ctx context.Context, s WatchSpec) *Watcher {
 	return w
 }
 
-// StartRootWatchers writes a marker and starts one long-poll watcher per member from its index.
+// StartRootWatchers writes a marker and starts one long-poll watcher per member from before it.
 // With streams, each member also gets a streaming watcher. Call it before any other write, so that
 // the watchers see the complete log.
 func (d *Driver) StartRootWatchers(ctx context.Context, streams bool) ([]*Watcher, error) {
-	c := d.markerClient(beginMarkerID)
-	defer c.Close()
-	op, err := c.SetWithRetry(ctx, "/dir0/begin", d.Allow(harness.StartTimeout))
+	listings, err := d.listings(ctx)
 	if err != nil {
 		return nil, err
 	}
-	from := op.Index
-	if d.empty.index > 0 {
-		from = d.empty.index + 1
+	d.base.index = listings[0].Index
+	from := d.base.index + 1 // and not the marker's index, which an attempt that timed out may precede
+	c := d.markerClient(beginMarkerID)
+	defer c.Close()
+	if _, err := c.SetWithRetry(ctx, "/dir0/begin", d.Allow(harness.StartTimeout)); err != nil {
+		return nil, err
 	}
 	var out []*Watcher
 	for i := range d.Config.Members {
@@ -152,7 +154,7 @@ func (w *Watcher) run(ctx context.Context) {
 		if !w.pinned {
 			w.member = w.endpoints.Next(w.member)
 		}
-		_ = harness.Sleep(ctx, 20*time.Millisecond)
+		_ = harness.Sleep(ctx, w.redialPause)
 	}
 	if client != nil {
 		client.Close()

@@ -2,7 +2,20 @@ package check
 
 import "github.com/witan-kv/witan/scripts/torture/internal/history"
 
-// Revocations checks that a permission holds on every member from the acknowledgement of its grant until
+// codeUnauthorized is v2's error code for wrong credentials and missing permissions.
+const codeUnauthorized = 110
+
+// Authorized checks that no member has denied a client of v2, all of which may use every key.
+func Authorized(ops []*history.Op) (out []Violation) {
+	for _, op := range ops {
+		if op.Code == codeUnauthorized {
+			out = append(out, violation("auth", []*history.Op{op}, "m%d denied a user whose password and permissions are valid", op.Member))
+		}
+	}
+	return out
+}
+
+// Revocations checks that a permission of v3 holds on every member from the acknowledgement of its grant until
 // its revocation is sent. Once that is acknowledged, no member may serve a later request that needs it, or
 // send the event of a later write. The second result counts the later requests that were denied.
 func Revocations(all []*history.Revocation) (out []Violation, denied int) {

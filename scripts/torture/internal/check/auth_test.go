@@ -7,6 +7,12 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
+func TestAuthorized(t *testing.T) {
+	if found := Authorized([]*history.Op{{}, {Code: 100}, {Code: 300}, {Code: 110}}); len(found) != 1 {
+		t.Errorf("found %v", found)
+	}
+}
+
 func TestRevocations(t *testing.T) {
 	event := func(value string) history.WatchResponse {
 		return history.WatchResponse{At: 50, Changes: []history.Change{{KV: history.KV{Value: value}}}}
