@@ -1,0 +1,156 @@
+//go:build e2e
+
+package main
+
+import (
+	"context"
+	"flag"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/snapshot"
+	"go.uber.org/zap"
+)
+
+var (
+	snapshotKeys       = flag.Int("snapshot-keys", 100_000, "how many keys TestE2ESnapshotOfEtcd puts into etcd 3.4; 3.7 gets a tenth")
+	snapshotValueBytes = flag.Int("snapshot-value-bytes", 16, "the length of their values")
+)
+
+// TestE2ESnapshotOfEtcd restores the snapshots of real releases of etcd, and compares the two servers.
+func TestE2ESnapshotOfEtcd(t *testing.T) {
+	for name, tc := range map[string]struct {
+		program string
+		keys    int
+	}{
+		"3.4": {"etcd", *snapshotKeys},
+		"3.7": {"../../bin/etcd-3.7", *snapshotKeys / 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			etcdDir, dir := t.TempDir(), t.TempDir()
+			url, stop := startEtcdV3(t, tc.program, etcdDir)
+			c := dialV3(t, url, "", "")
+			fillV3(t, c, tc.keys)
+			addUsersV3(t, c)
+			file, db := saveSnapshot(t, url), filepath.Join(etcdDir, "member/snap/db")
+			wantSubcommand(t, []string{"verify", db}, 1, "is in use")
+			wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir}, 0,
+				"its SHA-256 is right", "keys and users of v2 are not in such a file", "v3 users restored: 3, roles: 1; auth is enabled")
+			checkRestoredV3(t, url, startProcess(t, dir).url)
+			stop()
+			if tc.keys < *snapshotKeys { // once is enough
+				wantSubcommand(t, []string{"verify", db}, 0, "without a SHA-256", "v3 users read: 3")
+			}
+		})
+	}
+}
+
+// TestE2ESnapshotOfWitan takes a snapshot with etcd's tools, and restores both key spaces with their users.
+func TestE2ESnapshotOfWitan(t *testing.T) {
+	t.Parallel()
+	old, dir := startProcess(t, t.TempDir(), "--bcrypt-cost", "4").url, t.TempDir()
+	c := dialV3(t, old, "", "")
+	fillV3(t, c, 1000)
+	put(t, old, "/tree", "of v2")
+	requestV2(t, http.MethodPut, old+"/v2/auth/users/root", "", `{"user":"root","password":"v2"}`, http.StatusCreated)
+	addUsersV3(t, c)
+	requestV2(t, http.MethodPut, old+"/v2/auth/enable", rootPassword, "", http.StatusOK)
+
+	file := saveSnapshot(t, old)
+	wantSubcommand(t, []string{"verify", file}, 0, "nodes read: 1", "v3 users read: 3, roles: 1; auth is enabled")
+	byLibrary := filepath.Join(t.TempDir(), "library.db")
+	if version, err := snapshot.SaveWithVersion(testContext(t), zap.NewNop(), configV3(old, "root", rootPassword), byLibrary); err != nil || version != "3.7.0" {
+		t.Errorf("etcd's Go client: %q, %v", version, err)
+	}
+	wantSubcommand(t, []string{"verify", byLibrary}, 0, "nothing is wrong")
+	wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir, "--max-cluster-version", "1"}, 1, "need cluster version 2")
+	wantSubcommand(t, []string{"restore", "--from", file, "--data-dir", dir}, 0, "nodes restored: 1", "v3 users restored: 3")
+
+	restored := startProcess(t, dir).url
+	checkRestoredV3(t, old, restored)
+	requestV2(t, http.MethodGet, restored+"/v2/keys/tree", "", "", http.StatusUnauthorized)
+	if body := requestV2(t, http.MethodGet, restored+"/v2/keys/tree", "v2", "", http.StatusOK); !strings.Contains(body, "of v2") {
+		t.Errorf("the key of v2: %s", body)
+	}
+}
+
+// requestV2 sends a request, as root unless password is "", and checks the status.
+func requestV2(t *testing.T, method, url, password, body string, want int) string {
+	t.Helper()
+	req := valueOf(http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body)))(t)
+	req.Header.Set("Content-Type", "application/json")
+	if password != "" {
+		req.SetBasicAuth("root", password)
+	}
+	got, answer := do(t, req)
+	if got != want {
+		t.Fatalf("%s %s: %d %s", method, url, got, answer)
+	}
+	return answer
+}
+
+// startEtcdV3 starts a member of etcd, and returns when it serves.
+func startEtcdV3(t *testing.T, program, dir string) (url string, stop func()) {
+	t.Helper()
+	if _, err := exec.LookPath(program); err != nil {
+		t.Skipf("SKIPPED: %v", err)
+	}
+	url, peer := freeURL(t), freeURL(t)
+	cmd := exec.Command(program, "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer,
+		"--bcrypt-cost", "4", "--unsafe-no-fsync")
+	p := launchCommand(t, cmd)
+	eventually(t, "etcd is healthy", func() bool { _, ok := tryGet(t, url+"/health"); return ok })
+	return url, func() { p.stop(t, syscall.SIGTERM) }
+}
+
+// saveSnapshot runs `etcdctl snapshot save` as root, and returns the file.
+func saveSnapshot(t *testing.T, url string) string {
+	t.Helper()
+	if _, err := exec.LookPath("etcdctl"); err != nil {
+		t.Skip("SKIPPED: etcdctl is not installed")
+	}
+	file := filepath.Join(t.TempDir(), "snapshot.db")
+	cmd := exec.CommandContext(testContext(t), "etcdctl", "--endpoints", url, "--user", "root:"+rootPassword, "--dial-timeout", "1m", "snapshot", "save", file)
+	cmd.Env = append(os.Environ(), "ETCDCTL_API=3")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return file
+}
+
+// testContext limits one step of a test.
+func testContext(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 5*testTimeout)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func configV3(url, user, password string) clientv3.Config {
+	return clientv3.Config{Endpoints: []string{url}, Username: user, Password: password, DialTimeout: testTimeout, Logger: zap.NewNop()}
+}
+
+func dialV3(t *testing.T, url, user, password string) *clientv3.Client {
+	t.Helper()
+	c := valueOf(clientv3.New(configV3(url, user, password)))(t)
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+// valueOf returns a function that gives the result of a call, or ends the test.
+func valueOf[V any](v V, err error) func(*testing.T) V {
+	return func(t *testing.T) V {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+}
