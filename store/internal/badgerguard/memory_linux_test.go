@@ -2,6 +2,7 @@ package badgerguard
 
 import (
 	"errors"
+	"math/rand/v2"
 	"os"
 	"regexp"
 	"strconv"
@@ -40,11 +41,11 @@ func TestSmallStart(t *testing.T) {
 	}
 }
 
-// residentKB returns the resident memory of the maps of a database's value logs.
+// residentKB returns the resident memory of the maps of a database's value logs and tables.
 func residentKB(t *testing.T, dir string) (kb int) {
 	maps, err := os.ReadFile("/proc/self/smaps")
 	must(t, err)
-	for _, m := range regexp.MustCompile(regexp.QuoteMeta(dir)+`/\d+\.vlog\n(?s:.*?)Rss: +(\d+)`).FindAllSubmatch(maps, -1) {
+	for _, m := range regexp.MustCompile(regexp.QuoteMeta(dir)+`/\d+\.(?:vlog|sst)\n(?s:.*?)Rss: +(\d+)`).FindAllSubmatch(maps, -1) {
 		n, _ := strconv.Atoi(string(m[1]))
 		kb += n
 	}
@@ -66,6 +67,22 @@ func TestPagesAreReleased(t *testing.T) {
 		t.Errorf("%d kB of %d are still resident", after, before)
 	}
 	must(t, d.VerifyValues())
+}
+
+func TestPagesOfTablesAreReleased(t *testing.T) {
+	t.Parallel()
+	d := mustOpen(t, t.TempDir())
+	defer d.mustClose()
+	d.set("/a", noise(rand.NewChaCha8([32]byte{}), 512<<10))
+	d.flush()
+	before := residentKB(t, d.dir)
+	d.ReleasePages()
+	if after := residentKB(t, d.dir); after > before-400 {
+		t.Errorf("%d kB of %d are still resident", after, before)
+	}
+	if value, _ := d.get("/a"); len(value) != 512<<10 {
+		t.Errorf("the value has %d bytes", len(value))
+	}
 }
 
 func TestPollVerifiesWhatAQuickOpenHasLeft(t *testing.T) {

@@ -1,6 +1,9 @@
 package badgerguard
 
-import "golang.org/x/sys/unix"
+import (
+	"github.com/dgraph-io/badger/v4/table"
+	"golang.org/x/sys/unix"
+)
 
 // Badger reads and writes value logs through memory maps, so each page that was touched stays in the
 // resident memory of the process. A store that is read once would seem to need as much memory as disk.
@@ -22,5 +25,21 @@ func (d *DB) releasePagesLocked() {
 		return
 	}
 	d.poll.faults = faults
-	d.withCompleteLogs(keptValueLogs, func(mapped []byte) { _ = unix.Madvise(mapped, unix.MADV_DONTNEED) })
+	d.withCompleteLogs(keptValueLogs, release)
 }
+
+// ReleasePages does the same for all complete value logs and all tables. It is for a database that is being
+// filled: nobody reads it, and it would otherwise be resident as a whole.
+func (d *DB) ReleasePages() {
+	d.withCompleteLogs(0, release)
+	for level := range d.Badger.Opts().MaxLevels {
+		d.withTables(level, func(tables []*table.Table) {
+			for _, t := range tables {
+				release(t.Data)
+			}
+		})
+	}
+}
+
+// release takes the pages of a file's shared map out of the process.
+func release(mapped []byte) { _ = unix.Madvise(mapped, unix.MADV_DONTNEED) } // it only saves memory

@@ -12,7 +12,11 @@ type Importer struct {
 	db      *DB
 	writer  *badgerguard.Writer
 	segment []event // not written yet
+	mapped  int     // bytes that were added since the pages of the files were released
 }
+
+// releaseBytes is how much an Importer adds before it releases the pages of the files that it has written.
+const releaseBytes = 8 << 20
 
 // NewImporter creates a database in dir. The caller must call Close.
 func NewImporter(dir string, o DBOptions) (*Importer, error) {
@@ -25,6 +29,10 @@ func NewImporter(dir string, o DBOptions) (*Importer, error) {
 
 // Add writes a version, an event, or the journal under [JournalKey]. Events must be ascending.
 func (im *Importer) Add(m Mutation) error {
+	if im.mapped += len(m.Key) + len(m.Value); im.mapped >= releaseBytes {
+		im.db.Guard.ReleasePages()
+		im.mapped = 0
+	}
 	if m.Key == JournalKey {
 		return im.db.journalEntries(JournalWrite{Bytes: []byte(m.Value)}, im.writer.Add)
 	}
