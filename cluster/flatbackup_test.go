@@ -16,6 +16,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/flatauth"
 )
 
 // The leases that fillSpace grants.
@@ -98,6 +99,32 @@ func TestFlatSpaceIsRestored(t *testing.T) {
 	}
 	clustertest.SameHashes(t, c)
 
+	held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
+	held.MaxClusterVersion = 1
+	if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
+		t.Errorf("a restore at version 1: %v", err)
+	}
+}
+
+// The users of v3 are in a backup even if it has no flat keys.
+func TestFlatUsersAloneAreRestored(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts two clusters")
+	}
+	t.Parallel()
+	old := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+	spaceOf(t, old)
+	want, err := old.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddUser, User: "app", Hash: "hash"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, _ := clustertest.Backup(t, old)
+	if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.HasFlat || r.FlatUsers != (offline.UserReport{Users: 1}) {
+		t.Errorf("%+v, %v", r, err)
+	}
+	if got, err := clustertest.Restore(t, clustertest.Options{}, file).Nodes[0].FlatAuth(t.Context()); err != nil || got.Encode() != want.Encode() {
+		t.Errorf("got %+v, %v; want %s", got, err, want.Encode())
+	}
 	held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
 	held.MaxClusterVersion = 1
 	if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {

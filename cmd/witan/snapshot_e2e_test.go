@@ -3,9 +3,11 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/snapshot"
 	"go.uber.org/zap"
@@ -47,6 +51,7 @@ func TestE2ESnapshotOfEtcd(t *testing.T) {
 			stop()
 			if tc.keys < *snapshotKeys { // once is enough
 				wantSubcommand(t, []string{"verify", db}, 0, "without a SHA-256", "v3 users read: 3")
+				wantSubcommand(t, []string{"verify", inBucket(t, file)}, 0, "its SHA-256 is right", "v3 users read: 3")
 			}
 		})
 	}
@@ -124,6 +129,20 @@ func saveSnapshot(t *testing.T, url string) string {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return file
+}
+
+// inBucket returns an S3 URL that has the content of a file.
+func inBucket(t *testing.T, file string) string {
+	t.Helper()
+	content, store := valueOf(os.ReadFile(file))(t), s3mem.New()
+	if err := store.CreateBucket("bucket"); err != nil {
+		t.Fatal(err)
+	}
+	modified := map[string]string{"Last-Modified": "Wed, 01 Jan 2020 00:00:00 GMT"}
+	valueOf(store.PutObject("bucket", "snapshot.db", modified, bytes.NewReader(content), int64(len(content)), nil))(t)
+	server := httptest.NewServer(gofakes3.New(store).Server())
+	t.Cleanup(server.Close)
+	return "s3://bucket/snapshot.db?anonymous=true&region=us-east-1&endpoint=" + server.URL
 }
 
 // testContext limits one step of a test.

@@ -19,6 +19,7 @@ usage: witan verify PATH
 
 It reads everything there is, says what it found, and ends with status 1 if
 something is wrong. A backup can be an s3:// URL, or - for standard input.
+The keys of a snapshot of etcd are sorted in $TMPDIR.
 `
 
 // runVerify is `witan verify`.
