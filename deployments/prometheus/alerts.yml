@@ -114,6 +114,14 @@ groups:
           summary: '{{ $labels.instance }} refuses v3 puts with the alarm NOSPACE.'
           runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witannospace
 
+      - alert: WitanCorruptAlarm
+        expr: witan_v3_corrupt == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses v3 writes with the alarm CORRUPT.'
+          runbook_url: https://github.com/witan-kv/witan/blob/main/docs/alerts.md#witancorruptalarm
+
       - alert: WitanNoRecentBackup
         expr: witan_backup_age_seconds > 1.5 * witan_backup_interval_seconds
         for: 5m

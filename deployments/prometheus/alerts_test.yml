@@ -198,6 +198,18 @@ tests:
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="WitanNoSpace", instance="bad"}', value: 1 }]
 
+  - name: WitanCorruptAlarm
+    interval: 1m
+    input_series:
+      - { series: 'witan_v3_corrupt{job="witan", instance="bad"}', values: 1x30 }
+      - { series: 'witan_v3_corrupt{job="witan", instance="good"}', values: 0x30 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 0m
+      - expr: *fired
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="WitanCorruptAlarm", instance="bad"}', value: 1 }]
+
   - name: WitanNoRecentBackup
     interval: 1m
     input_series:
