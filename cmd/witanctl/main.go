@@ -1,9 +1,9 @@
 // Command witanctl is the command line client of witan. It has the commands of
-// etcdctl in its v2 form, with the same output and exit codes, and more of its
-// own. It uses only the public HTTP API, through openapi/client.
+// etcdctl in its v2 and v3 forms, with the same output and exit codes, and more of
+// its own. It uses only the public APIs: v2 through openapi/client, v3 through etcd's client.
 //
 // Each subject is a package under internal with a function Commands, which
-// root.go lists. Package cli has what they share. docs/cli.md and the man pages
+// root.go or v3.go lists. Package cli has what they share. docs/cli.md and the man pages
 // are generated from the commands' help texts.
 package main
 

@@ -36,7 +36,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	if err != nil {
 		return a.report(ctx, root, err)
 	}
-	rejectUnknownCommands(root)
+	a.rejectUnknownCommands(root)
 
 	parsed := false // errors before this point are mistakes in the command line
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -59,7 +59,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return ExitOK
 	}
 	if !parsed {
-		err = Usagef("%w; usage: %s (see --help)%s", err, cmd.UseLine(), a.usageHint)
+		err = Failf(cmp.Or(ExitCode(err), ExitFailure), "%w; usage: %s (see --help)%s", err, cmd.UseLine(), a.usageHint)
 	}
 	return a.report(ctx, cmd, err)
 }
@@ -83,9 +83,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 
 // rejectUnknownCommands makes a mistyped subcommand an error at every level.
 // By default cobra prints the help of the parent and reports success.
-func rejectUnknownCommands(cmd *cobra.Command) {
+func (a *App) rejectUnknownCommands(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		rejectUnknownCommands(sub)
+		a.rejectUnknownCommands(sub)
 	}
 	if cmd.Runnable() {
 		return
@@ -95,6 +95,6 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		if len(args) == 0 {
 			return cmd.Help()
 		}
-		return Failf(ExitUnknownCommand, "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
+		return Failf(a.exitCode(ExitUnknownCommand, ExitFailure), "unknown command %q; try '%s %s'", args[0], cmd.CommandPath(), cmp.Or(suggest(cmd, args[0]), "--help"))
 	}
 }

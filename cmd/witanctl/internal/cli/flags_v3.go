@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -29,7 +28,7 @@ func (w writeOut) Set(name string) error {
 	if format := Format(name); format == FormatFields || format == FormatProtobuf {
 		*w.Format = format
 	} else if w.Format.Set(name) != nil {
-		return errors.New("the formats are simple, json, fields, table and protobuf")
+		return Failf(ExitBadFeature, "the formats are simple, json, fields, table and protobuf")
 	}
 	return nil
 }

@@ -115,7 +115,7 @@ func (w *watcher) hint(ctx context.Context, c *client.Client, key string) {
 	if hint == "" {
 		return
 	}
-	if _, err := c.Count(ctx, key, nil); otherapi.IsMissing(err) {
+	if _, err := c.Count(ctx, key, nil); client.IsMissing(err) {
 		w.app.Hint(hint)
 	}
 }

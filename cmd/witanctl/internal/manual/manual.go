@@ -64,6 +64,8 @@ func describe(out *strings.Builder, cmd *cobra.Command) {
 	fmt.Fprintf(out, "\n### %s\n\n%s\n", cmd.CommandPath(), strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short+".")))
 	if !cmd.HasSubCommands() {
 		fmt.Fprintf(out, "\n```text\n%s %s\n%s```\n", cmd.Parent().CommandPath(), cmd.Use, cmd.LocalFlags().FlagUsages())
+	} else if cmd.HasAvailablePersistentFlags() {
+		fmt.Fprintf(out, "\n```text\n%s```\n", cmd.PersistentFlags().FlagUsages())
 	}
 	if cmd.Example != "" {
 		fmt.Fprintf(out, "\n```sh%s\n```\n", strings.ReplaceAll("\n"+cmd.Example, "\n  ", "\n"))

@@ -4,7 +4,6 @@ package otherapi
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -14,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/keyspace"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
@@ -26,6 +26,9 @@ var (
 	Remove = Action{"rm", "ls", "del", "v3 get --prefix --keys-only"}
 	Watch  = Action{"watch", "watch --recursive", "v3 watch", "v3 watch --prefix"}
 )
+
+// Tool returns the Action of a command that both APIs have in the same form.
+func Tool(name string) Action { return Action{name, name, "v3 " + name, "v3 " + name} }
 
 func hint(api int, what, command, key string) string {
 	if key = cli.ShellQuote(key); strings.HasPrefix(strings.TrimPrefix(key, "'"), "-") {
@@ -99,16 +102,13 @@ func InV3(ctx context.Context, app *cli.App, key string, action Action) string {
 	return ""
 }
 
-// IsMissing reports whether an error of v2 says that the key does not exist.
-func IsMissing(err error) bool {
-	answer, ok := errors.AsType[*client.Error](err)
-	return ok && answer.Code == client.ErrKeyNotFound
-}
-
-// Explain adds the hint of InV3 to an error of v2 that says that key does not exist.
+// Explain adds a hint to an error that says that nothing is at or below key.
 func Explain(ctx context.Context, app *cli.App, err error, key string, action Action) error {
-	if !IsMissing(err) {
+	switch {
+	case !keyspace.IsMissing(err):
 		return err
+	case app.V3():
+		return cli.WithHint(err, InV2(ctx, app, key, cli.Span{Prefix: true}, action))
 	}
 	return cli.WithHint(err, InV3(ctx, app, key, action))
 }

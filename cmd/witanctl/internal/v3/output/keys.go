@@ -51,33 +51,21 @@ func Delete(r *pb.DeleteRangeResponse) Result {
 	}
 }
 
-// txnJSON is a TxnResponse with the names that etcdctl gives to the kinds of responses.
-type txnJSON struct {
-	Header    *pb.ResponseHeader          `json:"header,omitempty"`
-	Succeeded bool                        `json:"succeeded,omitempty"`
-	Responses []map[string]map[string]any `json:"responses,omitempty"`
-}
-
 // Txn returns the Result of a transaction that has no inner one.
 func Txn(r *pb.TxnResponse) Result {
 	var parts []Result
-	doc := txnJSON{Header: r.Header, Succeeded: r.Succeeded}
-	add := func(kind string, part Result) {
-		parts = append(parts, part)
-		doc.Responses = append(doc.Responses, map[string]map[string]any{"Response": {kind: part.Message}})
-	}
 	for _, op := range r.Responses {
 		switch op := op.Response.(type) {
 		case *pb.ResponseOp_ResponseRange:
-			add("response_range", Range(op.ResponseRange))
+			parts = append(parts, Range(op.ResponseRange))
 		case *pb.ResponseOp_ResponsePut:
-			add("response_put", Put(op.ResponsePut))
+			parts = append(parts, Put(op.ResponsePut))
 		case *pb.ResponseOp_ResponseDeleteRange:
-			add("response_delete_range", Delete(op.ResponseDeleteRange))
+			parts = append(parts, Delete(op.ResponseDeleteRange))
 		}
 	}
 	return Result{
-		Message: r, JSON: doc,
+		Message: r,
 		Simple: func(p *Printer) {
 			p.Linef("%s", map[bool]string{true: "SUCCESS", false: "FAILURE"}[r.Succeeded])
 			for _, part := range parts {
