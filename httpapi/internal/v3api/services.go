@@ -1,7 +1,7 @@
 // Package v3api has the services of etcd's v3 API, written once for gRPC and JSON.
 //
 // An encoding is a grpc.ServiceRegistrar. It gets the services from [Services.Register], and calls their
-// methods through [Services.Unary] and [Services.Stream].
+// methods through [Services.Unary] and [Services.Stream]. Those find out who is calling, and check the permissions.
 package v3api
 
 import (
