@@ -24,7 +24,7 @@ func TestMirrorV3(t *testing.T) {
 	from, to := witantest.Start(t), witantest.Start(t, "--max-txn-ops", "50", "--max-request-bytes", "100000")
 	for name, test := range map[string]func(v3pair){
 		"once": testV3Once, "one cluster": testV3OneCluster, "follow": testV3Follow, "resume": testV3Resume, "taken id": testV3TakenLease,
-		"compaction during the copy": testV3Compaction, "make-mirror": testMakeMirror, "from v2": testFlatten,
+		"compaction during the copy": testV3Compaction, "write during the comparison": testV3LateWrite, "make-mirror": testMakeMirror, "from v2": testFlatten,
 	} {
 		t.Run(name, func(t *testing.T) { test(connectV3(t, from, to)) })
 	}
@@ -65,6 +65,7 @@ func testV3Once(p v3pair) {
 
 	p.source.put("large/a", strings.Repeat("x", 100_000), 0)
 	p.run("mirror --api 3 large/", cli.ExitServer, `write "large/a" with 100007 bytes: destination: etcdserver: request is too large; raise`)
+	p.source.txn(clientv3.OpDelete("large/a"))
 }
 
 func testV3OneCluster(p v3pair) {
@@ -168,6 +169,13 @@ func testV3Compaction(p v3pair) {
 	})
 	p.run("mirror --api 3 compacted/ --overwrite", 0, "Comparing both sides again")
 	p.expectEqual("compacted/", "compacted/")
+}
+
+// testV3LateWrite changes the source after the copy, while the comparison is under way.
+func testV3LateWrite(p v3pair) {
+	p.source.put("late-write", strings.Repeat("copied-and-compared", 3), 0) // one may be cut by the end of a packet
+	p.to.url = relay(p.t, p.to.url, "copied-and-compared", func() { p.source.put("late-write", "2", 0) })
+	p.run("migrate --api 3 --to-prefix all/ --overwrite --no-leases", 1, "the keys changed during the copy")
 }
 
 // relay returns a URL that leads to a server. It calls hook once, before it passes on an answer with text.

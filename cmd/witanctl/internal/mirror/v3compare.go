@@ -127,6 +127,11 @@ func (c *v3copy) checkSwitch(ctx context.Context) error {
 	if err := c.settleLeases(ctx, result.index); err != nil {
 		return err
 	}
+	// All that may have taken minutes. A later revision alone says nothing about a prefix.
+	now, err := c.source.index(ctx)
+	if err != nil || c.newest.Load() > result.index || c.source.prefix == "" && now > result.index {
+		return err
+	}
 	return c.reportSafe(ctx, result.index, c.content(result.size))
 }
 

@@ -23,7 +23,8 @@ type v3copy struct {
 	source, destination *v3side
 	// leases is nil with --no-leases, and within one cluster, where a key and its copy are on the same lease.
 	leases *leases
-	writes atomic.Int64 // puts and deletes so far
+	writes atomic.Int64  // puts and deletes so far
+	newest atomic.Uint64 // the revision of the last event that the watch has seen
 }
 
 // run connects to both sides and copies.

@@ -87,6 +87,7 @@ func (c *v3copy) watch(ctx context.Context, after uint64) *feed[revision] {
 						f.add(ctx, open)
 					}
 					open = revision{number: number}
+					c.newest.Store(number)
 				}
 				if err := c.collect(&open, e); err != nil {
 					return fmt.Errorf("revision %d: %w", open.number, err)

@@ -94,8 +94,12 @@ func (s *v3side) header(ctx context.Context) (*pb.ResponseHeader, error) {
 	return r.GetHeader(), err
 }
 
+// index also notices an address that has been moved to another cluster, such as the other side.
 func (s *v3side) index(ctx context.Context) (uint64, error) {
 	header, err := s.header(ctx)
+	if err == nil && header.GetClusterId() != s.clusterID {
+		err = s.wrap(fmt.Errorf("its endpoints led to cluster %x, and now lead to %x", s.clusterID, header.GetClusterId()))
+	}
 	return uint64(header.GetRevision()), err
 }
 
