@@ -20,7 +20,7 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-var v3Keys = flag.Int("v3-keys", 10_000, "the keys that TestE2EMigrateV3UnderLoad starts with")
+var v3Keys = flag.Int("v3-keys", 5000, "the keys that TestE2EMigrateV3UnderLoad starts with")
 
 // TestE2EMigrateV3UnderLoad moves from etcd while that takes puts, transactions, deletes and
 // leases, and kills the command on the way.

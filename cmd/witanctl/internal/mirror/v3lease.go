@@ -53,7 +53,7 @@ func (s *v3side) keepAlive(ctx context.Context, ids []int64) (ended []int64, err
 	defer sender.Wait()
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	stream, err := s.lease.LeaseKeepAlive(ctx)
+	stream, err := s.lease.LeaseKeepAlive(ctx, failFast)
 	if err != nil {
 		return nil, s.streamError(err)
 	}

@@ -100,7 +100,7 @@ func (s *v3side) watch(ctx context.Context, from uint64, report func(*pb.WatchRe
 	// A member that is cut off from its leader would look like a source without changes.
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
-	stream, err := pb.NewWatchClient(s.client.ActiveConnection()).Watch(ctx, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	stream, err := pb.NewWatchClient(s.client.ActiveConnection()).Watch(ctx, failFast, grpc.MaxCallRecvMsgSize(math.MaxInt32))
 	if err != nil {
 		return s.streamError(err)
 	}

@@ -23,6 +23,9 @@ import (
 // callAttempts is how often a request is made at once, so that it outlasts the loss of a member or a leader.
 const callAttempts = 3
 
+// failFast makes a call fail while there is no connection, so that an outage is reported.
+var failFast = grpc.WaitForReady(false)
+
 // v3side is the v3 API of the source or the destination. It uses gRPC's own clients: those of
 // clientv3 hide an outage, after which a copy must check both sides before it goes on.
 type v3side struct {
@@ -59,7 +62,7 @@ func call[Request, Response any](ctx context.Context, s *v3side, method func(con
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	for attempt := 1; ; attempt++ {
-		response, err := method(ctx, request, options...)
+		response, err := method(ctx, request, append(options, failFast)...)
 		if cli.V3Code(err) != codes.Unavailable || attempt == callAttempts || !cli.Sleep(ctx, tick) {
 			return response, s.wrap(rpctypes.Error(err))
 		}
