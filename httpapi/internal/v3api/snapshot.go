@@ -47,6 +47,9 @@ func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenanc
 	if err = b.WriteSnapshot(out, ctx.Done()); err == nil {
 		err = out.finish()
 	}
+	if err != nil && errors.Is(context.Cause(ctx), errSnapshotStalled) {
+		err = errSnapshotStalled
+	}
 	switch {
 	case err == nil:
 		s.config.Logger.Info().Uint64("index", info.Index).Int64("revision", info.Revision).Int64("bytes", out.sent).
