@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/bbolt"
 
 	"github.com/witan-kv/witan/cluster/internal/etcdsnap"
@@ -34,6 +35,7 @@ func TestDamage(t *testing.T) {
 	branch, leaf := treePages(good, 1)[0], treePages(good, 2)[1]
 	child := branch + 16 + 8 // the first of that branch
 	set := func(at int, b ...byte) []byte { return slices.Concat(good[:at], b, good[at+len(b):]) }
+	lastSize := leaf + 16*int(good[leaf+10]) + 12 // of the last value of that leaf
 	flipped := withChecksum(good)
 	flipped[bytes.Index(good, []byte("vvvv"))]++
 	for name, tc := range map[string]struct {
@@ -53,6 +55,7 @@ func TestDamage(t *testing.T) {
 		"a child twice":              {set(child+16, good[child:child+8]...), "damaged"},
 		"a page of zeros":            {set(leaf, make([]byte, pageSize)...), "is invalid"},
 		"an element less":            {set(leaf+10, good[leaf+10]-1), "is invalid"},
+		"a last value too short":     {set(lastSize, good[lastSize]-2), "is invalid"},
 		"a value beyond its page":    {set(leaf+16+12, 0xff, 0xff, 0xff, 0x7f), "is invalid"},
 	} {
 		if _, err := read(t, bytes.NewReader(tc.file), t.TempDir()); err == nil || !strings.Contains(err.Error(), tc.want) {
@@ -62,7 +65,7 @@ func TestDamage(t *testing.T) {
 }
 
 // Without a checksum, damage inside a key or value can pass. Damage to the structure must never crash, hang
-// or lose a record.
+// or lose a record. The file, and so the test, is the same in every run.
 func TestSeededDamage(t *testing.T) {
 	d := filledDatabase()
 	good, want, dir := d.file(t), d.read(t), t.TempDir()
@@ -82,7 +85,7 @@ func TestSeededDamage(t *testing.T) {
 		case err != nil && strings.Contains(err.Error(), "runtime error"):
 			t.Errorf("seed %d: the damage has reached bbolt: %v", seed, err)
 		case err == nil && structural && (!slices.Equal(got.keys, want.keys) || got.Users != want.Users || got.Leases != want.Leases):
-			t.Errorf("seed %d: read other content: %+v", seed, got.Snapshot)
+			t.Errorf("seed %d: read other content: %s", seed, cmp.Diff(want.keys, got.keys))
 		}
 	}
 	if left, err := os.ReadDir(dir); len(left) > 0 || err != nil {

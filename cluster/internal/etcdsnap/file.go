@@ -89,7 +89,7 @@ func checkLength(ctx context.Context, f *os.File, m meta) (sum []byte, checksumm
 	case size/m.pageSize < m.pages:
 		return nil, false, fmt.Errorf("%w after %d of %d bytes; it was not written or copied to its end", ErrTruncated, size, m.pages*m.pageSize)
 	case extra != 0 && extra < sha256.Size:
-		return nil, false, fmt.Errorf("%w in the SHA-256 at its end, or was altered: it has %d bytes beyond its last page", ErrTruncated, extra)
+		return nil, false, fmt.Errorf("%w in the SHA-256 at its end, or was altered: bytes beyond its last page: %d", ErrTruncated, extra)
 	case extra > sha256.Size:
 		return nil, false, damaged("it has %d bytes beyond its last page; was it copied as text?", extra)
 	}

@@ -159,6 +159,22 @@ func (c *pageChecker) content(ctx context.Context, p page, header []byte, at pla
 			return err
 		}
 	}
+	return c.unused(p, end)
+}
+
+// unused checks that the zeros which fill a page begin at end. A last value whose length is too short could
+// otherwise pass for a message with fewer fields.
+func (c *pageChecker) unused(p page, end uint64) error {
+	if end == p.size {
+		return nil
+	}
+	var next [1]byte
+	if _, err := c.file.ReadAt(next[:], int64(p.offset+end)); err != nil {
+		return err
+	}
+	if next[0] != 0 {
+		return invalidPage(p.id)
+	}
 	return nil
 }
 
