@@ -4,18 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"iter"
-	"slices"
 	"strings"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
-	"github.com/witan-kv/witan/cmd/witanctl/internal/treefile"
 )
 
 // progressInterval is how often a watch is asked whether it has caught up. etcd drops the question until it has.
@@ -93,71 +89,4 @@ func (s *v3) awaitSpan(ctx context.Context, part span, from int64) error {
 		}
 	}
 	return nil
-}
-
-// History reads each version at the revision before the next one, so that it holds only one at a time.
-// Only a watch tells when a missing key was deleted.
-func (s *v3) History(ctx context.Context, key string) iter.Seq2[Version, error] {
-	return func(yield func(Version, error) bool) {
-		err := s.history(ctx, key, func(n treefile.Node, action string, number int64) bool {
-			return yield(Version{
-				Index: n.Index, Action: action, Value: n.Value, Number: number, Lease: n.Lease,
-				JSON: flatJSON{DumpNode: n.Dump(), Action: action, ModRevision: n.Index, Version: number},
-			}, nil)
-		})
-		if err != nil && !errors.Is(err, rpctypes.ErrCompacted) {
-			yield(Version{}, err)
-		}
-	}
-}
-
-func (s *v3) history(ctx context.Context, key string, visit func(n treefile.Node, action string, number int64) bool) error {
-	var deletions []int64 // nil until they are needed
-	for at := int64(0); ; {
-		r, err := s.get(ctx, key, clientv3.WithRev(at))
-		if err != nil {
-			return err
-		}
-		if len(r.Kvs) > 0 {
-			if at = r.Kvs[0].ModRevision - 1; !visit(flatNode(r.Kvs[0]), "put", r.Kvs[0].Version) || at < 1 {
-				return nil
-			}
-			continue
-		}
-		if at = cmp.Or(at, r.Header.Revision); deletions == nil {
-			if deletions, err = s.deletions(ctx, key, at); err != nil {
-				return err
-			}
-		}
-		earlier, _ := slices.BinarySearch(deletions, at+1)
-		if earlier == 0 || !visit(treefile.Node{Key: key, Index: uint64(deletions[earlier-1])}, "delete", 0) {
-			return nil
-		}
-		at = deletions[earlier-1] - 1
-	}
-}
-
-// deletions returns the revisions, from the last compaction to at least until, that have deleted key.
-func (s *v3) deletions(ctx context.Context, key string, until int64) ([]int64, error) {
-	ctx, cancel := s.bounded(ctx)
-	defer cancel()
-	found := []int64{}
-	for from := int64(1); from <= until; {
-		for r, err := range s.watch(ctx, span{key: key}, true, clientv3.WithRev(from), clientv3.WithFilterPut()) {
-			if r.CompactRevision != 0 {
-				from = r.CompactRevision
-				break
-			}
-			if err != nil {
-				return nil, fmt.Errorf("cannot read the earlier deletions: %w", err)
-			}
-			for _, e := range r.Events {
-				found = append(found, e.Kv.ModRevision)
-			}
-			if r.IsProgressNotify() && r.Header.Revision >= until {
-				return found, nil
-			}
-		}
-	}
-	return found, nil
 }

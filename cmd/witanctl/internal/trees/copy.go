@@ -63,6 +63,9 @@ func (p *copier) bind(cmd *cobra.Command) *cobra.Command {
 
 func (p *copier) run(ctx context.Context, s keyspace.Space, args []string) error {
 	from, to := s.Layout().Key(args[0]), s.Layout().Key(args[1])
+	if from == "" || to == "" {
+		return cli.Usagef("SOURCE and TARGET must not be empty")
+	}
 	if strings.HasSuffix(args[1], "/") {
 		to = s.Layout().Key(treefile.Below(to) + treefile.LastName(strings.TrimSuffix(from, "/")))
 	}
