@@ -113,7 +113,7 @@ func (e *envRun) follow(ctx context.Context, keys *source, last variables, chang
 			}
 			return nil
 		},
-		warn:  func(err error) { e.app.Warnf("%s: %v; the command keeps its variables", e.dir, err) },
+		warn:  func(err error) { e.app.Warnf("%s: %s; the command keeps its variables", e.dir, cli.Message(err)) },
 		delay: e.delay,
 	}
 	f.run(ctx)

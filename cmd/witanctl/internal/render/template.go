@@ -97,7 +97,7 @@ func (t *templateRun) run(ctx context.Context, flags *pflag.FlagSet, args []stri
 		f := follower{
 			read:  newSource(space, t.app.Warnf, r.Prefix, r.Keys...).read,
 			use:   func(ctx context.Context, s *snapshot) error { return t.update(ctx, r, s) },
-			warn:  func(err error) { t.app.Warnf("%s: %v; trying again", r.Dest, err) },
+			warn:  func(err error) { t.app.Warnf("%s: %s; trying again", r.Dest, cli.Message(err)) },
 			delay: t.delay, interval: t.interval,
 		}
 		running.Go(func() { f.run(ctx) })
