@@ -125,7 +125,7 @@ var All = []Format{
 	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
 
 	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
-	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners"},
+	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
 	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
 	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
 	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
