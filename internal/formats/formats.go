@@ -124,7 +124,7 @@ var All = []Format{
 	{"dump", Dump, second, ClusterInitial, "keys as JSON or YAML"},
 	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
 
-	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups"},
+	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups; restored users of the v3 API"},
 	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
 	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
 	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
