@@ -3,8 +3,6 @@ package mirror_test
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -176,40 +174,6 @@ func testV3LateWrite(p v3pair) {
 	p.source.put("late-write", strings.Repeat("copied-and-compared", 3), 0) // one may be cut by the end of a packet
 	p.to.url = relay(p.t, p.to.url, "copied-and-compared", func() { p.source.put("late-write", "2", 0) })
 	p.run("migrate --api 3 --to-prefix all/ --overwrite --no-leases", 1, "the keys changed during the copy")
-}
-
-// relay returns a URL that leads to a server. It calls hook once, before it passes on an answer with text.
-func relay(t *testing.T, url, text string, hook func()) string {
-	listener, err := net.Listen("tcp", witantest.FreeAddr(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { listener.Close() })
-	hook = sync.OnceFunc(hook)
-	go func() {
-		for in, err := listener.Accept(); err == nil; in, err = listener.Accept() {
-			out, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
-			if err != nil {
-				in.Close()
-				continue
-			}
-			go func() { _, _ = io.Copy(out, in); out.Close() }()
-			go func() { _, _ = io.Copy(in, io.TeeReader(out, trigger{text, hook})); in.Close() }()
-		}
-	}()
-	return "http://" + listener.Addr().String()
-}
-
-type trigger struct {
-	text string
-	hook func()
-}
-
-func (w trigger) Write(data []byte) (int, error) {
-	if strings.Contains(string(data), w.text) {
-		w.hook()
-	}
-	return len(data), nil
 }
 
 func testV3HistoryGone(p v3pair) {

@@ -3,7 +3,10 @@ package mirror_test
 import (
 	"fmt"
 	"hash/crc32"
+	"io"
+	"net"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -133,4 +136,38 @@ func (p v3pair) expectEqual(from, to string) {
 func (p v3pair) awaitKeys(prefix string) {
 	p.t.Helper()
 	witantest.Eventually(p.t, prefix+" is equal", func() bool { return cmp.Equal(p.source.keys(prefix), p.destination.keys(prefix)) })
+}
+
+// relay returns a URL that leads to a server. It calls hook once, before it passes on an answer with text.
+func relay(t *testing.T, url, text string, hook func()) string {
+	listener, err := net.Listen("tcp", witantest.FreeAddr(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	hook = sync.OnceFunc(hook)
+	go func() {
+		for in, err := listener.Accept(); err == nil; in, err = listener.Accept() {
+			out, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
+			if err != nil {
+				in.Close()
+				continue
+			}
+			go func() { _, _ = io.Copy(out, in); out.Close() }()
+			go func() { _, _ = io.Copy(in, io.TeeReader(out, trigger{text, hook})); in.Close() }()
+		}
+	}()
+	return "http://" + listener.Addr().String()
+}
+
+type trigger struct {
+	text string
+	hook func()
+}
+
+func (w trigger) Write(data []byte) (int, error) {
+	if strings.Contains(string(data), w.text) {
+		w.hook()
+	}
+	return len(data), nil
 }
