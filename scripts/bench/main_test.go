@@ -101,6 +101,18 @@ func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
 	}
 }
 
+func TestAuthWorkloadsRunOnEtcd(t *testing.T) {
+	etcd, err := exec.LookPath("../../" + etcd37)
+	if err != nil || testing.Short() {
+		t.Skip("starts etcd 3.7 (make " + etcd37 + ")")
+	}
+	out := runHere(t, "--auth --servers etcd --etcd "+etcd+" --keys 10 --callers 1 --rounds 1 --duration 10ms --warm-up 0s")
+	_, table, _ := strings.Cut(out, "\nmeasurement")
+	if rows, costs := strings.Count(table, "\n")-1, strings.Count(table, " µs"); rows != 3 || costs != 5 {
+		t.Errorf("want two rows with both costs, and the login with one:\n%s", out)
+	}
+}
+
 // TestStopsWhenTold cancels a long measurement and checks that the server exits.
 func TestStopsWhenTold(t *testing.T) {
 	needProc(t)

@@ -21,7 +21,7 @@ type options struct {
 	replace          parameters // those that are not 0 replace the workloads' own
 	groups, rounds   int
 	warmUp, duration time.Duration
-	sizing, v3       bool
+	sizing, v3, auth bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -38,7 +38,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.against, "against", "", "another witan `binary` to compare with, the server \""+otherName+"\"")
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
 	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(namesOf(workloads()), ", ")+
-		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+" (default all)", words(&o.workloads))
+		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+
+		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
 	fs.IntVar(&o.replace.members, "members", 0, "members of a cluster"+own)
 	fs.IntVar(&o.replace.connections, "connections", 0, "connections that send requests"+own)
@@ -54,6 +55,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.DurationVar(&o.duration, "duration", time.Second, "length of one round")
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
+	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -70,7 +72,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if o.workloads == nil {
 		o.workloads = namesOf(o.all())
 	}
-	if o.v3 {
+	if o.v3 = o.v3 || o.auth; o.v3 {
 		o.etcd = cmp.Or(o.etcd, etcd37)
 	}
 	o.etcd = cmp.Or(o.etcd, "etcd")
@@ -126,7 +128,10 @@ func (o options) validate() error {
 
 // all returns the workloads of the API that is measured.
 func (o options) all() []workload {
-	if o.v3 {
+	switch {
+	case o.auth:
+		return authWorkloads()
+	case o.v3:
 		return v3Workloads()
 	}
 	return workloads()
@@ -151,6 +156,8 @@ func (o options) section() string {
 	switch {
 	case o.sizing:
 		return "sizing"
+	case o.auth:
+		return "auth"
 	case o.v3:
 		return "v3"
 	}

@@ -29,8 +29,11 @@ func (r report) text(w io.Writer) error {
 }
 
 func (r report) tables() []*table {
-	if r.options.sizing {
+	switch {
+	case r.options.sizing:
 		return r.sizingTables()
+	case r.options.auth:
+		return []*table{r.authTable()}
 	}
 	return []*table{r.comparison()}
 }

@@ -24,6 +24,8 @@ type sample struct {
 	P99     float64 `json:"p99_us,omitempty"`
 	Others  float64 `json:"others,omitempty"` // share of the machine that other processes took, 0 to 1
 	Stolen  float64 `json:"stolen,omitempty"` // share of steal time, 0 to 1
+
+	WithoutAuth float64 `json:"without_auth,omitempty"` // with --auth: the Cost of the same load while auth is disabled
 }
 
 // turn is what a measurement needs to know.

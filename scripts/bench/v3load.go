@@ -23,6 +23,7 @@ type caller struct {
 	parameters
 	number   int
 	kv       pb.KVClient
+	auth     pb.AuthClient
 	random   *rand.Rand
 	revision int64 // of its own key
 	latency  histogram
@@ -75,7 +76,8 @@ func (cs channels) close() {
 // callers returns n callers. Their random keys depend on the seed, but not on the server.
 func (cs channels) callers(n int, p parameters, seed int) (list []*caller) {
 	for i := range n {
-		list = append(list, &caller{parameters: p, number: i, kv: pb.NewKVClient(cs[i%len(cs)]), random: rand.New(rand.NewPCG(uint64(seed), uint64(i)))})
+		conn, random := cs[i%len(cs)], rand.New(rand.NewPCG(uint64(seed), uint64(i)))
+		list = append(list, &caller{parameters: p, number: i, kv: pb.NewKVClient(conn), auth: pb.NewAuthClient(conn), random: random})
 	}
 	return list
 }
