@@ -73,7 +73,7 @@ func loadScripts(dir, builtin string) ([]script, error) {
 
 // parseScript reads a script (README.md has the format).
 func parseScript(name, text string) (script, error) {
-	s := script{name: name}
+	s, caller := script{name: name}, nobody
 	for i, line := range strings.Split(text, "\n") {
 		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -88,12 +88,17 @@ func parseScript(name, text string) (script, error) {
 			s.flags = strings.Fields(strings.TrimPrefix(line, "flags "))
 		case line == "encoding grpc" || line == "encoding json":
 			s.encoding = encoding(strings.TrimPrefix(line, "encoding "))
+		case strings.HasPrefix(line, "as "):
+			caller = strings.TrimPrefix(line, "as ")
 		case strings.HasPrefix(line, "  "):
 			err = s.detail(line[2:])
 		default:
 			var st step
 			st, err = parseStep(line)
 			st.line = i + 1
+			if st.req.target != "" {
+				st.req.header = credentialsOf(caller)
+			}
 			s.steps = append(s.steps, st)
 		}
 		if err != nil {

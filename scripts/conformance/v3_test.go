@@ -27,7 +27,7 @@ func TestV3GeneratorWritesValidMessages(t *testing.T) {
 		if err != nil || render(parsed.steps) != render(generateV3(seed, 1).steps) {
 			t.Fatalf("seed %d is not the same when it is printed and read: %v", seed, err)
 		}
-		for _, s := range parsed.steps {
+		for _, s := range append(parsed.steps, generateV3Auth(seed, 300).steps...) {
 			s.req.body = new(v3side).expand(s.req.body, revisions{})
 			if _, err := decodeRequest(s.req); err != nil && s.req.target != "" {
 				t.Errorf("%s: %v", s, err)

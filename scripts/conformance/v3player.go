@@ -18,13 +18,16 @@ import (
 
 // scriptsToRunV3 returns each script once for each of its encodings.
 func scriptsToRunV3(o options) (work []script, err error) {
-	scripts := []script{generateV3(o.seed, o.requests)}
+	generated := func(seed uint64) []script {
+		return []script{generateV3(seed, o.requests), generateV3Auth(seed, o.requests/2)}
+	}
+	scripts := generated(o.seed)
 	if o.seed == 0 {
 		if scripts, err = loadScripts(o.scripts, builtinV3); err != nil {
 			return nil, err
 		}
 		for seed := range o.seeds {
-			scripts = append(scripts, generateV3(uint64(seed)+1, o.requests))
+			scripts = append(scripts, generated(uint64(seed)+1)...)
 		}
 	}
 	for _, s := range scripts {
@@ -75,7 +78,7 @@ func (pl *player) runV3(ctx context.Context, s script, products [2]product) (err
 			return err
 		}
 		defer t.close()
-		p.sides[i] = &v3side{transport: t, members: side.identities(), spares: spares}
+		p.sides[i] = &v3side{transport: t, members: side.identities(), spares: spares, tokens: make(map[string]string)}
 	}
 	for _, st := range s.steps {
 		switch err := errors.Join(p.play(ctx, st), ctx.Err()); {
@@ -111,12 +114,13 @@ func (p *v3player) expand(s step) *exchange {
 	for i, side := range p.sides {
 		x.reqs[i] = s.req
 		x.reqs[i].body = side.expand(s.req.body, p.at)
+		x.reqs[i].header = side.expandTokens(s.req.header)
 		if !s.req.has("Content-Type") {
-			x.reqs[i].header = append(slices.Clip(s.req.header), "Content-Type: application/json")
+			x.reqs[i].header = append(x.reqs[i].header, "Content-Type: application/json")
 		}
 		// Otherwise etcd's HTTP server drops what it has not read of a stream's requests at the first answer.
 		if p.pair.sides[i].name == "etcd" && (s.req.path() == pathWatch || s.req.path() == pathKeepAlive) {
-			x.reqs[i].header = append(slices.Clip(x.reqs[i].header), "Connection: close")
+			x.reqs[i].header = append(x.reqs[i].header, "Connection: close")
 		}
 	}
 	return x

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -20,11 +22,13 @@ import (
 //	${peer N}     the peer URL of an initial member
 //	${spare N}    a URL that is reserved, but where nothing listens; N is 0 or 1
 //	${lease N}    a lease ID that the server has chosen
+//	${token NAME} in a header: the last token that a user was given
 type v3side struct {
 	transport
 	members []identity
 	leases  []string
 	spares  []string
+	tokens  map[string]string // by user
 }
 
 // revisions are the same on both sides.
@@ -33,6 +37,7 @@ type revisions struct{ present, oldest int64 }
 var (
 	repetition = regexp.MustCompile(`<(\d+)\*([^>]*)>`)
 	v3Template = regexp.MustCompile(`'[^']*'|\$\{(\w+) (-?\d+)\}`)
+	tokenOf    = regexp.MustCompile(`\$\{token (\w+)\}`)
 )
 
 func (s *v3side) expand(text string, at revisions) string {
@@ -67,13 +72,39 @@ func (s *v3side) expand(text string, at revisions) string {
 	})
 }
 
-// learn records the IDs that the server has chosen.
+// nobody is the caller without credentials.
+const nobody = "nobody"
+
+// credentialsOf returns the header lines of a caller.
+func credentialsOf(user string) []string {
+	if user == nobody {
+		return nil
+	}
+	return []string{"Authorization: ${token " + user + "}"}
+}
+
+// expandTokens returns a copy of header lines. A user who has not logged in gets a token that is not valid.
+func (s *v3side) expandTokens(header []string) (expanded []string) {
+	for _, line := range header {
+		expanded = append(expanded, tokenOf.ReplaceAllStringFunc(line, func(template string) string {
+			return cmp.Or(s.tokens[tokenOf.FindStringSubmatch(template)[1]], "invalid")
+		}))
+	}
+	return expanded
+}
+
+// learn records the IDs and tokens that the server has chosen.
 func (s *v3side) learn(r request, a answer) {
 	switch r.path() {
 	case "/v3/cluster/member/add":
 		t, _ := parseTree(string(a.body))
 		if added, ok := t.get("member"); ok {
 			s.members = append(s.members, identity{member: added.text("ID")})
+		}
+	case pathAuthenticate:
+		var login struct{ Name, Token string }
+		if json.Unmarshal([]byte(r.body), &login) == nil && json.Unmarshal(a.body, &login) == nil && login.Token != "" {
+			s.tokens[login.Name] = login.Token
 		}
 	case "/v3/lease/grant":
 		t, _ := parseTree(string(a.body))
@@ -84,7 +115,7 @@ func (s *v3side) learn(r request, a answer) {
 }
 
 // ownValues matches the fields that only have to be present and not zero.
-var ownValues = regexp.MustCompile(`"(cluster_id|raft_term|raftTerm|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse|hash)":"?[1-9]\d*"?`)
+var ownValues = regexp.MustCompile(`"(cluster_id|raft_term|raftTerm|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse|hash)":"?[1-9]\d*"?|"(token)":"[^"]+"`)
 
 // anonymize replaces what differs between two equal servers by placeholders, and sorts the lists that have no order.
 func (s *v3side) anonymize(r request, body string) string {
@@ -99,7 +130,7 @@ func (s *v3side) anonymize(r request, body string) string {
 	for i, id := range s.leases {
 		pairs = append(pairs, `"`+id+`"`, fmt.Sprintf(`"${lease %d}"`, i))
 	}
-	body = ownValues.ReplaceAllString(strings.NewReplacer(pairs...).Replace(body), `"$1":"…"`)
+	body = ownValues.ReplaceAllString(strings.NewReplacer(pairs...).Replace(body), `"$1$2":"…"`)
 	if strings.Contains(r.path(), "/kv/") && !strings.Contains(r.path(), "/lease/") {
 		return body
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -40,6 +41,8 @@ const (
 	pathWatch       = "/v3/watch"
 	pathKeepAlive   = "/v3/lease/keepalive"
 	pathTimeToLive  = "/v3/lease/timetolive"
+
+	pathAuthenticate = "/v3/auth/authenticate"
 )
 
 // methods has the gRPC method of each path. Lock and Election are missing, because their messages are in etcd's server
@@ -59,7 +62,16 @@ var methods = map[string]string{
 	"/v3/maintenance/defragment": "Maintenance.Defragment", "/v3/maintenance/hash": "Maintenance.Hash",
 	"/v3/maintenance/hashkv": "Maintenance.HashKV", "/v3/maintenance/transfer-leadership": "Maintenance.MoveLeader",
 
-	"/v3/auth/status": "Auth.AuthStatus", "/v3/auth/authenticate": "Auth.Authenticate",
+	"/v3/auth/status": "Auth.AuthStatus", pathAuthenticate: "Auth.Authenticate",
+	"/v3/auth/enable": "Auth.AuthEnable", "/v3/auth/disable": "Auth.AuthDisable",
+
+	"/v3/auth/user/add": "Auth.UserAdd", "/v3/auth/user/get": "Auth.UserGet", "/v3/auth/user/list": "Auth.UserList",
+	"/v3/auth/user/delete": "Auth.UserDelete", "/v3/auth/user/changepw": "Auth.UserChangePassword",
+	"/v3/auth/user/grant": "Auth.UserGrantRole", "/v3/auth/user/revoke": "Auth.UserRevokeRole",
+
+	"/v3/auth/role/add": "Auth.RoleAdd", "/v3/auth/role/get": "Auth.RoleGet", "/v3/auth/role/list": "Auth.RoleList",
+	"/v3/auth/role/delete": "Auth.RoleDelete", "/v3/auth/role/grant": "Auth.RoleGrantPermission",
+	"/v3/auth/role/revoke": "Auth.RoleRevokePermission",
 }
 
 // transport carries v3 requests to one server. All answers have JSON bodies, with a line for each message of a stream.
@@ -183,7 +195,13 @@ func (t grpcTransport) exchange(ctx context.Context, r request, got func(proto.M
 	if err != nil {
 		return err
 	}
-	stream, err := t.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true},
+	credentials := metadata.MD{}
+	for _, line := range r.header {
+		if token, ok := strings.CutPrefix(line, "Authorization: "); ok {
+			credentials.Append("token", token)
+		}
+	}
+	stream, err := t.conn.NewStream(metadata.NewOutgoingContext(ctx, credentials), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true},
 		fmt.Sprintf("/%s/%s", method.Parent().FullName(), method.Name()))
 	if err != nil {
 		return err
