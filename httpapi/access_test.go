@@ -158,7 +158,7 @@ func TestAccessTable(t *testing.T) {
 	users := m.users.Load()
 	server := httpapi.NewServer(m, httpapi.Config{CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost})
 	routes := slices.DeleteFunc(server.Routes().Routes(), func(r chi.Route) bool {
-		return strings.HasPrefix(r.Pattern, "/v3/") // TestV3OverHTTPIsLockedByAuth
+		return strings.HasPrefix(r.Pattern, "/v3/") // TestAccessMatrix
 	})
 	if len(routes) != len(accessRows) {
 		t.Errorf("%d routes and %d rows", len(routes), len(accessRows))
@@ -166,7 +166,7 @@ func TestAccessTable(t *testing.T) {
 	for _, route := range routes {
 		row, ok := accessRows[route.Pattern]
 		if !ok {
-			t.Errorf("%s has no row: decide who may use it, here and in access.go", route.Pattern)
+			t.Errorf("%s has no row: decide who may use it, here and in route.Table", route.Pattern)
 			continue
 		}
 		if row.target == "" {

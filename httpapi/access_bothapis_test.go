@@ -1,0 +1,137 @@
+package httpapi_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/flatauth"
+)
+
+// TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show. Its parts run in turn on one member.
+func TestV2UnderAuthOfV3(t *testing.T) {
+	t.Parallel()
+	node := startTwoAPIs(t).Node
+	for _, part := range []struct {
+		name string
+		run  func(*testing.T, twoAPIs)
+	}{
+		{"guests", testGuestsOfSecondAPI},
+		{"watches", testV2WatchesEnd},
+		{"race", testEnablingRace},
+		{"lease", testUnprotectedNeedsLease},
+		{"flag", testUnprotectedFlag},
+	} {
+		t.Run(part.name, func(t *testing.T) {
+			m := twoAPIs{node, t}
+			m.setAuth(false, false)
+			part.run(t, m)
+		})
+	}
+}
+
+const v2Locked = "--unprotected-api=v2"
+
+// Enabling v2's auth second does not open to guests what was refused.
+func testGuestsOfSecondAPI(t *testing.T, m twoAPIs) {
+	address, root := serve(t, m, httpapi.Config{AuthGuest: "all"}), basic("root:v3")
+	changeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Everything()})
+	m.setAuth(false, true)
+	expect(t, address, "GET /v2/auth/whoami", "", 200, `"read":[]`)
+	expect(t, address, "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root", basic("root:pw"))
+	expect(t, address, "PUT /v2/auth/enable", "", 403, "another origin", root, "Origin: https://page.example")
+	expect(t, address, "PUT /v2/auth/enable", "", 409, "The role guest would open", root)
+	expect(t, address, "DELETE /v2/auth/roles/guest", "", 200, "", root)
+	expect(t, address, "PUT /v2/auth/enable", "", 200, "", root)
+	expect(t, address, "GET /v2/keys/a", "", 401, "Insufficient credentials")
+}
+
+func testV2WatchesEnd(t *testing.T, m twoAPIs) {
+	address := serve(t, m, httpapi.Config{})
+	var watches []io.Reader
+	for _, options := range []string{"", "&stream=true", "&stream=true&timeout=1h"} {
+		resp, err := openConn(t, address).do("GET", "/v2/keys/w?wait=true"+options, "", nil)
+		if err != nil || resp.StatusCode != http.StatusOK {
+			t.Fatalf("%v, %v", resp, err)
+		}
+		watches = append(watches, resp.Body)
+	}
+	m.setAuth(false, true)
+	for _, w := range watches {
+		expectEnd(t, w)
+	}
+	expect(t, address, "GET /v2/keys/w?wait=true", "", 401, v2Locked)
+}
+
+// overtaken is a member where v3's auth is enabled after a change of v2's users has been let in.
+type overtaken struct{ twoAPIs }
+
+func (m overtaken) ChangeAuthIf(ctx context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
+	if _, err := m.ChangeFlatAuth(ctx, &flatauth.Command{Op: flatauth.OpEnable}, nil); err != nil {
+		return nil, nil, err
+	}
+	return m.Node.ChangeAuthIf(ctx, c, allow)
+}
+
+func testEnablingRace(t *testing.T, m twoAPIs) {
+	expect(t, serve(t, overtaken{m}, httpapi.Config{}), "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root")
+}
+
+// cutOff is a member whose lease on the users has run out.
+type cutOff struct{ *cluster.Node }
+
+func (cutOff) AuthTables(context.Context) (*auth.Table, *flatauth.Table, error) {
+	return nil, nil, errors.New("no quorum")
+}
+
+func (m cutOff) LocalAuthTables() (*auth.Table, *flatauth.Table, bool) {
+	v2, v3, _ := m.Node.LocalAuthTables()
+	return v2, v3, false
+}
+
+// The others may have enabled v2's auth meanwhile.
+func testUnprotectedNeedsLease(t *testing.T, m twoAPIs) {
+	m.setAuth(false, true)
+	address := serve(t, cutOff{m.Node}, httpapi.Config{UnprotectedAPI: "v2"})
+	expect(t, address, "GET /v2/keys", "", 500, "no quorum")
+	expect(t, address, "GET /v2/members", "", 200, "")
+}
+
+// warningCounter is a zerolog.Hook that counts the warnings of the flag.
+type warningCounter struct{ atomic.Int64 }
+
+func (c *warningCounter) Run(_ *zerolog.Event, level zerolog.Level, message string) {
+	if level == zerolog.WarnLevel && strings.Contains(message, "--unprotected-api") {
+		c.Add(1)
+	}
+}
+
+// The flag opens one API, only while that has no auth of its own, and never in silence.
+func testUnprotectedFlag(t *testing.T, m twoAPIs) {
+	var warnings warningCounter
+	config := httpapi.Config{UnprotectedAPI: "v2", Logger: zerolog.New(io.Discard).Hook(&warnings)}
+	v2Open, v3Open := serve(t, m, config), serve(t, m, httpapi.Config{UnprotectedAPI: "v3"})
+	m.setAuth(false, true)
+	eventually(t, "the change is warned of", func() bool { return warnings.Load() == 1 })
+	serve(t, m, config)
+	m.changeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "other"})
+	if n := warnings.Load(); n != 2 {
+		t.Errorf("%d warnings, want one of each server", n)
+	}
+	expect(t, v3Open, "GET /v2/keys", "", 401, v2Locked)
+
+	m.setAuth(true, true)
+	expect(t, v2Open, "GET /v2/keys", "", 401, "Insufficient credentials")
+	expect(t, v3Open, "GET /v3/keys/a", "", 401, "user name is empty")
+	m.setAuth(true, false)
+	expect(t, v2Open, "GET /v3/keys/a", "", 403, "--unprotected-api=v3")
+}
