@@ -242,9 +242,10 @@ func (x *matrix) overHTTP(method, target, body string) sender {
 
 // overGRPC treats each method as a stream, which it is on the wire, and reads the first message.
 func (x *matrix) overGRPC(method, body string) sender {
-	d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.Replace(method, "/", ".", 1)))
+	name := strings.NewReplacer("/", ".", "v3lockpb", "witan.v3lockpb", "v3electionpb", "witan.v3electionpb").Replace(method)
+	d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 	if err != nil {
-		x.t.Fatal(err)
+		x.t.Fatalf("%s: %v", method, err)
 	}
 	types := d.(protoreflect.MethodDescriptor)
 	req := dynamicpb.NewMessage(types.Input())

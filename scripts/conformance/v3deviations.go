@@ -44,6 +44,18 @@ func deviationsV3() []deviation {
 		name: "v3-campaign-header", where: "docs/internals/v3-contract.md §1",
 		why:   "a leader that campaigns with a new value gets the revision of that change; etcd gives the one before",
 		after: raiseCampaignRevision,
+	}, {
+		name: "v3-public", where: "docs/auth.md",
+		why:   "the members, their status and alarms, and whether auth is enabled are shown without a valid token",
+		after: acceptPublicAnswer,
+	}, {
+		name: "v3-lock-codes", where: "docs/internals/v3-contract.md §12",
+		why:   "a lock or an election that auth refuses has the code of that refusal; etcd's is Unknown",
+		after: acceptCodeOfLock,
+	}, {
+		name: "v3-long-password", where: "docs/auth.md",
+		why:   "a password that bcrypt cannot take is an invalid argument; etcd passes on the library's error",
+		after: acceptRefusalOfPassword,
 	}}
 }
 
@@ -136,9 +148,16 @@ func putsInto(ops []*pb.RequestOp, del *pb.DeleteRangeRequest) bool {
 	return false
 }
 
-var oldError = regexp.MustCompile(`^\{"error":(".*"),"message":(".*"),"code":(\d+)\}$`)
+var (
+	oldError       = regexp.MustCompile(`^\{"error":(".*"),"message":(".*"),"code":(\d+)\}$`)
+	oldStreamError = regexp.MustCompile(`^\{"error":\{"grpc_code":\d+,"http_code":\d+,"message":(".*"),"http_status":"[^"]*","code":(\d+)\}\}`)
+)
 
 func dropOldErrorFields(x *exchange) bool {
+	if body := &x.answers[right].body; oldStreamError.Match(*body) {
+		*body = oldStreamError.ReplaceAll(*body, []byte(`{"error":{"code":$2,"message":$1}}`))
+		return true
+	}
 	m := oldError.FindSubmatch(x.answers[right].body)
 	if m == nil || !bytes.Equal(m[1], m[2]) {
 		return false

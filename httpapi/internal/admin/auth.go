@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/password"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // This file and those of users and roles serve /v2/auth (docs/internals/v2-contract.md §4.8).
@@ -80,11 +81,15 @@ var authStatus = map[auth.Kind]int{
 
 func (s *Server) writeAuthError(w http.ResponseWriter, r *http.Request, err error) {
 	var refused *auth.Error
+	var denied *refusal.Error
 	switch {
 	case errors.As(err, &refused):
 		reply.Message(w, authStatus[refused.Kind], refused.Error())
 	case errors.As(err, new(badBodyError)), errors.Is(err, password.ErrUnusable):
 		reply.Message(w, http.StatusBadRequest, err.Error())
+	case errors.As(err, &denied) && denied.Kind == refusal.Denied: // by commitAuth, in the form of Guard.Authorize
+		w.Header().Del(reply.HeaderClusterID)
+		reply.RefuseWithMessage(w, r, denied)
 	default:
 		reply.RefuseWithMessage(w, r, s.config.Failures.Refusal(r, err))
 	}
