@@ -33,6 +33,7 @@ import (
 )
 
 // TestAccessMatrix sends each request of access_rows_test.go and of accessRows, as each caller, in each state.
+// With -short it has only the states in which one API locks the other.
 func TestAccessMatrix(t *testing.T) {
 	t.Parallel()
 	x := &matrix{twoAPIs: startTwoAPIs(t), ca: tlstest.NewCA(t), authorization: map[string]string{
@@ -45,6 +46,9 @@ func TestAccessMatrix(t *testing.T) {
 		x.enter(s)
 	}
 	for _, s := range accessStates {
+		if testing.Short() && (s.v2 == s.v3 || s.unprotected != "") {
+			continue
+		}
 		x.connect(s.unprotected)
 		x.enter(s)
 		x.checkV2()
@@ -198,10 +202,13 @@ var (
 	noAnswer = regexp.MustCompile(`^failed |^50[34] |"errorCode":300|timed out|code = (Unavailable|DeadlineExceeded)|"code":(4|14)\b`)
 )
 
-// check sends a request as each caller.
+// check sends a request as each caller, or as a few if it is open to everybody.
 func (x *matrix) check(c class, what string, send sender) {
 	served, limited := x.state.served[c]
 	for caller, name := range matrixCallers {
+		if !limited && !slices.Contains([]string{"nobody", "bad-token", "v3-idle", "v2-root"}, caller) {
+			continue
+		}
 		var answer string
 		eventually(x.t, what+" is answered", func() bool {
 			ctx, cancel := context.WithTimeout(x.t.Context(), testTimeout)

@@ -1,6 +1,7 @@
 package releasetest
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,6 +48,7 @@ func TestDataDirectories(t *testing.T) {
 				if d.name == killed.name {
 					succeed(t, m, "GET", "/v2/keys/_unflushed", "")
 				}
+				expectV3Locked(t, m)
 
 				// It takes writes, and opens again after this build has written to it.
 				succeed(t, m, "PUT", "/v2/keys/_new", "value=1")
@@ -62,6 +64,19 @@ func TestDataDirectories(t *testing.T) {
 			})
 		}
 	})
+}
+
+// expectV3Locked checks that the API which a member has gained is no way round the auth that it had.
+func expectV3Locked(t *testing.T, m *procs.Member) {
+	t.Helper()
+	if _, answer := request(t, m, "", "GET", "/v2/auth/enable", ""); !strings.Contains(answer, "true") {
+		return // 8e1d572 had no auth
+	}
+	for path, cure := range map[string]string{"kv/put": "--unprotected-api=v3", "auth/enable": "role root", "maintenance/snapshot": "role root"} {
+		if status, answer := request(t, m, "", "POST", "/v3/"+path, "{}"); status != http.StatusForbidden || !strings.Contains(answer, cure) {
+			t.Errorf("%s without credentials: %d %.300s", path, status, answer)
+		}
+	}
 }
 
 // restore makes the data directory of m from the release's backup.

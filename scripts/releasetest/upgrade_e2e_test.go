@@ -150,6 +150,9 @@ func (u *upgrade) compare() {
 // useV3 checks that the cluster has gained the flat key space, with no step but the upgrade.
 func (u *upgrade) useV3() {
 	t := u.t
+	for _, m := range u.Members {
+		expectV3Locked(t, m)
+	}
 	succeed(t, u.Members[0], "DELETE", "/v2/auth/enable", "")
 	must(t, u.ReadyV3(t.Context()))
 	var put struct{ Header struct{ Revision string } }
