@@ -761,7 +761,8 @@ paths:
       summary: Enable auth
       description: >-
         The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything.
-        409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+        While the auth of v3 refuses v2's keys, the caller must be root of v3, and the role is created empty.
+        409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
       responses: &authSwitched
         '200': &authDone
           description: Done, on every member.
@@ -2007,7 +2008,7 @@ components:
     basic:
       type: http
       scheme: basic
-      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies in v2. Below `/v3` the user is one of v3.
+      description: A user and its password. They are ignored while auth is disabled. Without them the role `guest` applies in v2. Below `/v3` the user is one of v3. While only one API has auth enabled, its root administers both.
     token:
       type: http
       scheme: bearer

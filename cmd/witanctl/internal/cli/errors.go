@@ -144,7 +144,7 @@ func hintFor(cmd *cobra.Command, err error) string {
 		return "the server closed the connection; check http or https in --endpoints"
 	case (unreachable || client.IsTemporary(err)) && !answered:
 		return "check that the cluster runs, and --endpoints and the TLS flags"
-	case !answered:
+	case !answered, strings.Contains(answer.Cause, "--unprotected-api"): // the server names the cure
 		return ""
 	case answer.Status == http.StatusUnauthorized:
 		return "check --username and the user's roles"
