@@ -41,7 +41,7 @@ func (t *Table) Grant(user string) Grant {
 // Root reports whether the user has the role root.
 func (g Grant) Root() bool { return g.root }
 
-// Reads reports whether a key, or the whole of a range as in a request, may be read. As in etcd, a range
+// Reads reports whether a key, or the whole of a range as in a request, may be read. A range
 // that ends before it begins counts as its first key, and only root may name the empty key.
 func (g Grant) Reads(key, rangeEnd []byte) bool { return g.root || g.read.cover(key, rangeEnd) }
 

@@ -49,6 +49,10 @@ func deviationsV3() []deviation {
 		why:   "the members, their status and alarms, and whether auth is enabled are shown without a valid token",
 		after: acceptPublicAnswer,
 	}, {
+		name: "v3-caller-first", where: "docs/auth.md",
+		why:   "the caller is checked before the request; etcd first refuses a malformed one, and lets everybody make an empty transaction",
+		after: acceptEarlyRefusal,
+	}, {
 		name: "v3-lock-codes", where: "docs/internals/v3-contract.md §12",
 		why:   "a lock or an election that auth refuses has the code of that refusal; etcd's is Unknown",
 		after: acceptCodeOfLock,

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
 // authRefusal matches the messages of a call that lacks a token or a permission.
@@ -24,6 +26,18 @@ func acceptPublicAnswer(x *exchange) bool {
 	public := slices.Contains([]string{"/v3/cluster/member/list", "/v3/maintenance/status", "/v3/auth/status"}, r.path()) ||
 		r.path() == "/v3/maintenance/alarm" && !strings.Contains(r.body, "ACTIVATE")
 	return acceptIf(x, public && refusal != nil && bytes.HasPrefix(x.answers[right].body, []byte(`{"header"`)))
+}
+
+// malformed matches the refusals that etcd makes before it looks at the caller.
+var malformed = regexp.MustCompile(`duplicate key given|invalid sort option|(key is not|value is|lease is) provided|RangeStream does not support`)
+
+func acceptEarlyRefusal(x *exchange) bool {
+	early := malformed.Match(x.answers[left].body)
+	if messages, _ := decodeRequest(x.reqs[left]); x.reqs[left].path() == pathTxn && len(messages) == 1 {
+		blank := slices.ContainsFunc(operations(messages[0].(*pb.TxnRequest)), func(op *pb.RequestOp) bool { return op.GetRequest() == nil })
+		early = early || blank || !strings.Contains(x.reqs[left].body, `"key"`)
+	}
+	return acceptIf(x, early && !authRefusal.Match(x.answers[left].body) && authRefusal.Match(x.answers[right].body))
 }
 
 func acceptCodeOfLock(x *exchange) bool {

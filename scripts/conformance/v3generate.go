@@ -16,6 +16,8 @@ type v3generator struct {
 	keys   []string
 	values int // written so far
 	steps  []step
+
+	ordered bool // no range ends before it begins
 }
 
 // object is a JSON object under construction: pairs of a name and the text of a value.
@@ -129,7 +131,11 @@ func (g *v3generator) span(percent int) object {
 	if g.chance(40) {
 		return object{{"key", g.pick("'\x00'", "'/'", "'/a/'")}, {"range_end", g.pick("'\x00'", "'0'", "'/a0'")}}
 	}
-	return object{{"key", g.key()}, {"range_end", g.key()}}
+	key, end := g.key(), g.key()
+	if g.ordered && strings.Trim(end, "'") <= strings.Trim(key, "'") {
+		end = "'\x00'"
+	}
+	return object{{"key", key}, {"range_end", end}}
 }
 
 func (g *v3generator) few() bool { return len(g.keys) <= 12 }

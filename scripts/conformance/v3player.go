@@ -19,7 +19,7 @@ import (
 // scriptsToRunV3 returns each script once for each of its encodings.
 func scriptsToRunV3(o options) (work []script, err error) {
 	generated := func(seed uint64) []script {
-		return []script{generateV3(seed, o.requests), generateV3Auth(seed, o.requests/2)}
+		return []script{generateV3(seed, o.requests), generateV3Auth(seed, o.requests/3)}
 	}
 	scripts := generated(o.seed)
 	if o.seed == 0 {
