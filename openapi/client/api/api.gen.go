@@ -2083,7 +2083,7 @@ type ClientInterface interface {
 
 	// EnableAuth Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 	EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2743,7 +2743,7 @@ func (c *Client) HeadAuthEnabled(ctx context.Context, reqEditors ...RequestEdito
 
 // EnableAuth Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Corresponds with PUT /v2/auth/enable (the `EnableAuth` operationId).
 func (c *Client) EnableAuth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8490,7 +8490,7 @@ type ClientWithResponsesInterface interface {
 
 	// EnableAuthWithResponse Enable auth
 	//
-	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+	// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14647,7 +14647,7 @@ func (c *ClientWithResponses) HeadAuthEnabledWithResponse(ctx context.Context, r
 
 // EnableAuthWithResponse Enable auth
 //
-// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. 409 means that there is no root user, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
+// The user `root` must exist. A missing role `guest` is created as `--auth-guest` says: by default it may read and write everything. While the auth of v3 refuses v2's keys, the caller must be root of v3, and the role is created empty. 409 means that there is no root user, that an existing role `guest` would open all those keys, that auth was enabled already, or that it is enabled now but a member has not confirmed it.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -116,11 +116,17 @@ type FlatConflict = V3Error
 // FlatDeleted defines model for FlatDeleted.
 type FlatDeleted = FlatResult
 
+// FlatForbidden defines model for FlatForbidden.
+type FlatForbidden = V3Error
+
 // FlatPut A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
 type FlatPut = FlatKey
 
 // FlatRead defines model for FlatRead.
 type FlatRead = FlatResult
+
+// FlatUnauthorized defines model for FlatUnauthorized.
+type FlatUnauthorized = V3Error
 
 // DeleteFlatKeysParams defines parameters for DeleteFlatKeys.
 type DeleteFlatKeysParams struct {
@@ -1541,6 +1547,10 @@ type DeleteFlatKeysResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *FlatDeleted
+	// JSON401 the response for an HTTP 401 `application/json` response
+	JSON401 *FlatUnauthorized
+	// JSON403 the response for an HTTP 403 `application/json` response
+	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *V3Error
 	// JSON412 the response for an HTTP 412 `application/json` response
@@ -1560,6 +1570,16 @@ type DeleteFlatKeysResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r DeleteFlatKeysResponse) GetJSON200() *FlatDeleted {
 	return r.JSON200
+}
+
+// GetJSON401 returns the response for an HTTP 401 `application/json` response
+func (r DeleteFlatKeysResponse) GetJSON401() *FlatUnauthorized {
+	return r.JSON401
+}
+
+// GetJSON403 returns the response for an HTTP 403 `application/json` response
+func (r DeleteFlatKeysResponse) GetJSON403() *FlatForbidden {
+	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
@@ -1677,6 +1697,10 @@ type GetFlatKeysResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *FlatRead
+	// JSON401 the response for an HTTP 401 `application/json` response
+	JSON401 *FlatUnauthorized
+	// JSON403 the response for an HTTP 403 `application/json` response
+	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *V3Error
 	// JSON410 the response for an HTTP 410 `application/json` response
@@ -1704,6 +1728,16 @@ type GetFlatKeysResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetFlatKeysResponse) GetJSON200() *FlatRead {
 	return r.JSON200
+}
+
+// GetJSON401 returns the response for an HTTP 401 `application/json` response
+func (r GetFlatKeysResponse) GetJSON401() *FlatUnauthorized {
+	return r.JSON401
+}
+
+// GetJSON403 returns the response for an HTTP 403 `application/json` response
+func (r GetFlatKeysResponse) GetJSON403() *FlatForbidden {
+	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
@@ -1788,6 +1822,10 @@ type DeleteFlatKeyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *FlatDeleted
+	// JSON401 the response for an HTTP 401 `application/json` response
+	JSON401 *FlatUnauthorized
+	// JSON403 the response for an HTTP 403 `application/json` response
+	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *V3Error
 	// JSON412 the response for an HTTP 412 `application/json` response
@@ -1807,6 +1845,16 @@ type DeleteFlatKeyResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r DeleteFlatKeyResponse) GetJSON200() *FlatDeleted {
 	return r.JSON200
+}
+
+// GetJSON401 returns the response for an HTTP 401 `application/json` response
+func (r DeleteFlatKeyResponse) GetJSON401() *FlatUnauthorized {
+	return r.JSON401
+}
+
+// GetJSON403 returns the response for an HTTP 403 `application/json` response
+func (r DeleteFlatKeyResponse) GetJSON403() *FlatForbidden {
+	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
@@ -1924,6 +1972,10 @@ type GetFlatKeyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *FlatRead
+	// JSON401 the response for an HTTP 401 `application/json` response
+	JSON401 *FlatUnauthorized
+	// JSON403 the response for an HTTP 403 `application/json` response
+	JSON403 *FlatForbidden
 	// JSON404 the response for an HTTP 404 `application/json` response
 	JSON404 *V3Error
 	// JSON410 the response for an HTTP 410 `application/json` response
@@ -1951,6 +2003,16 @@ type GetFlatKeyResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetFlatKeyResponse) GetJSON200() *FlatRead {
 	return r.JSON200
+}
+
+// GetJSON401 returns the response for an HTTP 401 `application/json` response
+func (r GetFlatKeyResponse) GetJSON401() *FlatUnauthorized {
+	return r.JSON401
+}
+
+// GetJSON403 returns the response for an HTTP 403 `application/json` response
+func (r GetFlatKeyResponse) GetJSON403() *FlatForbidden {
+	return r.JSON403
 }
 
 // GetJSON404 returns the response for an HTTP 404 `application/json` response
@@ -2082,6 +2144,10 @@ type PutFlatKeyResponse struct {
 	JSON200 *FlatPut
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *FlatPut
+	// JSON401 the response for an HTTP 401 `application/json` response
+	JSON401 *FlatUnauthorized
+	// JSON403 the response for an HTTP 403 `application/json` response
+	JSON403 *FlatForbidden
 	// JSON412 the response for an HTTP 412 `application/json` response
 	JSON412 *FlatConflict
 	// JSONDefault the response for an HTTP default `application/json` response
@@ -2104,6 +2170,16 @@ func (r PutFlatKeyResponse) GetJSON200() *FlatPut {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r PutFlatKeyResponse) GetJSON201() *FlatPut {
 	return r.JSON201
+}
+
+// GetJSON401 returns the response for an HTTP 401 `application/json` response
+func (r PutFlatKeyResponse) GetJSON401() *FlatUnauthorized {
+	return r.JSON401
+}
+
+// GetJSON403 returns the response for an HTTP 403 `application/json` response
+func (r PutFlatKeyResponse) GetJSON403() *FlatForbidden {
+	return r.JSON403
 }
 
 // GetJSON412 returns the response for an HTTP 412 `application/json` response
@@ -2270,6 +2346,20 @@ func ParseDeleteFlatKeysResponse(rsp *http.Response) (*DeleteFlatKeysResponse, e
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest FlatUnauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest FlatForbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON403 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
 		var dest V3Error
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -2421,6 +2511,20 @@ func ParseGetFlatKeysResponse(rsp *http.Response) (*GetFlatKeysResponse, error) 
 
 	case rsp.StatusCode == 304:
 		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest FlatUnauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest FlatForbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
 		var dest V3Error
@@ -2769,6 +2873,20 @@ func ParseDeleteFlatKeyResponse(rsp *http.Response) (*DeleteFlatKeyResponse, err
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest FlatUnauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest FlatForbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON403 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
 		var dest V3Error
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -2920,6 +3038,20 @@ func ParseGetFlatKeyResponse(rsp *http.Response) (*GetFlatKeyResponse, error) {
 
 	case rsp.StatusCode == 304:
 		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest FlatUnauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest FlatForbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
 		var dest V3Error
@@ -3290,6 +3422,20 @@ func ParsePutFlatKeyResponse(rsp *http.Response) (*PutFlatKeyResponse, error) {
 			return nil, err
 		}
 		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest FlatUnauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest FlatForbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON403 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
 		var dest FlatConflict
