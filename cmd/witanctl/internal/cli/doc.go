@@ -3,4 +3,7 @@
 //
 // A command reads and writes through its App and returns an error. App.Run
 // prints that error as one line on standard error and chooses the exit code.
+//
+// The tree of commands has each once, as the documentation shows it. For --api 3, App.Run
+// rearranges it before cobra sees it; see App.AddV3, BothAPIs and OnlyV3.
 package cli

@@ -77,6 +77,8 @@ func hasVariable(flags *pflag.FlagSet, name string) bool {
 	switch name {
 	case "api", "password": // dispatch and credentials read theirs
 		return false
+	case "discovery-srv":
+		return !flags.Changed(v3DiscoveryFlag)
 	case "output", "write-out":
 		return !flags.Changed("output") && !flags.Changed("write-out")
 	}

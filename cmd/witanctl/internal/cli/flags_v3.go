@@ -20,6 +20,9 @@ const (
 	defaultKeepAliveTimeout = 6 * time.Second
 )
 
+// v3DiscoveryFlag carries -d, which is v3's letter for --discovery-srv. A flag has only one letter.
+const v3DiscoveryFlag = "discovery-domain"
+
 // writeOut is a Format that accepts those of etcdctl v3 too.
 type writeOut struct{ *Format }
 
@@ -73,7 +76,7 @@ func (a *App) useV3Flags(global, v3 *pflag.FlagSet, cmd *cobra.Command) {
 	global.Lookup("output").Value = writeOut{&a.Output}
 	a.Connection.InsecureDiscovery, global.Lookup("insecure-discovery").DefValue = true, "true"
 	if cmd.Flags().ShorthandLookup("d") == nil {
-		global.AddFlag(&pflag.Flag{Name: "discovery-domain", Shorthand: "d", Value: global.Lookup("discovery-srv").Value, Hidden: true})
+		global.AddFlag(&pflag.Flag{Name: v3DiscoveryFlag, Shorthand: "d", Value: global.Lookup("discovery-srv").Value, Hidden: true})
 	}
 }
 

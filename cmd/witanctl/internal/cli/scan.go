@@ -20,7 +20,7 @@ type commandLine struct {
 	api    string         // the value of --api
 	flags  []string       // the names of the flags
 
-	v3Flags *pflag.FlagSet
+	v3Flags *pflag.FlagSet // global with --api 3
 }
 
 // scan splits the arguments, and looks the names of commands up with find. It must not make cobra merge the flags of a command with

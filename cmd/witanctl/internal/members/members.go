@@ -1,6 +1,6 @@
 // Package members has etcdctl's commands for the members of a cluster: member
-// and cluster-health (docs/internals/v2-contract.md §6.4 and §6.5), and endpoint from its
-// v3 form.
+// and cluster-health (docs/internals/v2-contract.md §6.4 and §6.5), and endpoint health, which
+// here asks /health. Package v3/cluster has their forms for --api 3.
 package members
 
 import (

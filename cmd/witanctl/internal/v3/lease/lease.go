@@ -57,9 +57,7 @@ func withID(run func(*cobra.Command, clientv3.LeaseID) error) func(*cobra.Comman
 }
 
 // failed gives an error the exit code that etcdctl has for list, timetolive and keep-alive.
-func failed(err error) (output.Result, error) {
-	return output.Result{}, cli.Failf(cli.ExitConnection, "%w", err)
-}
+func failed(err error) error { return cli.Failf(cli.ExitConnection, "%w", err) }
 
 // ttlFields prints what the answers about one lease have in common.
 func ttlFields(header *pb.ResponseHeader, id clientv3.LeaseID, ttl int64) func(*output.Printer) {
@@ -104,7 +102,7 @@ func (l *commands) timeToLive(cmd *cobra.Command, id clientv3.LeaseID) error {
 	return output.Call(cmd, l.app, func(ctx context.Context, c *clientv3.Client) (output.Result, error) {
 		r, err := c.TimeToLive(ctx, id, opts...)
 		if err != nil {
-			return failed(err)
+			return output.Result{}, failed(err)
 		}
 		return output.Result{
 			Message: &pb.LeaseTimeToLiveResponse{Header: r.ResponseHeader, ID: int64(r.ID), TTL: r.TTL, GrantedTTL: r.GrantedTTL, Keys: r.Keys},
@@ -134,7 +132,7 @@ func (l *commands) list(cmd *cobra.Command, _ []string) error {
 	return output.Call(cmd, l.app, func(ctx context.Context, c *clientv3.Client) (output.Result, error) {
 		r, err := c.Leases(ctx)
 		if err != nil {
-			return failed(err)
+			return output.Result{}, failed(err)
 		}
 		message := &pb.LeaseLeasesResponse{Header: r.ResponseHeader}
 		for _, lease := range r.Leases {
@@ -163,7 +161,7 @@ func (l *commands) keepAlive(cmd *cobra.Command, id clientv3.LeaseID) error {
 		return output.Call(cmd, l.app, func(ctx context.Context, c *clientv3.Client) (output.Result, error) {
 			r, err := c.KeepAliveOnce(ctx, id)
 			if err != nil {
-				return failed(err)
+				return output.Result{}, failed(err)
 			}
 			return renewed(r), nil
 		})

@@ -39,7 +39,7 @@ func (l *commands) renew(ctx context.Context, c *clientv3.Client, id clientv3.Le
 			}
 			pause, warned = retryPause, true
 		default:
-			return cli.Failf(cli.ExitConnection, "%w", err)
+			return failed(err)
 		}
 	}
 	return ctx.Err()

@@ -70,7 +70,7 @@ func summarize(file io.Reader) (*summary, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	s.Revision, s.Keys = int64(info.Revision), info.V3Keys
+	s.Revision, s.Keys = info.Revision, info.V3Keys
 	_, err = io.Copy(io.Discard, in)
 	return &s, err
 }
