@@ -30,5 +30,13 @@ var entrySliceSize uint64
 //go:linkname minEntrySliceSize github.com/lni/dragonboat/v4/internal/raft.minEntrySliceSize
 var minEntrySliceSize uint64
 
-// shrinkEntrySlices must run before the first replica starts, because replicas read the variables.
-var shrinkEntrySlices = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize = 8, 2 })
+// maxEntrySize limits the entries in one message to a follower; a longer entry goes alone. While a leader
+// probes a follower that lags, it reads and sends such a message for every answer to a heartbeat, and each
+// linearizable read causes a heartbeat. With the default of 64 MiB that keeps a leader busy for minutes, and
+// stalls all its groups.
+//
+//go:linkname maxEntrySize github.com/lni/dragonboat/v4/internal/raft.maxEntrySize
+var maxEntrySize uint64
+
+// shrinkBuffers must run before the first replica starts, because replicas read the variables.
+var shrinkBuffers = sync.OnceFunc(func() { entrySliceSize, minEntrySliceSize, maxEntrySize = 8, 2, 512<<10 })

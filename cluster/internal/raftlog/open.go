@@ -22,7 +22,7 @@ import (
 func Open(c Config) (*Host, error) {
 	installLoggers(c.Logger)
 	installPebbleFS()
-	shrinkEntrySlices()
+	shrinkBuffers()
 	dir, err := filepath.Abs(datadir.RaftDir(c.DataDir))
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
