@@ -52,14 +52,23 @@ func (m twoAPIs) changeV3(c flatauth.Command) {
 // setAuth enables or disables the auth of each API, and reports whether that has changed anything.
 func (m twoAPIs) setAuth(v2, v3 bool) (changed bool) {
 	m.t.Helper()
-	hadV2, hadV3, _ := m.LocalAuthTables()
-	if hadV2.Enabled != v2 {
-		changeAuth(m.t, m, auth.Command{Op: map[bool]auth.Op{true: auth.OpEnable, false: auth.OpDisable}[v2]})
-	}
-	if hadV3.Enabled != v3 {
-		m.changeV3(flatauth.Command{Op: map[bool]flatauth.Op{true: flatauth.OpEnable, false: flatauth.OpDisable}[v3]})
-	}
-	return hadV2.Enabled != v2 || hadV3.Enabled != v3
+	clustertest.Eventually(m.t, "auth is switched", func() bool { // a change that fails is tried again
+		ctx := m.t.Context()
+		hasV2, hasV3, err := m.AuthTables(ctx)
+		switch {
+		case err != nil:
+			return false
+		case hasV2.Enabled != v2:
+			_, _, _ = m.ChangeAuth(ctx, &auth.Command{Op: map[bool]auth.Op{true: auth.OpEnable, false: auth.OpDisable}[v2]})
+		case hasV3.Enabled != v3:
+			_, _ = m.ChangeFlatAuth(ctx, &flatauth.Command{Op: map[bool]flatauth.Op{true: flatauth.OpEnable, false: flatauth.OpDisable}[v3]}, nil)
+		default:
+			return true
+		}
+		changed = true
+		return false
+	})
+	return changed
 }
 
 // putLeasedKey makes sure of the lease 1 and its key app/e/1.
