@@ -145,7 +145,12 @@ func (nem *Nemesis) Inject(ctx context.Context) error {
 	for _, u := range start {
 		nem.baseDescriptors = min(nem.baseDescriptors, u.Descriptors)
 	}
-	if err := nem.injectUntil(ctx, nem.Now()+nem.opt.Duration); err != nil {
+	end := nem.Now() + nem.opt.Duration
+	err = nem.injectUntil(ctx, end)
+	for err == nil && nem.injected < nem.neededFaults(nem.opt.Duration) && nem.Now() < nem.Allow(end) { // a busy machine heals slowly
+		err = nem.injectUntil(ctx, nem.Now()+nem.opt.Duration/4)
+	}
+	if err != nil {
 		return err
 	}
 	nem.checkEnoughFaults(nem.opt.Duration)
@@ -168,11 +173,16 @@ func (nem *Nemesis) InjectRound(ctx context.Context, clients *workload.Driver, d
 	return nil
 }
 
-// checkEnoughFaults marks the run inconclusive unless a fifth of the planned faults took effect.
+// neededFaults returns how many faults must take effect in a time: a fifth of those planned.
+func (nem *Nemesis) neededFaults(duration time.Duration) int {
+	return max(int(duration/nem.opt.Interval)/5, 1)
+}
+
+// checkEnoughFaults marks the run inconclusive if too few faults took effect.
 func (nem *Nemesis) checkEnoughFaults(duration time.Duration) {
 	nem.Report.Count("faults skipped", nem.skipped)
-	if planned := int(duration / nem.opt.Interval); nem.injected == 0 || nem.injected < planned/5 {
-		nem.Report.MarkInconclusive("only %d faults took effect, of %d planned", nem.injected, planned)
+	if needed := nem.neededFaults(duration); nem.injected < needed {
+		nem.Report.MarkInconclusive("only %d faults took effect, of %d needed", nem.injected, needed)
 	}
 }
 
