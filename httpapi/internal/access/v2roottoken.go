@@ -40,7 +40,7 @@ func sealRootToken(root auth.Caller, secret string) string {
 	plain := make([]byte, endBytes+paddedBytes)
 	binary.BigEndian.PutUint64(plain, uint64(time.Now().Add(rootTokenTTL).Unix()))
 	copy(plain[endBytes:], secret)
-	sealed := rootTokenCipher(root.Hash).Seal(nil, nil, plain, nil)
+	sealed := rootTokenCipher(root.Hash).Seal(nil, nil, plain, nil) //nolint:gosec // this cipher draws a random nonce itself
 	return rootTokenPrefix + tokenText.EncodeToString([]byte(root.User)) + "." + tokenText.EncodeToString(sealed)
 }
 

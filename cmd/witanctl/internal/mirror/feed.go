@@ -32,7 +32,7 @@ type feed[T event] struct {
 
 // startFeed runs watch, which adds events until it fails. The caller stops the feed.
 func startFeed[T event](ctx context.Context, watch func(context.Context, *feed[T]) error) *feed[T] {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(ctx) //nolint:gosec // stop calls it
 	f := &feed[T]{events: make(chan T, feedEvents), cancel: cancel}
 	go func() {
 		defer close(f.events)
