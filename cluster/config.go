@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -95,6 +96,7 @@ type Config struct {
 	SnapshotCount   uint64        // log entries between snapshots
 	Heartbeat       time.Duration // between a leader's heartbeats
 	ElectionTimeout time.Duration // without a leader until a member stands for election, on average
+	RequestTimeout  time.Duration // of a request that needs a quorum; 0 means 5 s plus two election timeouts
 
 	// Waiting is called during Open with a description of what the start is waiting for. It must
 	// not block, and may be nil.
@@ -154,14 +156,15 @@ func (c *Config) validate() error {
 	fault(c.Heartbeat <= 0, "a heartbeat interval of %v: must be positive", c.Heartbeat)
 	fault(c.ElectionTimeout < 5*c.Heartbeat, "an election timeout of %v: must be at least five heartbeat intervals (%v)",
 		c.ElectionTimeout, 5*c.Heartbeat)
+	fault(c.RequestTimeout < 0, "a request timeout of %v: must not be negative", c.RequestTimeout)
 	fault(c.ElectionTimeout > maxElectionTimeout, "an election timeout of %v: must be at most %v", c.ElectionTimeout, maxElectionTimeout)
 	return errors.Join(faults...)
 }
 
-// requestTimeout is how long a request may take: 5 s plus two election timeouts, as in etcd
+// requestTimeout is how long a request may take: by default 5 s plus two election timeouts, as in etcd
 // (docs/internals/v2-contract.md §1.13).
 func (c *Config) requestTimeout() time.Duration {
-	return 5*time.Second + 2*c.ElectionTimeout
+	return cmp.Or(c.RequestTimeout, 5*time.Second+2*c.ElectionTimeout)
 }
 
 // reportWaiting calls c.Waiting if it is set.

@@ -387,7 +387,9 @@ func TestJoinRefusals(t *testing.T) {
 // Without a quorum, a membership change fails with ErrTimeout.
 func TestChangeWithoutQuorum(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
+	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+	c.Config(0).RequestTimeout = 0 // the default
+	c.Restart(0, 1, 2)
 	c.Stop(1)
 	c.Stop(2)
 	err := c.Nodes[0].UpdateMember(t.Context(), c.Nodes[0].Status().ID, []string{"http://127.0.0.1:1"})

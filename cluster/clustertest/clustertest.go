@@ -23,6 +23,10 @@ import (
 // members with several groups can need more than a minute to restart.
 const startTimeout = 3 * time.Minute
 
+// requestTimeout lets a request outlast the elections that a starved process goes through. A test that
+// waits for a request to time out sets a shorter one.
+const requestTimeout = 40 * time.Second
+
 // Options says what cluster to start.
 type Options struct {
 	Members      int // default 1
@@ -83,7 +87,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if o.SnapshotCount > 0 {
 			cfg.SnapshotCount = o.SnapshotCount
 		}
-		cfg.Heartbeat, cfg.ElectionTimeout = electionTimeout/10, electionTimeout
+		cfg.Heartbeat, cfg.ElectionTimeout, cfg.RequestTimeout = electionTimeout/10, electionTimeout, requestTimeout
 		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
 		c.configs = append(c.configs, cfg)
 	}
