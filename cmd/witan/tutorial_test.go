@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 const tutorialPage = "../../docs/tutorial.md"
@@ -25,10 +27,8 @@ func TestTutorial(t *testing.T) {
 	t.Parallel()
 	needCurl(t)
 	dir := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", dir, "../witanctl")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as other checks compile, whose work it can use
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building witanctl: %v\n%s", err, out)
+	if err := os.Symlink(witantest.Binary(t, "witanctl"), filepath.Join(dir, "witanctl")); err != nil {
+		t.Fatal(err)
 	}
 	ports := newTutorialPorts(t)
 	steps := tutorialSteps(t)

@@ -56,14 +56,15 @@ func build(name string) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(bin, name)
-	_, err = goCommand("build", "-buildvcs=false", "-ldflags=-w", "-o", path, pkg)
+	// These are the flags of make test, so no other kind of test has to compile it all again.
+	_, err = goCommand("build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l", "-ldflags=-w", "-o", path, pkg)
 	return path, err
 }
 
 func goCommand(args ...string) (string, error) {
 	var stderr strings.Builder
 	cmd := exec.Command("go", args...) //nolint:gosec // the arguments come from tests
-	cmd.Stderr = &stderr
+	cmd.Stderr, cmd.Env = &stderr, append(os.Environ(), "CGO_ENABLED=0")
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, stderr.String())
