@@ -74,7 +74,7 @@ func TestE2EBackupsToS3(t *testing.T) {
 	_, urls, _ := strings.Cut(wantSubcommand(t, []string{"restore", "--from", to, "--data-dir", restored}, exitFailed, "newest are:"), "newest are:")
 	newest := strings.Fields(urls)[0]
 	wantSubcommand(t, []string{"verify", newest}, exitOK, "nothing is wrong")
-	wantSubcommand(t, []string{"verify", strings.Replace(to, "prod", foreign, 1)}, exitFailed, "the backup is cut off")
+	wantSubcommand(t, []string{"verify", strings.Replace(to, "prod", foreign, 1)}, exitFailed, "neither a backup of witan nor a snapshot of etcd")
 	wantSubcommand(t, []string{"restore", "--from", newest, "--data-dir", restored}, exitOK, "nodes restored: 1")
 	if code, body := get(t, startProcess(t, restored).url+"/v2/keys/k"); !strings.Contains(body, `"value":"v"`) {
 		t.Errorf("after the restore: %d %s", code, body)
