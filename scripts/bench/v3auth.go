@@ -108,6 +108,9 @@ func withAuth(m measurement) measurement {
 // They take turns at being first.
 func withAndWithoutAuth(m measurement) measurement {
 	return func(ctx context.Context, t *target, u turn) (sample, error) {
+		// etcd's Go client sends this with every call. Without it the token would be the ninth header, from which on
+		// grpc-go keeps a call's headers in a larger kind of map.
+		ctx = metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataClientAPIVersionKey, "3.7")
 		var found [2]sample
 		for n := range found {
 			i := (n + u.round) % len(found)
