@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -132,22 +133,34 @@ func TestV3WatchesCountAgainstTheLimit(t *testing.T) {
 
 // An answer to a progress request comes after every event up to its revision, and before all later ones.
 func TestV3ProgressIsExactUnderWrites(t *testing.T) {
-	const watches, answers = 40, 100
+	// Every write is sent to all watches, so writers without a limit could outrun the reader for ever.
+	const watches, answers, writesPerAnswer = 40, 100, 16
+	turns := make(chan struct{}, answers*writesPerAnswer)
 	m := startWatchedMember(t, httpapi.Config{})
 	ctx, stop := context.WithCancel(m.ctx)
 	var writers sync.WaitGroup
 	defer writers.Wait()
 	defer stop()
+	defer close(turns)
 	for range 4 {
 		writers.Go(func() {
-			for err := error(nil); err == nil; {
-				_, err = m.Put(ctx, &pb.PutRequest{Key: []byte("k")})
+			for range turns {
+				if _, err := m.Put(ctx, &pb.PutRequest{Key: []byte("k")}); err != nil {
+					return
+				}
 			}
 		})
 	}
 	s := m.openWatches(m.connect())
 	var last []int64 // by watch, the revision of its last event
 	for answered := range answers {
+		before := m.Header().Revision
+		for range writesPerAnswer {
+			turns <- struct{}{}
+		}
+		for m.Header().Revision == before && ctx.Err() == nil { // the request shall meet writes in flight
+			runtime.Gosched()
+		}
 		if answered < watches {
 			s.create(`key:"k" start_revision:2`)
 			last = append(last, 1)
