@@ -18,10 +18,6 @@ GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS
 QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l'
 QUICK := CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS)"
 
-# Tests run side by side, and one that writes much can stall the fsync of all others for seconds, until
-# their requests time out. So their files are kept in memory if there is room. make e2e and make torture use the disk.
-IN_MEMORY = TMPDIR="$$(scripts/tempdir.sh)"
-
 GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go docs/api.md docs/cli.md docs/configuration.md
 
 # The last release.
@@ -68,11 +64,11 @@ build: ## build static binaries into bin/
 # Tests open thousands of databases. GOGC and GODEBUG let them reuse that memory with fewer collections and page faults.
 .PHONY: test
 test: ## run the tests (PKG=./store for one package)
-	$(QUICK) $(IN_MEMORY) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
+	$(QUICK) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
 
 .PHONY: race
 race: ## run the tests with the race detector
-	$(IN_MEMORY) go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
+	go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
 e2e: bin/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
