@@ -118,7 +118,7 @@ func (h *holder) contend(c *clientv3.Client, enter contest) func(context.Context
 
 // hold prints the key, and waits for an interrupt or the loss of the lease.
 func (h *holder) hold(ctx context.Context, s *v3Lease) error {
-	if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(s.held))); err != nil {
+	if err := output.Print(ctx, h.app, output.Range((*pb.RangeResponse)(s.held))); err != nil && ctx.Err() == nil {
 		return err
 	}
 	select {
