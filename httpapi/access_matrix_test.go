@@ -163,8 +163,15 @@ func (x *matrix) enter(s accessState) {
 }
 
 func (x *matrix) checkV2() {
-	for pattern, row := range accessRows {
-		for method, need := range map[string]rank{"GET": row.read, "PUT": row.write, "POST": row.write, "DELETE": row.write} {
+	// The order is fixed, because the requests share keys. A POST that came first would make its key a
+	// directory, and a write to that gets 403 too.
+	for _, pattern := range slices.Sorted(maps.Keys(accessRows)) {
+		row := accessRows[pattern]
+		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
+			need := row.write
+			if method == http.MethodGet {
+				need = row.read
+			}
 			if pattern == "/v2/backup" && method == http.MethodGet {
 				method = http.MethodHead // which spares making it
 			}
@@ -205,7 +212,8 @@ var (
 // check sends a request as each caller, or as a few if it is open to everybody.
 func (x *matrix) check(c class, what string, send sender) {
 	served, limited := x.state.served[c]
-	for caller, name := range matrixCallers {
+	for _, caller := range slices.Sorted(maps.Keys(matrixCallers)) {
+		name := matrixCallers[caller]
 		if !limited && !slices.Contains([]string{"nobody", "bad-token", "v3-idle", "v2-root"}, caller) {
 			continue
 		}

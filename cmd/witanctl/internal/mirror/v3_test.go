@@ -3,8 +3,10 @@ package mirror_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,11 +22,12 @@ import (
 // The tests of a copy into v3 share two servers. A copy takes all of the source's leases, so only one with leases runs at a time.
 func TestMirrorV3(t *testing.T) {
 	from, to := witantest.Start(t), witantest.Start(t, "--max-txn-ops", "50", "--max-request-bytes", "100000")
-	for name, test := range map[string]func(v3pair){
+	tests := map[string]func(v3pair){
 		"once": testV3Once, "one cluster": testV3OneCluster, "follow": testV3Follow, "resume": testV3Resume, "taken id": testV3TakenLease,
 		"compaction during the copy": testV3Compaction, "write during the comparison": testV3LateWrite, "make-mirror": testMakeMirror, "from v2": testFlatten,
-	} {
-		t.Run(name, func(t *testing.T) { test(connectV3(t, from, to)) })
+	}
+	for _, name := range slices.Sorted(maps.Keys(tests)) {
+		t.Run(name, func(t *testing.T) { tests[name](connectV3(t, from, to)) })
 	}
 	if testing.Short() {
 		return
