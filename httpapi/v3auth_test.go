@@ -3,6 +3,8 @@ package httpapi_test
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,7 +31,7 @@ func TestV3Auth(t *testing.T) {
 	open.expectPart(" canceled (rpc error: code = InvalidArgument desc = etcdserver: user name is empty)")
 	expectStatus(t, "a stream from before auth was enabled", errOf(open.Recv()), userEmpty)
 
-	for name, test := range map[string]func(*testing.T, *cluster.Node){
+	runOnOneNode(t, node, map[string]func(*testing.T, *cluster.Node){
 		"what requests need":            testV3Permissions,
 		"leases":                        testV3LeasePermissions,
 		"users and passwords":           testV3Passwords,
@@ -40,8 +42,13 @@ func TestV3Auth(t *testing.T) {
 		"credentials over HTTP":         testV3CredentialsOverHTTP,
 		"certificates":                  testV3Certificates,
 		"the audit log":                 testV3AuthAudit,
-	} {
-		t.Run(name, func(t *testing.T) { test(t, node) })
+	})
+}
+
+// runOnOneNode runs tests that share a member, always in the same order.
+func runOnOneNode(t *testing.T, node *cluster.Node, tests map[string]func(*testing.T, *cluster.Node)) {
+	for _, name := range slices.Sorted(maps.Keys(tests)) {
+		t.Run(name, func(t *testing.T) { tests[name](t, node) })
 	}
 }
 

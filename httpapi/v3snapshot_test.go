@@ -41,14 +41,12 @@ func TestV3Snapshot(t *testing.T) {
 		_, _ = random.Read(put.Value)
 		clustertest.Eventually(t, "a put succeeds", func() bool { _, err := o.kv.Put(t.Context(), put); return err == nil })
 	}
-	for name, test := range map[string]func(*testing.T, *cluster.Node){
+	runOnOneNode(t, node, map[string]func(*testing.T, *cluster.Node){
 		"over gRPC":                   testSnapshotOverGRPC,
 		"over JSON":                   testSnapshotOverJSON,
 		"the limit is shared with v2": testSnapshotLimit,
 		"a client that stalls":        testStalledSnapshot,
-	} {
-		t.Run(name, func(t *testing.T) { test(t, node) })
-	}
+	})
 }
 
 // checkSnapshot checks a file as etcd's tools do, and as witan does.
