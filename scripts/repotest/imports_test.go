@@ -25,7 +25,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... internal/service store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
@@ -96,11 +96,12 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/wire", "", "it knows only bytes"},
 
 	{"openapi", "", "it is a document"},
-	{"openapi/client/...", "openapi/client/... freeport", "a program that imports the client gets nothing of the server"},
+	{"openapi/client/...", "openapi/client/... internal/service freeport", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/refusal", "", "it knows no wire format"},
 	{"internal/flatapi", "", "it only declares the boundary between the v3 API and a member"},
 	{"internal/flatauth", "stored", "it is a deterministic table"},
+	{"internal/service", "", "it is only a format"},
 	{"internal/v2code", "", "it is a list"},
 	{"internal/durable", "", "it knows only files"},
 	{"internal/formats", "", "it is a list of numbers"},

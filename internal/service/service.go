@@ -1,0 +1,55 @@
+// Package service is the format of the keys below /services (docs/services.md). Members, gateways
+// and clients share it, so that they understand the same entries.
+//
+// The key /services/NAME/ID is an instance of the service NAME. Its value is the address, or empty
+// if ID is the address, or a JSON object with an address, a weight, tags and metadata.
+package service
+
+import (
+	"slices"
+	"strings"
+)
+
+// Dir is the directory that has a subdirectory for each service.
+const Dir = "/services"
+
+// Instance is one entry of a service.
+type Instance struct {
+	ID      string            `json:"id"`      // the last element of the key
+	Address string            `json:"address"` // any text, and never empty
+	Host    string            `json:"host"`    // a name or an IP address without brackets; "" if Address has none
+	Port    int               `json:"port"`    // 0 if Address has none
+	Weight  int               `json:"weight"`  // 0 means that it is draining
+	Tags    []string          `json:"tags"`
+	Meta    map[string]string `json:"meta"`
+	TTL     int64             `json:"ttl,omitempty"` // seconds left; 0 if the key does not expire
+}
+
+// HasTags reports whether the instance has all of tags. Case does not matter, as in DNS.
+func (in Instance) HasTags(tags ...string) bool {
+	for _, tag := range tags {
+		if !slices.ContainsFunc(in.Tags, func(own string) bool { return strings.EqualFold(own, tag) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// Service is a directory in Dir, with its instances in the order of their keys.
+type Service struct {
+	Name      string     `json:"name"`
+	Instances []Instance `json:"instances"`
+}
+
+// Skipped is a key below Dir that is not understood.
+type Skipped struct {
+	Key    string `json:"key"`
+	Reason string `json:"reason"`
+}
+
+// Listing is services in the order of their names. It has every change up to Index.
+type Listing struct {
+	Index    uint64    `json:"index"`
+	Services []Service `json:"services"`
+	Skipped  []Skipped `json:"skipped"`
+}

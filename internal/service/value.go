@@ -1,0 +1,147 @@
+package service
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// The limits of an entry.
+const (
+	DefaultWeight = 1
+	MaxWeight     = 255
+	MaxTags       = 32
+	MaxMeta       = 32       // pairs
+	MaxNameBytes  = 128      // of a tag, and of a name in the metadata
+	MaxValueBytes = 16 << 10 // of the whole value
+)
+
+// ErrTooLong is the error for a value of more than MaxValueBytes.
+var ErrTooLong = fmt.Errorf("the value is longer than %d bytes", MaxValueBytes)
+
+// ErrUnknownField is the error for a JSON object of another format, or with a misspelled field.
+var ErrUnknownField = errors.New("unknown field")
+
+// Parse returns the instance that a key with the last element id and a value stands for. Only a
+// value that is too long or that starts with "{" can be refused. Tags and Meta are not nil.
+func Parse(id, value string) (Instance, error) {
+	if len(value) > MaxValueBytes {
+		return Instance{}, ErrTooLong
+	}
+	in := Instance{ID: id, Weight: DefaultWeight}
+	if value = strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")); !strings.HasPrefix(value, "{") {
+		in.Address = value
+	} else if err := in.decode(value); err != nil {
+		return Instance{}, err
+	}
+	if in.Address == "" {
+		unescaped, _ := url.PathUnescape(id) // "" if id is not escaped, as in fe80::1%eth0
+		in.Address = cmp.Or(unescaped, id)
+	}
+	in.Host, in.Port = SplitAddress(in.Address)
+	if in.Tags == nil {
+		in.Tags = []string{}
+	}
+	if in.Meta == nil {
+		in.Meta = map[string]string{}
+	}
+	return in, nil
+}
+
+// decode sets the fields that a JSON object has. It refuses unknown ones: if "adress" were ignored,
+// traffic would go to the ID.
+func (in *Instance) decode(object string) error {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(object), &fields); err != nil {
+		return fmt.Errorf("the value is not valid JSON: %w", err)
+	}
+	var invalid error
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		var into any
+		var want string
+		switch name {
+		case "address":
+			into, want = &in.Address, "a string"
+		case "weight":
+			into, want = &in.Weight, fmt.Sprint("a whole number from 0 to ", MaxWeight)
+		case "tags":
+			into, want = &in.Tags, "a list of strings"
+		case "meta":
+			into, want = &in.Meta, "an object of strings"
+		default:
+			return fmt.Errorf("%w %.40q; the fields are address, weight, tags and meta", ErrUnknownField, name)
+		}
+		if json.Unmarshal(fields[name], into) != nil {
+			invalid = fmt.Errorf("%q must be %s", name, want)
+		}
+	}
+	in.Address = strings.TrimSpace(in.Address)
+	return cmp.Or(invalid, in.check())
+}
+
+// Value returns the value that Parse turns into the address, weight, tags and metadata of the
+// instance. It is the plain address if that says all, so that older clients can read it.
+func (in Instance) Value() (string, error) {
+	if err := in.check(); err != nil {
+		return "", err
+	}
+	value := in.Address
+	if in.Weight != DefaultWeight || len(in.Tags) > 0 || len(in.Meta) > 0 {
+		object, err := json.Marshal(struct {
+			Address string            `json:"address,omitempty"`
+			Weight  int               `json:"weight"`
+			Tags    []string          `json:"tags,omitempty"`
+			Meta    map[string]string `json:"meta,omitempty"`
+		}{in.Address, in.Weight, in.Tags, in.Meta})
+		if err != nil {
+			return "", err
+		}
+		value = string(object)
+	}
+	if len(value) > MaxValueBytes {
+		return "", ErrTooLong
+	}
+	return value, nil
+}
+
+// check returns an error if the weight, the tags or the metadata break a limit.
+func (in Instance) check() error {
+	switch {
+	case in.Weight < 0 || in.Weight > MaxWeight:
+		return fmt.Errorf("the weight %d is not from 0 to %d", in.Weight, MaxWeight)
+	case len(in.Tags) > MaxTags:
+		return fmt.Errorf("there are %d tags, and the limit is %d", len(in.Tags), MaxTags)
+	case len(in.Meta) > MaxMeta:
+		return fmt.Errorf("there are %d pairs of metadata, and the limit is %d", len(in.Meta), MaxMeta)
+	}
+	for _, tag := range in.Tags {
+		if err := CheckTag(tag); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(in.Meta)) {
+		if len(name) > MaxNameBytes || !isName(name) {
+			return fmt.Errorf("the metadata name %.40q must be 1 to %d letters, digits, '-', '_' or '.'", name, MaxNameBytes)
+		}
+		if !utf8.ValidString(in.Meta[name]) {
+			return fmt.Errorf("the metadata %q is not UTF-8", name)
+		}
+	}
+	return nil
+}
+
+// CheckTag returns an error if no instance can have the tag. Commas separate tags in lists.
+func CheckTag(tag string) error {
+	separates := func(r rune) bool { return r == ',' || r == ' ' || !unicode.IsPrint(r) }
+	if tag == "" || len(tag) > MaxNameBytes || !utf8.ValidString(tag) || strings.ContainsFunc(tag, separates) {
+		return fmt.Errorf("the tag %.40q must be 1 to %d bytes of text without spaces and commas", tag, MaxNameBytes)
+	}
+	return nil
+}
