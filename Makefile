@@ -55,6 +55,18 @@ run: build ## run one member on 127.0.0.1:2379, its data in ./run.witan
 cluster: build ## run three members on 127.0.0.1:2379, 22379 and 32379, their data in ./cluster.witan
 	exec scripts/cluster.sh $(ARGS)
 
+EXAMPLES := service-discovery publish-subscribe load-balancing coordination locks-queues leader-election
+EXAMPLE   = $(and $(filter 1,$(words $(NAME))),$(filter $(EXAMPLES),$(NAME)))
+
+.PHONY: example
+example: $(if $(EXAMPLE),build) ## run one of the six examples (NAME=locks-queues); without NAME, list them
+ifeq ($(EXAMPLE),)
+	@printf 'make example NAME=%s\n' $(EXAMPLES)
+	@$(if $(filter command line,$(origin NAME)),echo "NAME must be one of these" >&2; exit 2)
+else
+	exec scripts/examples/$(EXAMPLE).sh
+endif
+
 .PHONY: build
 build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
@@ -86,7 +98,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
+check: fmt shellcheck lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -103,6 +115,10 @@ vet: ## run go vet, which make lint includes
 .PHONY: lint
 lint: $(LINT) ## run golangci-lint
 	$(QUICK) $(LINT) run
+
+.PHONY: shellcheck
+shellcheck: ## check the shell scripts of the examples
+	shellcheck scripts/examples/*.sh
 
 .PHONY: imports
 imports: ## check which package imports which, and what comments and pages cite
