@@ -144,6 +144,7 @@ var accessRows = map[string]accessRow{
 
 	"/v2/machines": {}, "/v2/stats/store": {}, "/v2/stats/self": {}, "/v2/stats/leader": {}, "/v2/stats/groups": {},
 	"/version": {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
+	"/ui": {}, "/ui/*": {},
 	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
 }
 

@@ -29,10 +29,8 @@ func TestIndexNamesWhatIsServed(t *testing.T) {
 
 func TestDocsPage(t *testing.T) {
 	address := serve(t, newMember(t), httpapi.Config{})
-	for _, path := range []string{"/", "/docs"} {
-		if resp, _ := request(t, address, "GET", path, "", "Accept: text/html,*/*;q=0.8"); resp.Header.Get("Location") != "docs/" {
-			t.Errorf("a browser at %s: %s, %v", path, resp.Status, resp.Header)
-		}
+	if resp, _ := request(t, address, "GET", "/docs", ""); resp.Header.Get("Location") != "docs/" {
+		t.Errorf("/docs: %s, %v", resp.Status, resp.Header)
 	}
 	resp, page := request(t, address, "GET", "/docs/", "")
 	if policy := resp.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'self';") {

@@ -48,6 +48,7 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 
+		"/ui/*":            {"/ui/", "/ui/{file}"},
 		"/debug/pprof/*":   {"/debug/pprof/{profile}"},
 		"/v2/auth/users/*": {"/v2/auth/users/{name}"},
 		"/v2/auth/roles/*": {"/v2/auth/roles/{name}"},

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/v3compat"
 )
@@ -57,6 +58,9 @@ func (s *Server) ownHandlers(v2 http.Handler) route.Handlers {
 		"/livez":            httpserver.Live,
 		"/metrics":          s.config.Observer.ServeMetrics,
 		"/config/local/log": s.config.Observer.ServeLogLevel,
+	}
+	if !s.config.NoConsole {
+		maps.Copy(handlers, console.Handlers())
 	}
 	for _, rt := range route.Table {
 		if rt.Protocol != route.HTTP1 {

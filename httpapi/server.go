@@ -96,6 +96,9 @@ type Config struct {
 	// Pprof serves /debug/pprof/.
 	Pprof bool
 
+	// NoConsole turns off the console at /ui/.
+	NoConsole bool
+
 	// MaxKeyBytes and MaxKeyDepth limit the keys that can be written. 0 means the
 	// constants of these names.
 	MaxKeyBytes, MaxKeyDepth int
@@ -232,7 +235,7 @@ func (s *Server) Start(b Backend) {
 	})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
-		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, Now: c.Now,
+		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
 		Backups:      s.limiter,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})

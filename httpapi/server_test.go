@@ -334,6 +334,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/v2/stats/groups": "TestGroupStats",
 		"/docs":            "TestDocsPage", "/docs/": "TestDocsPage", "/docs/{file}": "TestDocsPage",
 
+		"/ui":               "TestConsole",
+		"/ui/*":             "TestConsole",
 		"/openapi.yaml":     "TestDocumentIsServed",
 		"/openapi.json":     "TestDocumentIsServed",
 		"/v2/members/*":     "cluster.txt, by a member's id",

@@ -5,19 +5,25 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
-// /livez and /metrics. Every other request gets 503 with the reason set by Waiting, so clients try
-// another member and operators see why.
+// /livez, /metrics and the console. Every other request gets 503 with the reason set by Waiting, so
+// clients try another member and operators see why.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
 	s.Waiting("the member is about to start")
 	refuse := http.HandlerFunc(s.refuseStarting)
 	s.router.Store(newRouter(s.ownHandlers(refuse), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {
-		if rt.Starting == route.Served {
+		switch {
+		case rt.Console && h == nil:
+			return http.NotFoundHandler()
+		case rt.Console:
+			return httpserver.Hosts(c.Hosts).Allow(httpserver.Allow(http.MethodGet)(h))
+		case rt.Starting == route.Served:
 			return h
 		}
 		return refuse
@@ -30,6 +36,10 @@ func (s *Server) Waiting(what string) { s.waiting.Store(&what) }
 
 // refuseStarting tells a client why the member has not started, in the form that its route asks for.
 func (s *Server) refuseStarting(w http.ResponseWriter, r *http.Request) {
+	if rt := route.Of(r); rt.Pattern == "/" && rt.Allows(r.Method) && !s.config.NoConsole && httpserver.Accepts(r, "text/html") {
+		console.Welcome(w, true) // the page shows the reason
+		return
+	}
 	e := s.notStarted()
 	reply.SetRetryAfter(w.Header(), time.Second)
 	switch rt := route.Of(r); {

@@ -1019,21 +1019,79 @@ paths:
       summary: The main paths
       x-curl: |
         $ curl http://127.0.0.1:2379/
-        {"name":"witan","api":"etcd v2","docs":"/docs/","openapi":"/openapi.yaml","keys":"/v2/keys","members":"/v2/members","health":"/health","version":"/version"}
-      description: A browser (a client that accepts `text/html`) is redirected to `/docs/`.
+        {"name":"witan","api":"etcd v2","console":"/ui/","docs":"/docs/","openapi":"/openapi.yaml","keys":"/v2/keys","members":"/v2/members","health":"/health","version":"/version"}
+      description: A browser (a client that accepts `text/html`) is redirected to `/ui/`, or with `--console=false` to `/docs/`.
       responses:
         '200':
           description: The name of the server and its main paths.
           content:
             application/json:
               schema: { type: object, additionalProperties: { type: string } }
-        '302': &toDocs
-          description: A redirect to the API pages.
+        '302': &toPage
+          description: A redirect to a page.
           headers:
-            Location: { description: '`docs/`', schema: { type: string } }
+            Location: { description: '`ui/` or `docs/`', schema: { type: string } }
     head:
       tags: [documentation]
       operationId: headIndex
+      summary: The headers that a GET would have
+      responses: *plainHead
+  /ui:
+    get:
+      tags: [documentation]
+      operationId: getConsoleRedirect
+      summary: A redirect to /ui/
+      responses:
+        '302': *toPage
+        '404': &noConsole
+          description: There is no such file, or the server runs with `--console=false`.
+    head:
+      tags: [documentation]
+      operationId: headConsoleRedirect
+      summary: The headers that a GET would have
+      responses: *plainHead
+  /ui/:
+    get:
+      tags: [documentation]
+      operationId: getConsole
+      summary: The web console
+      description: The page calls only this API, and loads nothing from other servers. A gateway serves its own copy.
+      responses:
+        '200':
+          description: The page.
+          headers: &fileHeaders
+            ETag: { description: A hash of the file., schema: { type: string } }
+          content:
+            text/html: { schema: { type: string } }
+        '304': &sameFile
+          description: The file has the `ETag` of `If-None-Match`.
+          headers: *fileHeaders
+        '404': *noConsole
+    head:
+      tags: [documentation]
+      operationId: headConsole
+      summary: The headers that a GET would have
+      responses: *plainHead
+  /ui/{file}:
+    parameters:
+      - { name: file, in: path, required: true, description: A path that the console refers to., schema: { type: string }, example: favicon.svg }
+    get:
+      tags: [documentation]
+      operationId: getConsoleFile
+      summary: A script, style sheet or image of the console
+      responses:
+        '200':
+          description: The file.
+          headers: *fileHeaders
+          content:
+            text/javascript: { schema: { type: string } }
+            text/css: { schema: { type: string } }
+            image/svg+xml: { schema: { type: string } }
+        '304': *sameFile
+        '404': *noConsole
+    head:
+      tags: [documentation]
+      operationId: headConsoleFile
       summary: The headers that a GET would have
       responses: *plainHead
   /docs:
@@ -1042,7 +1100,7 @@ paths:
       operationId: getDocsRedirect
       summary: A redirect to /docs/
       responses:
-        '302': *toDocs
+        '302': *toPage
     head:
       tags: [documentation]
       operationId: headDocsRedirect

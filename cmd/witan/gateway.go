@@ -124,6 +124,7 @@ func (s *service) gatewayConfig(memory memlimit.Limit) gateway.Config {
 		Logger:       s.log,
 		File:         s.gatewayFile(),
 		ReadOnly:     s.cfg.Proxy == "readonly",
+		NoConsole:    !s.cfg.Console,
 		CORS:         s.cfg.CORS,
 		Hosts:        s.cfg.HostWhitelist,
 		MemoryLimit:  memory.Bytes,

@@ -233,6 +233,7 @@ func (s *service) apiConfig(memory memlimit.Limit) httpapi.Config {
 		AuthGuest:     s.cfg.AuthGuest,
 		BcryptCost:    s.cfg.BcryptCost,
 		CertUsers:     s.cfg.TLS.Client.CertAuth,
+		NoConsole:     !s.cfg.Console,
 		Pprof:         s.cfg.EnablePprof,
 
 		UnprotectedAPI: s.cfg.UnprotectedAPI,

@@ -105,7 +105,7 @@ func (l *Limiter) leave(address string) {
 // AllowRate counts a request of user, whose identity has been verified, or of
 // its address if user is "". If it reports false, it has answered the request.
 func (l *Limiter) AllowRate(w http.ResponseWriter, r *http.Request, user string) bool {
-	if l.limits.Rate == 0 || route.Of(r).Exempt {
+	if l.limits.Rate == 0 || route.Of(r).Exempt || route.Of(r).Console {
 		return true
 	}
 	who := "user " + user

@@ -60,6 +60,7 @@ async function start() {
     tryItOutEnabled: true,
     validatorUrl: null,
   });
+  document.getElementById("console").hidden = !(await fetch(base + "ui/", { method: "HEAD" })).ok;
 }
 
 start().catch((error) => {

@@ -44,6 +44,9 @@ type Config struct {
 	// Hosts lists the host names that requests without TLS may name. Empty means all.
 	Hosts []string
 
+	// NoConsole turns off the console at /ui/, whether the members serve it or not.
+	NoConsole bool
+
 	// Limits and Admission bound what clients may use (docs/limits.md).
 	Limits    httpserver.Limits
 	Admission admission.Limits

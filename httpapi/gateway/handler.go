@@ -30,6 +30,8 @@ func (g *Gateway) handler() http.Handler {
 			w.WriteHeader(http.StatusOK)
 		case own[r.URL.Path] != nil:
 			own[r.URL.Path].ServeHTTP(w, r)
+		case isForConsole(r):
+			g.serveConsole(w, r)
 		case writes != nil:
 			reply.Refuse(w, r, writes)
 		case g.limiter.AllowRate(w, r, ""): // only members can verify a user

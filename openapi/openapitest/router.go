@@ -19,11 +19,11 @@ const flatKeys = "/v3/keys"
 // loadRouter returns a router from requests to operations. It uses a copy of the document whose
 // responses allow no unknown fields.
 var loadRouter = sync.OnceValues(func() (routers.Router, error) {
-	for _, opaque := range []string{"application/zstd", "text/html", "text/css", "text/javascript", "text/event-stream"} {
+	for _, opaque := range []string{"application/zstd", "text/html", "text/css", "text/javascript", "text/event-stream", "image/svg+xml"} {
 		openapi3filter.RegisterBodyDecoder(opaque, openapi3filter.FileBodyDecoder)
 	}
-	// OpenAPI allows no slash in a path parameter, but keys have them.
-	text := strings.ReplaceAll(openapi.YAML(), "/{key}:", "/{key:.*}:")
+	// OpenAPI allows no slash in a path parameter, but keys and the console's files have them.
+	text := strings.NewReplacer("/{key}:", "/{key:.*}:", "/ui/{file}:", "/ui/{file:.+}:").Replace(openapi.YAML())
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(text))
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func cleanPath(p string) string {
 		}
 	}
 	clean := path.Clean("/" + p)
-	if strings.HasSuffix(p, "/") && (clean == "/docs" || clean == "/v2/members/leader") { // only there the slash matters
+	if strings.HasSuffix(p, "/") && (clean == "/docs" || clean == "/ui" || clean == "/v2/members/leader") { // only there the slash matters
 		clean += "/"
 	}
 	for _, old := range []string{"/v3beta/", "/v3alpha/"} {

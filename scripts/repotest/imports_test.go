@@ -36,7 +36,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "v3api v3http access rawvalue reply route clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
-	{"httpapi/internal/admin", "flatapi access failure reply route apidocs audit httpserver password " +
+	{"httpapi/internal/admin", "flatapi access console failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
 	{"httpapi/internal/access", "failure reply route token audit httpserver password auth flatauth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
@@ -44,8 +44,9 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/token", "flatauth pemfile", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
+	{"httpapi/internal/console", "", "its page uses only the public API"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
-	{"httpapi/gateway", "grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror refusal", "it sees members from outside"},
+	{"httpapi/gateway", "console grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror refusal", "it sees members from outside"},
 	{"httpapi/longpoll", "clientconn httpserver tlsconn store watch", "it moves events from watchers to connections"},
 	{"httpapi/admission", "httpserver reply route refusal", "members and gateways share it"},
 	{"httpapi/observe", "httpserver reply route", "members and gateways share it"},

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/console"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/openapi"
@@ -14,6 +15,7 @@ import (
 type index struct {
 	Name    string `json:"name"`
 	API     string `json:"api"`
+	Console string `json:"console,omitempty"`
 	Docs    string `json:"docs"`
 	OpenAPI string `json:"openapi"`
 	Keys    string `json:"keys"`
@@ -22,20 +24,24 @@ type index struct {
 	Version string `json:"version"`
 }
 
-// handleIndex sends a browser to the API pages, and tells other clients the main paths.
-func handleIndex(w http.ResponseWriter, r *http.Request) {
-	w.Header().Add("Vary", "Accept")
+// handleIndex sends a browser to a page, and tells other clients the main paths.
+func (s *Server) handleIndex(w http.ResponseWriter, r *http.Request) {
 	if httpserver.Accepts(r, "text/html") {
-		redirectToDocs(w, r)
+		console.Welcome(w, !s.config.NoConsole)
 		return
 	}
-	reply.JSON(w, http.StatusOK, index{
+	paths := index{
 		Name: "witan", API: "etcd v2", Docs: "/docs/", OpenAPI: "/openapi.yaml",
 		Keys: route.Keys, Members: route.Members, Health: "/health", Version: "/version",
-	}, "\n")
+	}
+	if !s.config.NoConsole {
+		paths.Console = console.Path
+	}
+	w.Header().Add("Vary", "Accept")
+	reply.JSON(w, http.StatusOK, paths, "\n")
 }
 
-// redirectToDocs answers / and /docs. The location is relative, so that it is
+// redirectToDocs answers /docs. The location is relative, so that it is
 // also right below a path of a reverse proxy.
 func redirectToDocs(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Location", "docs/")

@@ -40,7 +40,7 @@ func (s *Server) Handlers() route.Handlers {
 		"/health":  s.handleHealth,
 		"/readyz":  s.handleReady,
 
-		"/":             handleIndex,
+		"/":             s.handleIndex,
 		"/openapi.yaml": handleDocument,
 		"/openapi.json": handleDocumentJSON,
 		"/docs":         redirectToDocs,

@@ -48,6 +48,7 @@ type Config struct {
 	// These are the fields of httpapi.Config.
 	AuthGuest string
 	Pprof     bool
+	NoConsole bool
 	Now       func() time.Time
 
 	// Version returns the version of etcd for /version.

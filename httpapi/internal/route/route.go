@@ -53,6 +53,10 @@ type Route struct {
 	// Exempt requests are not refused for load or during a shutdown, and are not traced.
 	Exempt bool
 
+	// Console marks the console's files. One page needs dozens at once, so they do not count against a
+	// client's rate. Gateways serve their own.
+	Console bool
+
 	// Index is the row's position in Table.
 	Index int
 }

@@ -45,6 +45,10 @@ var Table = numbered(append([]*Route{
 	{Pattern: "/docs/", Methods: "GET", Read: Public, Write: Public, Label: "/docs"},
 	{Pattern: "/docs/{file}", Methods: "GET", Read: Public, Write: Public, Label: "/docs"},
 
+	// The console.
+	{Pattern: "/ui", Methods: "GET", Read: Public, Write: Public, Label: "/ui", Console: true, Starting: Served},
+	{Pattern: "/ui/*", Methods: "GET", Read: Public, Write: Public, Label: "/ui", Console: true, Starting: Served},
+
 	// Monitoring and debugging.
 	{Pattern: "/version", Methods: "GET", Read: Public, Write: Public, Label: "/version", Exempt: true},
 	{Pattern: "/health", Methods: "GET", Read: Public, Write: Public, Label: "/health", Exempt: true, Starting: Unhealthy},

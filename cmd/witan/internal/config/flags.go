@@ -89,6 +89,7 @@ type Config struct {
 
 	AuthGuest      string `flag:"auth-guest" default:"all" validate:"oneof=none read all" help:"none, read or all: what guests may do when auth is first enabled"`
 	UnprotectedAPI string `flag:"unprotected-api" validate:"omitempty,oneof=v2 v3" help:"v2 or v3: its keys stay open to everybody while only the other API has auth enabled (default they are refused)"`
+	Console        bool   `flag:"console" default:"true" help:"serve the web console at /ui/"`
 	AuditLog       string `flag:"audit-log" path:"true" help:"file that records who did what, - for standard output (default none)"`
 
 	TLS TLS
