@@ -1,0 +1,122 @@
+// Sends requests to the public API of the server that served the console.
+
+import { percentEncode } from "./bytes.js";
+import { queryString } from "./router.js";
+
+/** @typedef {"v2" | "v3"} Api */
+
+/**
+ * A request as data, so that it can be both sent and shown as a curl command.
+ * @typedef {object} Call
+ * @property {string} path percent-encoded and without a leading slash, such as "v2/members"
+ * @property {string} [method] GET if absent
+ * @property {import("./router.js").Query} [query]
+ * @property {Record<string, string>} [headers]
+ * @property {Uint8Array} [body]
+ * @property {unknown} [json] a body in JSON
+ * @property {Api} [as] whose credentials to send, if not those of the path's API
+ */
+
+const ROOT = new URL("..", document.baseURI);
+
+/** A refusal, or with status 0 a request that got no answer. */
+export class ApiError extends Error {
+  /**
+   * @param {string} message
+   * @param {number} status
+   * @param {Record<string, any>} body the JSON of the refusal
+   * @param {Headers} headers
+   */
+  constructor(message, status = 0, body = {}, headers = new Headers()) {
+    super(message);
+    this.status = status;
+    this.body = body;
+    this.headers = headers;
+  }
+}
+
+/**
+ * Who is signed in to each API. It is kept in memory only.
+ * @type {Map<Api, {user: string, authorization: string}>}
+ */
+export const credentials = new Map();
+
+/**
+ * @param {Call} call
+ * @returns {{user: string, authorization: string} | undefined}
+ */
+export function credentialsFor(call) {
+  return credentials.get(call.as ?? (call.path.startsWith("v3/") ? "v3" : "v2"));
+}
+
+/**
+ * @param {Call} call
+ * @returns {string}
+ */
+export function urlOf(call) {
+  return ROOT + call.path + queryString(call.query);
+}
+
+/**
+ * @param {Api} api
+ * @param {string} key
+ * @returns {string} the path of a key. v3's slashes are encoded, so that no browser or proxy merges them or resolves ".."
+ */
+export function keyPath(api, key) {
+  return api === "v2" ? `v2/keys${percentEncode(key)}` : `v3/keys/${percentEncode(key).replaceAll("/", "%2F")}`;
+}
+
+/**
+ * @param {Call} call
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Response>} with a status below 400; otherwise an ApiError is thrown
+ */
+export async function send(call, signal) {
+  const headers = new Headers(call.headers);
+  const signedIn = credentialsFor(call);
+  if (signedIn) headers.set("Authorization", signedIn.authorization);
+  if (call.json !== undefined) headers.set("Content-Type", "application/json");
+  const body = call.json === undefined ? call.body : JSON.stringify(call.json);
+  const response = await fetch(urlOf(call), { method: call.method, headers, body, signal, cache: "no-store" }).catch(unanswered(signal));
+  if (response.status >= 400) throw await refusal(response);
+  return response;
+}
+
+/**
+ * @param {Call} call
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<any>} the JSON of the response, or undefined if it has no body
+ */
+export async function fetchJSON(call, signal) {
+  const text = await (await send(call, signal)).text().catch(unanswered(signal));
+  return text.trim() ? JSON.parse(text) : undefined;
+}
+
+/**
+ * @param {unknown} error
+ * @param {...number} statuses
+ * @returns {error is ApiError}
+ */
+export function hasStatus(error, ...statuses) {
+  return error instanceof ApiError && statuses.includes(error.status);
+}
+
+/**
+ * @param {AbortSignal} [signal]
+ * @returns {() => never}
+ */
+function unanswered(signal) {
+  return () => {
+    throw signal?.aborted ? signal.reason : new ApiError("The server does not answer");
+  };
+}
+
+/**
+ * @param {Response} response
+ * @returns {Promise<ApiError>}
+ */
+async function refusal(response) {
+  const body = Object(await response.json().catch(() => undefined)); // a proxy may send a page
+  const message = [body.message ?? body.error ?? `The server answers with status ${response.status}`, body.cause].filter(Boolean).join(": ");
+  return new ApiError(message, response.status, body, response.headers);
+}
