@@ -143,6 +143,8 @@ var v3PathRows = []struct {
 	{classV3Keys, "/v3/keys", "GET /v3/keys/app/a"},
 	{classV3Keys, "/v3/keys", "GET /v3/keys/app/?prefix=true"},
 	{classV3Keys, "/v3/keys", "GET /v3/keys/app/?prefix=true&count=true"},
+	{classV3Keys, "/v3/keys", "GET /v3/keys/app/?prefix=true&delimiter=/&leases=true"},
+	{classV3Keys, "/v3/keys", "GET /v3/keys/app/?prefix=true&q=a"},
 	{classV3Keys, "/v3/keys", "GET /v3/keys/app/?prefix=true&wait=true&revision=2"},
 	{classV3Keys, "/v3/keys", "PUT /v3/keys/app/a"},
 	{classV3Keys, "/v3/keys", "PUT /v3/keys/app/a?ttl=3600"},

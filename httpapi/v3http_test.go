@@ -72,6 +72,8 @@ func TestV3OverHTTP(t *testing.T) {
 		"bad parameters":                     testBadRESTParameters,
 		"leases of keys":                     testRESTLeases,
 		"audit":                              testRESTAudit,
+		"levels and searches":                testRESTLevelsAndSearches,
+		"a search is bounded":                testRESTSearchIsBounded,
 		"large pages":                        testLargePages,
 		"server-sent events":                 testRESTEventStream,
 		"the generated client":               testGeneratedV3Client,

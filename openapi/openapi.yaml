@@ -1246,16 +1246,40 @@ paths:
           schema: { type: boolean }
         - name: limit
           in: query
-          description: Below `/v3/keys`, the most keys in a page (1,000); it also ends after 4 MiB.
+          description: Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
           schema: { type: integer, minimum: 1, maximum: 10000 }
         - name: after
           in: query
-          description: Below `/v3/keys`, the page begins after this key.
+          description: Below `/v3/keys`, the page begins after this key or sub-prefix.
           schema: { type: string }
         - name: keysOnly
           in: query
           description: Below `/v3/keys`, leave out the values of a page or of events.
           schema: { type: boolean }
+        - name: delimiter
+          in: query
+          description: Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+          schema: { type: string, minLength: 1 }
+        - name: leases
+          in: query
+          description: Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+          schema: { type: boolean }
+        - name: q
+          in: query
+          description: Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+          schema: { type: string, minLength: 1, maxLength: 1024 }
+        - name: in
+          in: query
+          description: Where to search.
+          schema: { type: string, enum: [key, value, both], default: both }
+        - name: match
+          in: query
+          description: With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+          schema: { type: string, enum: [substring, glob], default: substring }
+        - name: case
+          in: query
+          description: Whether the search is case-sensitive.
+          schema: { type: string, enum: [exact, ignore], default: exact }
         - name: count
           in: query
           description: Below `/v3/keys`, return only the number of keys that have the prefix.
@@ -2887,13 +2911,20 @@ components:
         modRevision: { type: integer, format: int64 }
         version: { type: integer, format: int64 }
         lease: { type: string }
-        ttl: { type: integer, format: int64, description: 'Only after a PUT with `ttl`: the seconds that were granted.' }
+        ttl: { type: integer, format: int64, description: 'After a PUT with `ttl`, the seconds that were granted. With `leases`, those that are left.' }
+    FlatSubPrefix:
+      type: object
+      description: The common beginning of keys, which ends with the `delimiter`.
+      properties:
+        key: { type: string }
+        keyBase64: { type: string, format: byte }
     FlatResult:
       type: object
       required: [revision]
       properties:
         revision: { type: integer, format: int64 }
         kvs: { type: array, items: { $ref: '#/components/schemas/FlatKey' } }
+        prefixes: { type: array, items: { $ref: '#/components/schemas/FlatSubPrefix' } }
         events: { type: array, items: { $ref: '#/components/schemas/FlatKey' } }
         count: { type: integer, format: int64 }
         deleted: { type: integer, format: int64 }

@@ -38,6 +38,9 @@ type Keys interface {
 	RangeStream(_ context.Context, _ *pb.RangeRequest, send func(*pb.RangeResponse) error) error
 	// RangeInParts is Range in bounded memory, for a request in key order.
 	RangeInParts(context.Context, *pb.RangeRequest, RangeWriter) error
+	// Walk calls visit for the keys of a range in key order, until it returns false, and returns the revision
+	// that it has shown. It counts nothing, and reads no value unless asked. visit must not block.
+	Walk(_ context.Context, _ *pb.RangeRequest, visit func(Cursor) bool) (revision int64, _ error)
 	Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error)
 	DeleteRange(context.Context, *pb.DeleteRangeRequest, Reserve) (*pb.DeleteRangeResponse, error)
 	Txn(context.Context, *pb.TxnRequest, Reserve) (*pb.TxnResponse, error)

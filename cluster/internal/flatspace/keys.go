@@ -58,6 +58,15 @@ func (s *Space) RangeInParts(ctx context.Context, r *pb.RangeRequest, w flatapi.
 	}, w.Keys))
 }
 
+// Walk implements flatapi.Keys.
+func (s *Space) Walk(ctx context.Context, r *pb.RangeRequest, visit func(flatapi.Cursor) bool) (int64, error) {
+	if err := s.beforeRange(ctx, r); err != nil {
+		return 0, err
+	}
+	revision, err := s.Store.Walk(r, func(c *flat.Cursor) bool { return visit(c) })
+	return revision, memberError(err)
+}
+
 // Put implements flatapi.Keys.
 func (s *Space) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
 	resp, err := s.Store.Put(r, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) })

@@ -66,6 +66,20 @@ func encodeFields(b *v3http.Buffer, kv *mvccpb.KeyValue, withValue bool) {
 	}
 }
 
+// encodeObjects appends a field whose value is an array with an object for each item.
+func encodeObjects[T any](b *v3http.Buffer, start string, items []T, fields func(T)) {
+	b.Text(start + "[")
+	for i, item := range items {
+		if i > 0 {
+			b.Text(",")
+		}
+		b.Text("{")
+		fields(item)
+		b.Text("}")
+	}
+	b.Text("]")
+}
+
 func encodeEvent(b *v3http.Buffer, e *mvccpb.Event, keysOnly bool) {
 	b.Text(`{"type":"`)
 	b.Text(typeOf(e))

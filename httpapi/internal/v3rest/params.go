@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/search"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
@@ -40,6 +41,9 @@ const (
 	opDelete
 )
 
+// aPage is opList in words.
+const aPage = "a GET with prefix=true, and without wait or count"
+
 // parameters has the operations that take each parameter, and the same in words.
 var parameters = map[string]struct {
 	ops  op
@@ -49,8 +53,14 @@ var parameters = map[string]struct {
 	"revision":     {opRead | opList | opCount | opWait, "a GET"},
 	"serializable": {opRead | opList | opCount, "a GET without wait"},
 	"keysOnly":     {opList | opWait, "a GET with prefix=true or wait=true, and without count"},
-	"limit":        {opList, "a GET with prefix=true, and without wait or count"},
-	"after":        {opList, "a GET with prefix=true, and without wait or count"},
+	"limit":        {opList, aPage},
+	"after":        {opList, aPage},
+	"delimiter":    {opList, aPage},
+	"leases":       {opList, aPage},
+	"q":            {opList, aPage},
+	"in":           {opList, aPage},
+	"match":        {opList, aPage},
+	"case":         {opList, aPage},
 	"count":        {opCount, "a GET with prefix=true, and without wait"},
 	"wait":         {opWait, "a GET"},
 	"timeout":      {opWait, "a GET with wait=true"},
@@ -74,6 +84,10 @@ type params struct {
 	limit    int
 	after    []byte
 
+	delimiter  string
+	withLeases bool
+	search     *search.Query
+
 	eventStream        bool
 	timeout, heartbeat time.Duration
 
@@ -91,6 +105,7 @@ func parseParams(r *http.Request) (params, error) {
 	p := params{
 		key: []byte(key), prefix: q.bool("prefix"), serializable: q.bool("serializable"), keysOnly: q.bool("keysOnly"), all: q.bool("all"),
 		revision: q.number("revision", 1, math.MaxInt64), limit: int(q.number("limit", 1, maxLimit)), after: []byte(q.values["after"]),
+		delimiter: q.text("delimiter"), withLeases: q.bool("leases"),
 		timeout: q.duration("timeout"), heartbeat: q.duration("heartbeat"),
 		ttl: q.seconds("ttl"), lease: q.number("lease", math.MinInt64, math.MaxInt64),
 	}
@@ -100,7 +115,7 @@ func parseParams(r *http.Request) (params, error) {
 			q.fail("%q is only for %s", name, parameters[name].what)
 		}
 	}
-	if q.err != nil {
+	if p.search = q.search(); q.err != nil {
 		return p, q.err
 	}
 	if err := p.parseHeaders(r); err != nil {
@@ -151,6 +166,8 @@ func (p *params) check(r *http.Request) error {
 		return v3http.Invalid("a DELETE has no body: parameters go into the query")
 	case len(p.after) > 0 && !bytes.HasPrefix(p.after, p.key):
 		return v3http.Invalid(`"after" must be a whole key that begins with the prefix`)
+	case p.search != nil && p.delimiter != "":
+		return v3http.Invalid(`"q" cannot be used with "delimiter": a search reads all keys that have the prefix`)
 	case p.ttl != 0 && p.lease != 0:
 		return v3http.Invalid(`"ttl" cannot be used with "lease"`)
 	case p.heartbeat != 0 && !p.eventStream:

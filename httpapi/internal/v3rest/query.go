@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/search"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
 
@@ -58,6 +59,34 @@ func (q *query) bool(name string) bool {
 		delete(q.values, name)
 	}
 	return on
+}
+
+func (q *query) text(name string) string {
+	text, given := q.values[name]
+	if given && text == "" {
+		q.fail("%q is empty", name)
+	}
+	return text
+}
+
+func (q *query) choice(name string, allowed ...string) string {
+	text, given := q.values[name]
+	if given && !slices.Contains(allowed, text) {
+		q.fail("invalid value for %q: use %s", name, strings.Join(allowed, " or "))
+	}
+	return text
+}
+
+// search returns nil if the query has no parameter of a search.
+func (q *query) search() *search.Query {
+	if !slices.ContainsFunc(q.names, func(name string) bool { return name == "q" || name == "in" || name == "match" || name == "case" }) {
+		return nil
+	}
+	found, err := search.Parse(q.values["q"], q.choice)
+	if err != nil {
+		q.fail("%v", err)
+	}
+	return &found
 }
 
 func (q *query) number(name string, least, most int64) int64 {

@@ -6,7 +6,8 @@
 //	server.go, calls.go   dispatch, errors, and the calls of the services
 //	params.go, query.go   parameters
 //	condition.go          If-Match and If-None-Match
-//	read.go, list.go      a value; a page of keys
+//	read.go, list.go      a value; a page of keys, or their number
+//	page.go               which keys and sub-prefixes a page has
 //	write.go, lease.go    PUT and DELETE; the lease behind a TTL
 //	wait.go               long polls and server-sent events
 //	encode.go             keys as JSON and as headers

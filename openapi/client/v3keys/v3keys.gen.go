@@ -34,6 +34,177 @@ func (e FlatKeyType) Valid() bool {
 	}
 }
 
+// Defines values for GetFlatKeysParamsIn.
+const (
+	GetFlatKeysParamsInBoth  GetFlatKeysParamsIn = "both"
+	GetFlatKeysParamsInKey   GetFlatKeysParamsIn = "key"
+	GetFlatKeysParamsInValue GetFlatKeysParamsIn = "value"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeysParamsIn enum.
+func (e GetFlatKeysParamsIn) Valid() bool {
+	switch e {
+	case GetFlatKeysParamsInBoth:
+		return true
+	case GetFlatKeysParamsInKey:
+		return true
+	case GetFlatKeysParamsInValue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetFlatKeysParamsMatch.
+const (
+	GetFlatKeysParamsMatchGlob      GetFlatKeysParamsMatch = "glob"
+	GetFlatKeysParamsMatchSubstring GetFlatKeysParamsMatch = "substring"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeysParamsMatch enum.
+func (e GetFlatKeysParamsMatch) Valid() bool {
+	switch e {
+	case GetFlatKeysParamsMatchGlob:
+		return true
+	case GetFlatKeysParamsMatchSubstring:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetFlatKeysParamsCase.
+const (
+	GetFlatKeysParamsCaseExact  GetFlatKeysParamsCase = "exact"
+	GetFlatKeysParamsCaseIgnore GetFlatKeysParamsCase = "ignore"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeysParamsCase enum.
+func (e GetFlatKeysParamsCase) Valid() bool {
+	switch e {
+	case GetFlatKeysParamsCaseExact:
+		return true
+	case GetFlatKeysParamsCaseIgnore:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetFlatKeyParamsIn.
+const (
+	GetFlatKeyParamsInBoth  GetFlatKeyParamsIn = "both"
+	GetFlatKeyParamsInKey   GetFlatKeyParamsIn = "key"
+	GetFlatKeyParamsInValue GetFlatKeyParamsIn = "value"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeyParamsIn enum.
+func (e GetFlatKeyParamsIn) Valid() bool {
+	switch e {
+	case GetFlatKeyParamsInBoth:
+		return true
+	case GetFlatKeyParamsInKey:
+		return true
+	case GetFlatKeyParamsInValue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetFlatKeyParamsMatch.
+const (
+	GetFlatKeyParamsMatchGlob      GetFlatKeyParamsMatch = "glob"
+	GetFlatKeyParamsMatchSubstring GetFlatKeyParamsMatch = "substring"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeyParamsMatch enum.
+func (e GetFlatKeyParamsMatch) Valid() bool {
+	switch e {
+	case GetFlatKeyParamsMatchGlob:
+		return true
+	case GetFlatKeyParamsMatchSubstring:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetFlatKeyParamsCase.
+const (
+	GetFlatKeyParamsCaseExact  GetFlatKeyParamsCase = "exact"
+	GetFlatKeyParamsCaseIgnore GetFlatKeyParamsCase = "ignore"
+)
+
+// Valid indicates whether the value is a known member of the GetFlatKeyParamsCase enum.
+func (e GetFlatKeyParamsCase) Valid() bool {
+	switch e {
+	case GetFlatKeyParamsCaseExact:
+		return true
+	case GetFlatKeyParamsCaseIgnore:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for HeadFlatKeyParamsIn.
+const (
+	HeadFlatKeyParamsInBoth  HeadFlatKeyParamsIn = "both"
+	HeadFlatKeyParamsInKey   HeadFlatKeyParamsIn = "key"
+	HeadFlatKeyParamsInValue HeadFlatKeyParamsIn = "value"
+)
+
+// Valid indicates whether the value is a known member of the HeadFlatKeyParamsIn enum.
+func (e HeadFlatKeyParamsIn) Valid() bool {
+	switch e {
+	case HeadFlatKeyParamsInBoth:
+		return true
+	case HeadFlatKeyParamsInKey:
+		return true
+	case HeadFlatKeyParamsInValue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for HeadFlatKeyParamsMatch.
+const (
+	HeadFlatKeyParamsMatchGlob      HeadFlatKeyParamsMatch = "glob"
+	HeadFlatKeyParamsMatchSubstring HeadFlatKeyParamsMatch = "substring"
+)
+
+// Valid indicates whether the value is a known member of the HeadFlatKeyParamsMatch enum.
+func (e HeadFlatKeyParamsMatch) Valid() bool {
+	switch e {
+	case HeadFlatKeyParamsMatchGlob:
+		return true
+	case HeadFlatKeyParamsMatchSubstring:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for HeadFlatKeyParamsCase.
+const (
+	HeadFlatKeyParamsCaseExact  HeadFlatKeyParamsCase = "exact"
+	HeadFlatKeyParamsCaseIgnore HeadFlatKeyParamsCase = "ignore"
+)
+
+// Valid indicates whether the value is a known member of the HeadFlatKeyParamsCase enum.
+func (e HeadFlatKeyParamsCase) Valid() bool {
+	switch e {
+	case HeadFlatKeyParamsCaseExact:
+		return true
+	case HeadFlatKeyParamsCaseIgnore:
+		return true
+	default:
+		return false
+	}
+}
+
 // FlatKey A key of the flat key space, or a change of one. A key or value that is not UTF-8 comes under the name with `Base64`.
 type FlatKey struct {
 	CreateRevision *int64  `json:"createRevision,omitempty"`
@@ -42,7 +213,7 @@ type FlatKey struct {
 	Lease          *string `json:"lease,omitempty"`
 	ModRevision    int64   `json:"modRevision"`
 
-	// TTL Only after a PUT with `ttl`: the seconds that were granted.
+	// TTL After a PUT with `ttl`, the seconds that were granted. With `leases`, those that are left.
 	TTL *int64 `json:"ttl,omitempty"`
 
 	// Type Only in an event. A delete has only the key and `modRevision`.
@@ -63,8 +234,15 @@ type FlatResult struct {
 	Kvs     *[]FlatKey `json:"kvs,omitempty"`
 
 	// Next The query of the next page, as in `Link`.
-	Next     *string `json:"next,omitempty"`
-	Revision int64   `json:"revision"`
+	Next     *string          `json:"next,omitempty"`
+	Prefixes *[]FlatSubPrefix `json:"prefixes,omitempty"`
+	Revision int64            `json:"revision"`
+}
+
+// FlatSubPrefix The common beginning of keys, which ends with the `delimiter`.
+type FlatSubPrefix struct {
+	Key       *string `json:"key,omitempty"`
+	KeyBase64 *[]byte `json:"keyBase64,omitempty"`
 }
 
 // Node A key with a value, or a directory.
@@ -148,14 +326,32 @@ type GetFlatKeysParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys in a page (1,000); it also ends after 4 MiB.
+	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key.
+	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
 	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
+
+	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
+
+	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
+
+	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// In Where to search.
+	In *GetFlatKeysParamsIn `form:"in,omitempty" json:"in,omitempty"`
+
+	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	Match *GetFlatKeysParamsMatch `form:"match,omitempty" json:"match,omitempty"`
+
+	// Case Whether the search is case-sensitive.
+	Case *GetFlatKeysParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
 	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
@@ -178,6 +374,15 @@ type GetFlatKeysParams struct {
 	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
+
+// GetFlatKeysParamsIn defines parameters for GetFlatKeys.
+type GetFlatKeysParamsIn string
+
+// GetFlatKeysParamsMatch defines parameters for GetFlatKeys.
+type GetFlatKeysParamsMatch string
+
+// GetFlatKeysParamsCase defines parameters for GetFlatKeys.
+type GetFlatKeysParamsCase string
 
 // DeleteFlatKeyParams defines parameters for DeleteFlatKey.
 type DeleteFlatKeyParams struct {
@@ -199,14 +404,32 @@ type GetFlatKeyParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys in a page (1,000); it also ends after 4 MiB.
+	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key.
+	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
 	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
+
+	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
+
+	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
+
+	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// In Where to search.
+	In *GetFlatKeyParamsIn `form:"in,omitempty" json:"in,omitempty"`
+
+	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	Match *GetFlatKeyParamsMatch `form:"match,omitempty" json:"match,omitempty"`
+
+	// Case Whether the search is case-sensitive.
+	Case *GetFlatKeyParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
 	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
@@ -229,6 +452,15 @@ type GetFlatKeyParams struct {
 	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
+
+// GetFlatKeyParamsIn defines parameters for GetFlatKey.
+type GetFlatKeyParamsIn string
+
+// GetFlatKeyParamsMatch defines parameters for GetFlatKey.
+type GetFlatKeyParamsMatch string
+
+// GetFlatKeyParamsCase defines parameters for GetFlatKey.
+type GetFlatKeyParamsCase string
 
 // HeadFlatKeyParams defines parameters for HeadFlatKey.
 type HeadFlatKeyParams struct {
@@ -241,14 +473,32 @@ type HeadFlatKeyParams struct {
 	// Serializable Read this member's copy, which needs no quorum and may be behind.
 	Serializable *bool `form:"serializable,omitempty" json:"serializable,omitempty"`
 
-	// Limit Below `/v3/keys`, the most keys in a page (1,000); it also ends after 4 MiB.
+	// Limit Below `/v3/keys`, the most keys and prefixes in a page (1,000); it also ends after 4 MiB.
 	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// After Below `/v3/keys`, the page begins after this key.
+	// After Below `/v3/keys`, the page begins after this key or sub-prefix.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
 	// KeysOnly Below `/v3/keys`, leave out the values of a page or of events.
 	KeysOnly *bool `form:"keysOnly,omitempty" json:"keysOnly,omitempty"`
+
+	// Delimiter Below `/v3/keys`, keys with this text after the prefix are not listed; `prefixes` has their distinct beginnings, up to and with it.
+	Delimiter *string `form:"delimiter,omitempty" json:"delimiter,omitempty"`
+
+	// Leases Below `/v3/keys`, each key of a page that has a lease shows `lease` and `ttl`, also with `keysOnly`.
+	Leases *bool `form:"leases,omitempty" json:"leases,omitempty"`
+
+	// Q Below `/v3/keys`, the page has only keys in which this text is found. It can be empty and still have a next one.
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// In Where to search.
+	In *HeadFlatKeyParamsIn `form:"in,omitempty" json:"in,omitempty"`
+
+	// Match With `glob` the whole key must match; `*` is any text, also with slashes, and `?` one character.
+	Match *HeadFlatKeyParamsMatch `form:"match,omitempty" json:"match,omitempty"`
+
+	// Case Whether the search is case-sensitive.
+	Case *HeadFlatKeyParamsCase `form:"case,omitempty" json:"case,omitempty"`
 
 	// Count Below `/v3/keys`, return only the number of keys that have the prefix.
 	Count *bool `form:"count,omitempty" json:"count,omitempty"`
@@ -271,6 +521,15 @@ type HeadFlatKeyParams struct {
 	// IfNoneMatch Below `/v3/keys`, `*` makes a PUT only create, and the key's `ETag` makes a GET 304.
 	IfNoneMatch *FlatIfNoneMatch `json:"If-None-Match,omitempty"`
 }
+
+// HeadFlatKeyParamsIn defines parameters for HeadFlatKey.
+type HeadFlatKeyParamsIn string
+
+// HeadFlatKeyParamsMatch defines parameters for HeadFlatKey.
+type HeadFlatKeyParamsMatch string
+
+// HeadFlatKeyParamsCase defines parameters for HeadFlatKey.
+type HeadFlatKeyParamsCase string
 
 // PutFlatKeyTextBody defines parameters for PutFlatKey.
 type PutFlatKeyTextBody = string
@@ -708,6 +967,78 @@ func NewGetFlatKeysRequest(server string, params *GetFlatKeysParams) (*http.Requ
 
 		}
 
+		if params.Delimiter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delimiter", *params.Delimiter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Leases != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "leases", *params.Leases, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.In != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "in", *params.In, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Match != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "match", *params.Match, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Case != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "case", *params.Case, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Count != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "count", *params.Count, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -990,6 +1321,78 @@ func NewGetFlatKeyRequest(server string, key string, params *GetFlatKeyParams) (
 
 		}
 
+		if params.Delimiter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delimiter", *params.Delimiter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Leases != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "leases", *params.Leases, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.In != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "in", *params.In, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Match != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "match", *params.Match, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Case != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "case", *params.Case, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Count != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "count", *params.Count, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -1187,6 +1590,78 @@ func NewHeadFlatKeyRequest(server string, key string, params *HeadFlatKeyParams)
 		if params.KeysOnly != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keysOnly", *params.KeysOnly, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Delimiter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delimiter", *params.Delimiter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Leases != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "leases", *params.Leases, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.In != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "in", *params.In, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Match != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "match", *params.Match, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Case != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "case", *params.Case, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

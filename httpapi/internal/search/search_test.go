@@ -1,4 +1,4 @@
-package v2api
+package search
 
 import (
 	"regexp"
