@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/failure"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/services"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
@@ -233,13 +234,14 @@ func (s *Server) Start(b Backend) {
 		MaxValueBytes: c.MaxValueBytes, MaxBatchBytes: c.MaxBatchBytes, MaxKeyBytes: c.MaxKeyBytes, MaxKeyDepth: c.MaxKeyDepth,
 		WriteTimeout: c.Limits.WriteTimeout, Now: c.Now, Closing: s.closing,
 	})
+	registry := services.New(b, services.Config{Failures: failures, ClusterID: clusterID, Guard: guard, Memory: s.memory, Closing: s.closing})
 	administration := admin.New(b, admin.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,
 		Passwords: passwords, Version: c.versionOf(b), AuthGuest: c.AuthGuest, Pprof: c.Pprof, NoConsole: c.NoConsole, Now: c.Now,
 		Backups:      s.limiter,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	s.router.Store(s.startedRouter(guard, keys.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
+	s.router.Store(s.startedRouter(guard, keys.Handlers(), registry.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
 }
 
 // versionOf returns the source of the version in /version.

@@ -6,12 +6,21 @@
 package service
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
 // Dir is the directory that has a subdirectory for each service.
 const Dir = "/services"
+
+// CheckName returns an error if no service can be listed under the name.
+func CheckName(name string) error {
+	if name == "" || name == "." || name == ".." || name[0] == '_' || strings.Contains(name, "/") {
+		return fmt.Errorf("%.40q is not the name of a service, which has no slash and does not start with an underscore", name)
+	}
+	return nil
+}
 
 // Instance is one entry of a service.
 type Instance struct {
@@ -50,6 +59,7 @@ type Skipped struct {
 // Listing is services in the order of their names. It has every change up to Index.
 type Listing struct {
 	Index    uint64    `json:"index"`
+	View     string    `json:"view"` // a digest of the reader's permissions, which change without an index
 	Services []Service `json:"services"`
 	Skipped  []Skipped `json:"skipped"`
 }

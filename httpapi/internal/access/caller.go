@@ -78,6 +78,16 @@ func (c *Caller) Grant(ctx context.Context) (Grant, error) {
 	return c.grantUnder(t.v2), nil
 }
 
+// LocalGrant is Grant without waiting. It may be out of date, so it tells that permissions have
+// changed, and nothing may be granted from it.
+func (c *Caller) LocalGrant() Grant {
+	t, _ := c.guard.localTables()
+	if c.guard.locks(t) {
+		return Grant{}
+	}
+	return c.grantUnder(t.v2)
+}
+
 func (c *Caller) grantUnder(table *auth.Table) Grant {
 	return Grant{table.Grant(c.Caller), c.slash}
 }

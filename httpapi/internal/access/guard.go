@@ -62,3 +62,12 @@ func New(c Config) *Guard {
 	g.guest = &Caller{guard: g}
 	return g
 }
+
+// OnChange calls f after each change of users or roles, until stop is called. f must not block. It
+// is never called on a member without FlatUsers.
+func (g *Guard) OnChange(f func()) (stop func()) {
+	if g.config.FlatUsers == nil {
+		return func() {}
+	}
+	return g.config.FlatUsers.OnAuthChange(f)
+}

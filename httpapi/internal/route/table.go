@@ -5,6 +5,8 @@ const (
 	Keys    = "/v2/keys" // Path maps every key to it
 	History = "/v2/history"
 	Members = "/v2/members"
+
+	Services = "/v2/services"
 )
 
 // Other is the label of routes without one, and of unknown paths.
@@ -33,6 +35,8 @@ var Table = numbered(append([]*Route{
 	{Pattern: History + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/history"},
 	{Pattern: "/v2/events", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/events", Waits: InHandler},
 	{Pattern: "/v2/search", Methods: "GET", Read: ByKey, Write: ByKey, Label: "/v2/search"},
+	{Pattern: Services, Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
+	{Pattern: Services + "/*", Methods: "GET", Read: ByKey, Write: ByKey, Label: Services, Waits: InHandler},
 	{Pattern: "/v2/backup", Methods: "GET", Read: Root, Write: Root, Label: "/v2/backup"},
 	{Pattern: "/v2/stats/groups", Methods: "GET", Read: Public, Write: Public, Label: "/v2/stats"},
 	{Pattern: "/v2/auth/whoami", Methods: "GET", Read: AnyCaller, Write: Public, Label: "/v2/auth"},

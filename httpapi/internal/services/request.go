@@ -1,0 +1,92 @@
+package services
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/internal/v2code"
+)
+
+// request is the validated path and parameters of a GET.
+type request struct {
+	Query
+	prometheus bool
+
+	wait      bool
+	waitIndex uint64
+	view      string        // of the client's last listing, or ""
+	timeout   time.Duration // 0 means none
+}
+
+// parseRequest reads r. As on the other routes of v2, unknown parameters are ignored, and the first
+// value of a parameter counts, except for tag. The error is a *reply.V2Error.
+func parseRequest(r *http.Request) (request, error) {
+	var req request
+	if route.Of(r).Pattern != route.Services {
+		req.Name = strings.TrimSuffix(route.Rest(r), "/")
+	}
+	if req.Name != "" {
+		if err := service.CheckName(req.Name); err != nil {
+			return req, reply.NewV2Error(v2code.InvalidField, err.Error())
+		}
+	}
+	seen := map[string]bool{}
+	for text := r.URL.RawQuery; text != ""; {
+		name, value, rest, err := httpserver.NextParameter(text)
+		if err != nil {
+			return req, reply.NewV2Error(v2code.InvalidForm, err.Error())
+		}
+		if !seen[name] || name == "tag" {
+			if err := req.set(name, value); err != nil {
+				return req, err
+			}
+		}
+		seen[name], text = true, rest
+	}
+	if req.wait && r.Method != http.MethodGet {
+		return req, reply.NewV2Error(v2code.InvalidField, `"wait" can only be used with GET requests`)
+	}
+	return req, nil
+}
+
+func (req *request) set(name, value string) (err error) {
+	valid, code, advice := true, v2code.InvalidField, "use true or false"
+	switch name {
+	case "tag":
+		req.Tags = append(req.Tags, value)
+		valid, advice = len(req.Tags) <= service.MaxTags, "an instance has at most "+strconv.Itoa(service.MaxTags)
+		if err = service.CheckTag(value); err != nil {
+			advice = err.Error()
+		}
+	case "format":
+		req.prometheus = value == "prometheus"
+		valid, advice = req.prometheus || value == "json", "use json or prometheus"
+	case "quorum":
+		req.Quorum, err = strconv.ParseBool(value)
+	case "wait":
+		req.wait, err = strconv.ParseBool(value)
+	case "waitIndex":
+		req.waitIndex, err = strconv.ParseUint(value, 10, 64)
+		code, advice = v2code.IndexNaN, "use the index of the last answer plus 1"
+	case "view":
+		req.view = value
+	case "timeout":
+		if _, err := strconv.ParseFloat(value, 64); err == nil {
+			value += "s"
+		}
+		req.timeout, err = time.ParseDuration(value)
+		valid, advice = req.timeout >= 0, "use a duration such as 30s or 1m30s, or a number of seconds"
+		req.timeout = cmp.Or(req.timeout, time.Nanosecond)
+	}
+	if err != nil || !valid {
+		return reply.V2Errorf(code, "invalid value for %q: %s", name, advice)
+	}
+	return nil
+}

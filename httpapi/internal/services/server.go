@@ -1,0 +1,186 @@
+// Package services reads the keys below /services as services and instances, and serves them at
+// /v2/services (docs/services.md). [Read] and [Await] also serve other views of them.
+package services
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"runtime"
+	"strconv"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/access"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/failure"
+	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/service"
+)
+
+// Why a long poll is answered although no key has changed.
+var (
+	errWaitOver    = errors.New("the wait is over")
+	errViewChanged = errors.New("the permissions have changed")
+)
+
+// Config configures a Server. All fields are required.
+type Config struct {
+	Failures  *failure.Reporter
+	Guard     *access.Guard
+	Memory    *budget.Budget  // for listings
+	ClusterID []string        // the value of X-Etcd-Cluster-Id
+	Closing   context.Context // ends long polls
+}
+
+// Server has the handlers of /v2/services. It is safe for concurrent use.
+type Server struct {
+	source Source
+	config Config
+
+	// slots is a semaphore for building listings. One change wakes all long polls, and processors
+	// must remain for other requests.
+	slots chan struct{}
+}
+
+// New returns a Server for the keys of src.
+func New(src Source, c Config) *Server {
+	return &Server{source: src, config: c, slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+}
+
+// Handlers returns the handlers for the rows of route.Table that this package serves.
+func (s *Server) Handlers() route.Handlers {
+	return route.Handlers{route.Services: s.handle, route.Services + "/*": s.handle}
+}
+
+func (s *Server) handle(w http.ResponseWriter, r *http.Request) {
+	w.Header()[reply.HeaderClusterID] = s.config.ClusterID
+	if err := s.serve(w, r); err != nil {
+		s.config.Failures.V2(r, err).Write(w)
+	}
+}
+
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
+	req, err := parseRequest(r)
+	if err != nil {
+		return err
+	}
+	access.RecordOf(r.Context()).SetKey(req.key())
+	if req.wait {
+		observe.SetMethod(w, observe.Watch)
+		if err := s.await(r, req); err != nil {
+			return err
+		}
+	} else if req.Quorum {
+		defer clientconn.CancelOnDisconnect(r)()
+	}
+	if req.Grant, err = s.grant(r.Context(), req.Query); err != nil {
+		return err
+	}
+	share := s.config.Memory.Share()
+	defer share.Close()
+	body, index, err := s.encode(r.Context(), req, &share)
+	if err != nil {
+		return err
+	}
+	h := w.Header()
+	h[reply.HeaderIndex] = []string{strconv.FormatUint(index, 10)}
+	h.Set("Cache-Control", "no-store")
+	// With a length, a gateway knows that this is no stream of events which it could resume.
+	h[reply.HeaderContentLength] = []string{strconv.Itoa(len(body))}
+	h[reply.HeaderContentType] = reply.JSONType
+	w.WriteHeader(http.StatusOK)
+	reply.Body(w, body)
+	return nil
+}
+
+// grant returns the caller's current permissions. It refuses a caller to whom q can show nothing:
+// Prometheus would take an empty list for the truth, and drop its targets.
+func (s *Server) grant(ctx context.Context, q Query) (auth.Grant, error) {
+	g, err := s.config.Guard.CallerOf(ctx).Grant(ctx)
+	if err != nil {
+		return auth.Grant{}, err
+	}
+	if q.Grant = g.Grant; viewOf(q.Grant) == "" || q.Name != "" && !q.shows(q.key()) {
+		return auth.Grant{}, access.Denied()
+	}
+	return q.Grant, nil
+}
+
+// await returns nil when it is time to answer a long poll: after a change of the services or of the
+// caller's permissions, after the timeout, or because the server closes.
+func (s *Server) await(r *http.Request, req request) (err error) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	defer cancel(nil)
+	defer context.AfterFunc(s.config.Closing, func() { cancel(errWaitOver) })()
+	if req.timeout > 0 {
+		var stop context.CancelFunc
+		ctx, stop = context.WithTimeoutCause(ctx, req.timeout, errWaitOver)
+		defer stop()
+	}
+	if req.Grant, err = s.grant(r.Context(), req.Query); err != nil {
+		return err
+	}
+	view := cmp.Or(req.view, viewOf(req.Grant))
+	caller := s.config.Guard.CallerOf(ctx)
+	check := func() {
+		if viewOf(caller.LocalGrant().Grant) != view {
+			cancel(errViewChanged)
+		}
+	}
+	defer s.config.Guard.OnChange(check)()
+	check()
+	defer clientconn.OnDisconnect(r, func() { cancel(nil) })()
+	err = Await(ctx, s.source, req.Query, req.waitIndex)
+	if errors.Is(err, errWaitOver) || errors.Is(err, errViewChanged) {
+		return nil
+	}
+	return err
+}
+
+// encode returns the body of the answer and its index. share then holds the memory of the body.
+func (s *Server) encode(ctx context.Context, req request, share *budget.Share) ([]byte, uint64, error) {
+	a, err := open(ctx, s.source, req.Query)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer closeTree(a)
+	select {
+	case s.slots <- struct{}{}:
+		defer func() { <-s.slots }()
+	case <-ctx.Done():
+		return nil, 0, ctx.Err()
+	}
+	l, err := collect(ctx, a, req.Query, share)
+	if err != nil {
+		return nil, 0, err
+	}
+	body, err := json.Marshal(req.document(l))
+	share.Close()
+	share.Force(cap(body))
+	return append(body, '\n'), l.Index, err
+}
+
+// document returns the listing in the shape that the request asks for.
+func (req request) document(l service.Listing) any {
+	if req.prometheus {
+		return targetGroups(l)
+	}
+	if req.Name == "" {
+		return l
+	}
+	one := service.Service{Name: req.Name, Instances: []service.Instance{}}
+	if len(l.Services) > 0 {
+		one = l.Services[0]
+	}
+	return struct {
+		Index uint64 `json:"index"`
+		View  string `json:"view"`
+		service.Service
+		Skipped []service.Skipped `json:"skipped"`
+	}{l.Index, l.View, one, l.Skipped}
+}
