@@ -147,6 +147,10 @@ type Server struct {
 	calls     atomic.Pointer[grpcserver.Handler] // set by Start
 	withoutV3 atomic.Bool                        // the Backend has no flat key space
 
+	// Set by Start, for DNS.
+	backend Backend
+	guard   *access.Guard
+
 	drainer httpserver.Drainer
 
 	// closing is canceled when Close begins. It ends only watches and minIndex waits; other
@@ -227,6 +231,7 @@ func (s *Server) Start(b Backend) {
 		Users: b, Passwords: passwords, CertUsers: c.CertUsers, CORS: c.CORS, Audit: c.Audit,
 		FlatUsers: flatUsers, Tokens: token.New(c.Tokens), Unprotected: c.UnprotectedAPI,
 	})
+	s.backend, s.guard = b, guard
 	context.AfterFunc(s.closing, guard.ReportLoneAuth())
 	keys := v2api.New(b, v2api.Config{
 		Logger: s.log, Failures: failures, ClusterID: clusterID, Guard: guard,

@@ -38,11 +38,17 @@ func (s *service) runGateway(ctx context.Context) error {
 		return err
 	}
 	defer s.credentials.close()
+	followDNS, closeDNS, err := s.listenGatewayDNS(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeDNS()
 	clients, err := listen(ctx, "listen-client-urls", s.cfg.ListenClient)
 	if err != nil {
 		return err
 	}
 	g := gateway.Open(s.gatewayConfig(memory))
+	followDNS(g)
 	stopChecks, err := s.serveMetricsURLs(ctx, g.Checks())
 	defer stopChecks()
 	// Serve at once. Until a member is known, clients get an error that says so.
@@ -56,6 +62,7 @@ func (s *service) runGateway(ctx context.Context) error {
 		err = s.followMembers(ctx, g, clients, ended)
 	}
 	err = errors.Join(err, systemd.Notify("STOPPING=1"))
+	closeDNS() // before the gateway, through which it polls
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if e := g.Close(drain); e != nil {

@@ -25,6 +25,7 @@ type member struct {
 	clients []port
 	node    *cluster.Node
 	server  *httpapi.Server
+	dns     *httpapi.DNS // nil without --listen-dns
 
 	serving     sync.WaitGroup
 	serveErrors chan error    // receives the result of each Serve
@@ -65,6 +66,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	if m.clients, err = listen(ctx, "listen-client-urls", s.cfg.ListenClient); err != nil {
 		return m, err
 	}
+	if m.dns, err = s.listenDNS(ctx); err != nil {
+		return m, err
+	}
 	if err := writable.Dir(s.cfg.DataDir); err != nil { // self-signed certificates are the first to go there
 		return m, fmt.Errorf("the data directory %s cannot be written: %w", s.cfg.DataDir, err)
 	}
@@ -103,6 +107,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 	m.seam.serve(m.node)
 	s.observer.Register(m.node.Metrics())
 	m.server.Start(m.node)
+	if m.dns != nil {
+		m.dns.FollowMember(m.server)
+	}
 	m.startBackups()
 	return m, nil
 }
@@ -165,6 +172,9 @@ func (m *member) close() error {
 	var errs []error
 	if m.stopBackups != nil {
 		m.stopBackups()
+	}
+	if m.dns != nil {
+		m.dns.Close()
 	}
 	if m.server != nil {
 		errs = append(errs, systemd.Notify("STOPPING=1"))

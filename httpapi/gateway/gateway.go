@@ -163,6 +163,10 @@ func (g *Gateway) refreshSoon() {
 // Checks returns a handler that serves only health checks and metrics. See httpserver.Checks.
 func (g *Gateway) Checks() http.Handler { return httpserver.Checks(g.http.Handler) }
 
+// Transport returns a transport that sends a request to a member that answers, whatever host its URL
+// names. Stop using it before Close.
+func (g *Gateway) Transport() http.RoundTripper { return g.forwarder }
+
 // Serve accepts connections from l, and closes l when it returns. It returns nil after Close, and
 // otherwise the error of l. It may be called for several listeners.
 func (g *Gateway) Serve(l net.Listener) error {

@@ -88,6 +88,12 @@ func (c *Caller) LocalGrant() Grant {
 	return c.grantUnder(t.v2)
 }
 
+// LastKnownGrant returns what a user may do by this member's copy of the table, which is out of date
+// if the member is cut off. "" is the guest. It is for DNS, which must answer without a quorum.
+func (g *Guard) LastKnownGrant(user string) auth.Grant {
+	return (&Caller{Caller: auth.Caller{User: user}, guard: g}).LocalGrant().Grant
+}
+
 func (c *Caller) grantUnder(table *auth.Table) Grant {
 	return Grant{table.Grant(c.Caller), c.slash}
 }

@@ -108,6 +108,7 @@ type Config struct {
 	MemoryLimit     string        `flag:"memory-limit" help:"memory the process may use, such as 512MiB (default what the cgroup or the machine allows)"`
 	ReplaceLostSelf bool          `flag:"replace-lost-self" help:"with auto: a member that lost its data takes its own place again"`
 
+	DNS    DNS
 	Limits Limits
 
 	_ section `title:"Monitoring and shutdown" env:"WITAN"`

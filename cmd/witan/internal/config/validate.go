@@ -25,7 +25,7 @@ func (c *Config) Validate() error {
 		errs = append(errs, fmt.Errorf("--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)",
 			c.Election, c.Heartbeat))
 	}
-	errs = append(errs, c.parseBackupTo(), c.parseEtcdVersion())
+	errs = append(errs, c.parseBackupTo(), c.parseEtcdVersion(), c.DNS.validate())
 	if c.BackupInterval != 0 && c.BackupInterval < time.Second {
 		errs = append(errs, fmt.Errorf("--backup-interval: %v is too short; the least is 1s, and 0 is for none", c.BackupInterval))
 	}
@@ -56,7 +56,7 @@ func (c *Config) Validate() error {
 
 // warnings describes the settings that are valid but probably a mistake.
 func (c *Config) warnings() []string {
-	warnings := append(c.tlsWarnings(), c.GRPC.warnings()...)
+	warnings := slices.Concat(c.tlsWarnings(), c.GRPC.warnings(), c.dnsWarnings())
 	if c.ReplaceLostSelf && c.ClusterState != string(cluster.JoinAuto) {
 		warnings = append(warnings, "flag --replace-lost-self has no effect without --initial-cluster-state=auto")
 	}

@@ -1,0 +1,90 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// DNS holds the flags of docs/dns.md.
+type DNS struct {
+	_ section `title:"DNS" env:"WITAN"`
+
+	Listen       string `flag:"listen-dns" help:"HOST:PORT to answer DNS queries for services on, by UDP and TCP (default none)"`
+	Domain       string `flag:"dns-domain" default:"witan" help:"the domain of NAME.service.DOMAIN"`
+	User         string `flag:"dns-user" default:"guest" validate:"required" help:"while auth is enabled, DNS shows what this user may read"`
+	PasswordFile string `flag:"dns-password-file" help:"password of --dns-user, which only a gateway needs"`
+}
+
+// dnsGuest is the --dns-user that stands for a caller without credentials.
+const dnsGuest = "guest"
+
+// maxDomainBytes leaves room in a name for a service and a tag, each of the longest label.
+const maxDomainBytes = 100
+
+var domainForm = regexp.MustCompile(`^[\w-]{1,63}(\.[\w-]{1,63})*$`)
+
+func (d *DNS) validate() error {
+	var errs []error
+	if d.Listen != "" {
+		_, port, err := net.SplitHostPort(d.Listen)
+		if _, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil {
+			errs = append(errs, fmt.Errorf("--listen-dns: %q is not HOST:PORT; write one address, such as 127.0.0.1:8600 or [::1]:8600", d.Listen))
+		}
+	}
+	if name := strings.TrimSuffix(d.Domain, "."); len(name) > maxDomainBytes || !domainForm.MatchString(name) {
+		errs = append(errs, fmt.Errorf("--dns-domain: %.120q is not a domain; write labels of up to 63 letters, digits, '-' and '_', "+
+			"with dots between them and at most %d bytes in all", d.Domain, maxDomainBytes))
+	}
+	if d.PasswordFile != "" && d.User == dnsGuest {
+		errs = append(errs, errors.New("--dns-password-file needs --dns-user: guests have no password"))
+	}
+	return errors.Join(errs...)
+}
+
+// UserName returns the user whose permissions DNS has, or "" for those of guests.
+func (d *DNS) UserName() string {
+	if d.User == dnsGuest {
+		return ""
+	}
+	return d.User
+}
+
+// Password reads the password with which a gateway signs in as the user. A guest's is "".
+func (d *DNS) Password() (string, error) {
+	if d.User == dnsGuest {
+		return "", nil
+	}
+	if d.PasswordFile == "" {
+		return "", fmt.Errorf("--dns-user: a gateway has to sign in as %q; put the password into a file, and name that in --dns-password-file", d.User)
+	}
+	text, err := os.ReadFile(d.PasswordFile)
+	if err == nil {
+		text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	}
+	if err != nil {
+		return "", fmt.Errorf("--dns-password-file: %w", err)
+	}
+	password := strings.TrimRight(string(text), "\r\n")
+	if password == "" || strings.ContainsAny(password, "\r\n") {
+		return "", fmt.Errorf("--dns-password-file: %s must have one line, which is the password", d.PasswordFile)
+	}
+	return password, nil
+}
+
+// dnsWarnings describes the flags of DNS that are set although it is off.
+func (c *Config) dnsWarnings() (warnings []string) {
+	for _, name := range []string{"dns-domain", "dns-user", "dns-password-file"} {
+		if c.DNS.Listen == "" && c.IsSet(name) {
+			warnings = append(warnings, fmt.Sprintf("flag --%s has no effect without --listen-dns", name))
+		}
+	}
+	return warnings
+}

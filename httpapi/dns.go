@@ -1,0 +1,62 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/witan-kv/witan/httpapi/internal/nameserver"
+	"github.com/witan-kv/witan/httpapi/observe"
+)
+
+// DNSConfig configures a DNS.
+type DNSConfig struct {
+	// Address is HOST:PORT, for UDP and TCP.
+	Address string
+
+	// Domain is the end of all names, as in NAME.service.DOMAIN.
+	Domain string
+
+	// User is the user of the v2 API whose permissions decide which services are shown. Empty means guests.
+	User string
+
+	// Observer has the log, and counts the queries. It must not be nil.
+	Observer *observe.Observer
+}
+
+// DNS answers DNS queries for the services of a cluster (docs/dns.md). Its answer is SERVFAIL until
+// it follows either a member or a gateway.
+type DNS struct {
+	server *nameserver.Server
+	config DNSConfig
+}
+
+// ListenDNS returns a DNS that is serving, and which the caller must close.
+func ListenDNS(ctx context.Context, c DNSConfig) (*DNS, error) {
+	log := c.Observer.Logger().With().Str("component", "dns").Logger()
+	server, err := nameserver.Listen(ctx, c.Address, c.Domain, log)
+	if err != nil {
+		return nil, err
+	}
+	log.Info().Str("domain", c.Domain).Msgf("listening for DNS queries on %s", server.Addr())
+	return &DNS{server: server, config: c}, nil
+}
+
+// FollowMember answers from the member's own copy of the keys and users. s must have been started.
+func (d *DNS) FollowMember(s *Server) {
+	d.follow(nameserver.NewMemberSource(s.backend, s.guard, d.config.User))
+}
+
+// FollowGateway answers from long polls that it sends through a gateway's Transport, with the user's password.
+func (d *DNS) FollowGateway(transport http.RoundTripper, password string) {
+	d.follow(nameserver.NewPollSource(transport, d.config.User, password))
+}
+
+// follow also registers the metrics. ListenDNS cannot: a member that finds its cluster full becomes a
+// gateway, and listens again with the same Observer.
+func (d *DNS) follow(source nameserver.Source) {
+	d.config.Observer.Register(d.server.Metrics())
+	d.server.Follow(source)
+}
+
+// Close closes the port and stops following. It may be called more than once.
+func (d *DNS) Close() { d.server.Close() }

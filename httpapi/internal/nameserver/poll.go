@@ -1,0 +1,80 @@
+package nameserver
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/service"
+)
+
+const (
+	// pollTime is how long a member holds a poll, and pollGrace the time that it then has to answer.
+	pollTime  = 30 * time.Second
+	pollGrace = 10 * time.Second
+
+	maxErrorBytes = 512 // of a member's refusal, for the log
+)
+
+// pollSource follows /v2/services by long polls.
+type pollSource struct {
+	transport      http.RoundTripper
+	user, password string
+	wait           url.Values // the parameters that wait for a change of the last listing; nil if there is none
+}
+
+// NewPollSource returns the Source of a gateway, whose transport chooses the member. An empty user means guests.
+func NewPollSource(transport http.RoundTripper, user, password string) Source {
+	return &pollSource{transport: transport, user: user, password: password}
+}
+
+// Next implements Source.
+func (p *pollSource) Next(ctx context.Context) (listing service.Listing, err error) {
+	ctx, cancel := context.WithTimeout(ctx, pollTime+pollGrace)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, route.Services, nil)
+	if err != nil {
+		return listing, err
+	}
+	req.URL.RawQuery, p.wait = p.wait.Encode(), nil
+	req.Header.Set("Via", "1.1 witan-dns") // or a member would take the gateway's certificate for the user
+	if p.user != "" {
+		req.SetBasicAuth(p.user, p.password)
+	}
+	resp, err := p.transport.RoundTrip(req)
+	if err != nil {
+		return listing, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return listing, p.errorOf(resp)
+	}
+	if err := json.NewDecoder(resp.Body).Decode(&listing); err != nil {
+		return listing, fmt.Errorf("reading %s: %w", route.Services, err)
+	}
+	_, _ = io.Copy(io.Discard, resp.Body) // the final newline, so that the connection is used again
+	p.wait = url.Values{
+		"wait": {"true"}, "waitIndex": {strconv.FormatUint(listing.Index+1, 10)}, "view": {listing.View}, "timeout": {pollTime.String()},
+	}
+	return listing, nil
+}
+
+// errorOf returns the error for a response that is not a listing.
+func (p *pollSource) errorOf(resp *http.Response) error {
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes)) // the status alone will do
+	answer := fmt.Sprintf("a member answered %s: %s", resp.Status, strings.TrimSpace(string(body)))
+	switch resp.StatusCode {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return refusedUser(p.user, "cannot sign in or may read no service; "+answer)
+	case http.StatusNotFound:
+		return fmt.Errorf("a member has no %s; upgrade all members", route.Services)
+	}
+	return fmt.Errorf("%s: %s", route.Services, answer)
+}

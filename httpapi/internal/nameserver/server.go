@@ -1,0 +1,108 @@
+// Package nameserver answers DNS queries for the services of a cluster (docs/dns.md).
+//
+// A query is answered from a zone in memory that never changes, so it waits for nothing. A [Source]
+// supplies listings of the services, and each becomes a new zone.
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/miekg/dns"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+)
+
+// Server is a DNS server on one port, for UDP and TCP. It is safe for concurrent use.
+type Server struct {
+	domain  string     // in lower case, with the final dot
+	self    netip.Addr // that it listens on; invalid if it listens on all
+	log     zerolog.Logger
+	state   atomic.Pointer[state]
+	results results
+
+	udp   *net.UDPConn
+	tcp   net.Listener
+	conns connections
+
+	idleTimeout time.Duration // the constant, except in tests
+
+	closing context.Context
+	close   context.CancelFunc
+	work    sync.WaitGroup
+}
+
+// state is what queries for the domain get: the answers of zone, or rcode if that is nil.
+type state struct {
+	zone  *zone
+	rcode int
+}
+
+func newServer(domain string, log zerolog.Logger) *Server {
+	s := &Server{domain: dns.CanonicalName(domain), log: log, results: newResults(), idleTimeout: idleTimeout}
+	s.state.Store(&state{rcode: dns.RcodeServerFailure})
+	s.closing, s.close = context.WithCancel(context.Background())
+	return s
+}
+
+// Listen returns a Server that serves at address, and which the caller must close. Until Follow has
+// got a listing it answers SERVFAIL, so that resolvers ask another server and cache no denial.
+func Listen(ctx context.Context, address, domain string, log zerolog.Logger) (*Server, error) {
+	if !isName(strings.TrimSuffix(domain, ".")) || len(domain) > maxNameBytes/2 { // the other half is for the names in it
+		return nil, fmt.Errorf("%q cannot be the domain", domain)
+	}
+	tcp, udp, err := listenBoth(ctx, address)
+	// The port that the kernel has chosen for TCP may be in use for UDP.
+	for tries := 10; tries > 0 && strings.HasSuffix(address, ":0") && errors.Is(err, syscall.EADDRINUSE); tries-- {
+		tcp, udp, err = listenBoth(ctx, address)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := newServer(domain, log)
+	s.tcp, s.udp = tcp, udp
+	if addr := udp.LocalAddr().(*net.UDPAddr).AddrPort().Addr(); !addr.IsUnspecified() {
+		s.self = addr.Unmap()
+	}
+	s.prepareUDP()
+	for range min(runtime.GOMAXPROCS(0), maxUDPWorkers) {
+		s.work.Go(s.serveUDP)
+	}
+	s.work.Go(s.serveTCP)
+	return s, nil
+}
+
+func listenBoth(ctx context.Context, address string) (net.Listener, *net.UDPConn, error) {
+	var lc net.ListenConfig
+	tcp, err := lc.Listen(ctx, "tcp", address)
+	if err != nil {
+		return nil, nil, err
+	}
+	udp, err := lc.ListenPacket(ctx, "udp", tcp.Addr().String())
+	if err != nil {
+		return nil, nil, errors.Join(err, tcp.Close())
+	}
+	return tcp, udp.(*net.UDPConn), nil
+}
+
+// Addr returns the address that the server listens on.
+func (s *Server) Addr() net.Addr { return s.tcp.Addr() }
+
+// Metrics returns the collector of the server's metrics.
+func (s *Server) Metrics() prometheus.Collector { return s.results.all }
+
+// Close closes the port and all connections, and returns when the Source is no longer used.
+func (s *Server) Close() {
+	s.close()
+	_, _ = s.udp.Close(), s.tcp.Close() // nothing is buffered
+	s.work.Wait()
+}
