@@ -62,6 +62,7 @@ type Node struct {
 	peerHandler *peerHandler
 	failedDials healthlog.FailedDials
 	refusals    *bootstrap.RefusalHandler
+	reporter    atomic.Pointer[func(context.Context) []byte] // see ServeReports
 
 	stop      context.CancelFunc // ends the background goroutines
 	wg        sync.WaitGroup     // counts them

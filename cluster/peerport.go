@@ -43,6 +43,7 @@ func (n *Node) openPeerPort() error {
 		Data:    n.describeData,
 		Join:    n.members.Join,
 		Store:   n.peerHandler.sendStore,
+		Report:  n.report,
 	}, n.log)
 	listeners, err := n.cfg.listenOnPeerPorts()
 	for _, l := range listeners {

@@ -143,7 +143,8 @@ var accessRows = map[string]accessRow{
 	"/debug/pprof/*":    {read: rankRoot, write: rankRoot},
 
 	"/v2/machines": {}, "/v2/stats/store": {}, "/v2/stats/self": {}, "/v2/stats/leader": {}, "/v2/stats/groups": {},
-	"/version": {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
+	"/v2/cluster": {},
+	"/version":    {}, "/health": {}, "/livez": {}, "/readyz": {}, "/metrics": {},
 	"/ui": {}, "/ui/*": {},
 	"/": {}, "/docs": {}, "/docs/": {}, "/docs/{file}": {}, "/openapi.yaml": {}, "/openapi.json": {},
 }

@@ -120,6 +120,19 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	return httpserver.Hosts(s.config.Hosts).Allow(s.allowOrigins(h))
 }
 
+// local returns a handler for the reads that a member sends to itself. They pass only the check of
+// access, so that they are not counted, limited or audited as those of a client.
+func (s *Server) local(guard *access.Guard) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rt := route.Of(r)
+		h := s.router.Load().handlers[rt.Pattern]
+		if h == nil {
+			h = http.NotFound
+		}
+		guard.Authorize(rt.Read, h).ServeHTTP(w, r)
+	})
+}
+
 // allowOrigins puts the CORS headers on every response, refusals included.
 func (s *Server) allowOrigins(next http.Handler) http.Handler {
 	if len(s.config.CORS) == 0 {

@@ -25,6 +25,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/services"
+	"github.com/witan-kv/witan/httpapi/internal/survey"
 	"github.com/witan-kv/witan/httpapi/internal/token"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/httpapi/longpoll"
@@ -246,7 +247,9 @@ func (s *Server) Start(b Backend) {
 		Backups:      s.limiter,
 		ShuttingDown: func() bool { return s.drainer.Draining() || s.closing.Err() != nil },
 	})
-	s.router.Store(s.startedRouter(guard, keys.Handlers(), registry.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
+	reports := survey.New(b, survey.Config{ClusterID: clusterID, Guard: guard, Local: s.local(guard)})
+	s.router.Store(s.startedRouter(guard, reports.Handlers(), keys.Handlers(), registry.Handlers(), administration.Handlers(), s.startV3(b, guard, failures, passwords)))
+	reports.ServePeers()
 }
 
 // versionOf returns the source of the version in /version.

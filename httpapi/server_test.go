@@ -339,6 +339,7 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/openapi.yaml":     "TestDocumentIsServed",
 		"/openapi.json":     "TestDocumentIsServed",
 		"/v2/members/*":     "cluster.txt, by a member's id",
+		"/v2/cluster":       "TestClusterReport",
 		"/v2/backup":        "TestBackup",
 		"/v2/history/*":     "TestPermissionsOnKeys",
 		"/metrics":          "TestAccessTable",

@@ -728,6 +728,27 @@ paths:
       operationId: headGroupStats
       summary: The headers that a GET would have
       responses: *plainHead
+  /v2/cluster:
+    get:
+      tags: [operations]
+      operationId: getCluster
+      summary: The state of all members, and what looks wrong
+      description: >-
+        Not in etcd. The member asks the others on their peer ports. It answers within about two seconds, also without a quorum, and
+        callers share one report for a second. It needs no credentials. They only decide which entries below `/services` the findings name.
+      responses:
+        '200':
+          description: The report.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/ClusterReport' }
+    head:
+      tags: [operations]
+      operationId: headCluster
+      summary: The headers that a GET would have
+      responses: *plainHead
   /v2/auth/enable:
     get:
       tags: [auth]
@@ -2866,6 +2887,117 @@ components:
           description: The groups that the cluster has gained, which hold no part of the tree. Missing if there are none.
           items: { $ref: '#/components/schemas/AddedGroupStats' }
         upgrade: { $ref: '#/components/schemas/UpgradeStats' }
+    ClusterReport:
+      type: object
+      required: [self, time, quorum, members, groups, findings]
+      properties:
+        self: { type: string, description: The id of the member that reports. }
+        time: { type: string, format: date-time, description: 'When it asked the members, by its clock.' }
+        quorum:
+          type: object
+          required: [ok, voters, reachable]
+          properties:
+            ok: { type: boolean, description: Whether it reaches a quorum of every group. }
+            reason: { type: string, description: Why not. }
+            voters: { type: integer, description: Members that have started and are no learners. }
+            reachable: { type: integer, description: Those of them that it reaches. }
+        members:
+          type: array
+          description: Sorted by name.
+          items:
+            type: object
+            required: [id, name, peerURLs, clientURLs, state]
+            properties:
+              id: { type: string }
+              name: { type: string }
+              peerURLs: { type: array, items: { type: string } }
+              clientURLs: { type: array, items: { type: string } }
+              isLearner: { type: boolean }
+              state: { type: string, description: '`ready`, `unready`, `reachable` (an older release), `unreachable` or `unstarted`. More may be added.' }
+              reason: { type: string, description: Why it is not ready. }
+              figures: { $ref: '#/components/schemas/MemberFigures' }
+        groups:
+          type: array
+          items:
+            type: object
+            required: [name, leader, term, voters]
+            properties:
+              name: { type: string, description: 'The number of a key group, `flat` for the keys of v3, or `meta`.' }
+              leader: { type: string, description: 'A member''s id, or empty if none is known.' }
+              term: { type: integer, format: int64 }
+              voters: { type: array, items: { type: string } }
+        upgrade: { $ref: '#/components/schemas/UpgradeStats' }
+        findings:
+          type: array
+          description: Those of `witanctl doctor`, the most severe first.
+          items:
+            type: object
+            required: [severity, what, advice]
+            properties:
+              severity: { type: string, description: '`problem`, `warning` or `note`.' }
+              what: { type: string }
+              advice: { type: string }
+    MemberFigures:
+      type: object
+      description: What a member says about itself. Missing if it has not answered.
+      required: [version, startTime, index, lag, sizeBytes, memoryBytes, diskBytes, diskFreeBytes, certificates, traffic]
+      properties:
+        version: { type: string }
+        startTime: { type: string, format: date-time }
+        index: { type: integer, format: int64 }
+        lag: { type: integer, format: int64, description: Log entries behind the most advanced replicas. Members are not asked at exactly the same time. }
+        sizeBytes: { type: integer, format: int64, description: Disk space of the stores and the raft log. }
+        memoryBytes: { type: integer, format: int64 }
+        diskBytes: { type: integer, format: int64 }
+        diskFreeBytes: { type: integer, format: int64 }
+        v3:
+          type: object
+          description: Missing until the cluster serves the v3 API.
+          properties:
+            revision: { type: integer, format: int64 }
+            compactedRevision: { type: integer, format: int64 }
+            keys: { type: integer, format: int64 }
+            leases: { type: integer, format: int64 }
+            liveBytes: { type: integer, format: int64 }
+            historyBytes: { type: integer, format: int64 }
+            quotaBytes: { type: integer, format: int64 }
+            alarms: { type: array, items: { type: string } }
+        certificates:
+          type: array
+          items:
+            type: object
+            required: [side, kind, subject, expires, soon]
+            properties:
+              side: { type: string, description: '`client` or `peer`.' }
+              kind: { type: string, description: '`certificate`, `intermediate`, `ca`, `extra-ca` or `crl`.' }
+              subject: { type: string }
+              expires: { type: string, format: date-time }
+              soon: { type: boolean, description: Whether the log warns of it. }
+        backup:
+          type: object
+          description: Missing if the member makes no scheduled backups.
+          required: [intervalSeconds, failures]
+          properties:
+            last: { type: string, format: date-time, description: Missing if no good backup is known. }
+            intervalSeconds: { type: number }
+            failures: { type: integer, format: int64 }
+        traffic:
+          type: object
+          description: Requests for keys and leases since `startTime`, without those that wait on purpose.
+          required: [reads, writes, failed, latency]
+          properties:
+            reads: { type: integer, format: int64 }
+            writes: { type: integer, format: int64 }
+            failed: { type: integer, format: int64, description: Those of both that ended with an error of the server. }
+            latency:
+              type: array
+              description: A cumulative histogram, in ascending order. The slowest requests are in no bucket.
+              items:
+                type: object
+                required: [seconds, count]
+                properties:
+                  seconds: { type: number }
+                  count: { type: integer, format: int64 }
     AddedGroupStats:
       type: object
       required: [kind, leader, term, raftIndex, hash, voters, storeBytes]

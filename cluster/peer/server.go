@@ -30,9 +30,12 @@ type Info struct {
 	Join func(context.Context, JoinRequest) (JoinResponse, error)
 	// Store writes the store of a group for a member that has lost its own.
 	Store func(context.Context, StoreRequest, io.Writer) error
+	// Report says to another member how this one is, or returns nil if it does not serve clients yet.
+	// It may be nil.
+	Report func(context.Context) []byte
 }
 
-// Server serves the peer port: /members, /version, /join and /store beside raft.
+// Server serves the peer port: /members, /version, /join, /store and /report beside raft.
 type Server struct {
 	srv *http.Server
 	log zerolog.Logger
@@ -62,6 +65,7 @@ func NewServer(t *Transport, info Info, log zerolog.Logger) *Server {
 	})
 	mux.HandleFunc("POST /join", serveJoin(info.Join))
 	mux.HandleFunc("POST "+storePath, serveStore(t, info.Store))
+	mux.HandleFunc("POST "+reportPath, serveReport(t, info.Report))
 	return &Server{log: log, srv: newHTTPServer(mux)}
 }
 

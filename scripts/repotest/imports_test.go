@@ -25,7 +25,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
 	{"cmd/witan/internal/...", "", "each wraps one facility outside witan"},
-	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... internal/service store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
+	{"cmd/witanctl/...", "cmd/witanctl/... openapi/client/... doctor internal/service store/backup durable stored shell spelling buildinfo pemfile tlserror", "it uses only the public API and the backup format"},
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
@@ -41,6 +41,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access console failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
+	{"httpapi/internal/survey", "access reply route services cluster doctor internal/service", "it only fetches the answers that doctor judges"},
 	{"httpapi/internal/access", "failure reply route token audit httpserver password auth flatauth store watch loglimit refusal", "all APIs share it"},
 	{"httpapi/internal/failure", "reply budget cluster store refusal v2code", "it only explains a member's errors"},
 	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
@@ -103,6 +104,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi", "", "it is a document"},
 	{"openapi/client/...", "openapi/client/... internal/service freeport", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
+	{"internal/doctor", "internal/service shell tlserror", "witanctl and members share it, and it knows only public answers"},
 	{"internal/refusal", "", "it knows no wire format"},
 	{"internal/flatapi", "", "it only declares the boundary between the v3 API and a member"},
 	{"internal/flatauth", "stored", "it is a deterministic table"},

@@ -10,8 +10,8 @@ output-options:
   name-normalizer: ToCamelCaseWithInitialisms
   # A new operation would be a new method of ClientInterface, so the keys of v3 have the package v3keys.
   exclude-tags: [documentation, flat keys, v3]
-  # Its answer would make every user of the client import a YAML parser.
-  exclude-operation-ids: [getDocument]
+  # The answer of getDocument would make every user of the client import a YAML parser. The others would be new methods.
+  exclude-operation-ids: [getDocument, getCluster, headCluster]
   overlay:
     path: overlay.yaml
   # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.

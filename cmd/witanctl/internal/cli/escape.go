@@ -16,15 +16,8 @@ import (
 // the end of the message, without quotes around it.
 func ShellQuote(s string) string { return shell.Quote(s) }
 
-// Printable returns s, or s as a quoted Go string if it has line breaks, other
-// control characters or invalid UTF-8. Stored data then cannot break a line of
-// output or send commands to the terminal.
-func Printable(s string) string {
-	if utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
-		return s
-	}
-	return strconv.Quote(s)
-}
+// Printable is shell.Printable: s, quoted if it could break a line or command a terminal.
+func Printable(s string) string { return shell.Printable(s) }
 
 // Name returns a key or a name for standard output: Printable on a terminal, and exact in a pipe.
 func (a *App) Name(s string) string {

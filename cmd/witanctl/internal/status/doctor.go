@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/doctor"
+	"github.com/witan-kv/witan/internal/service"
 )
 
 func doctorCommand(app *cli.App) *cobra.Command {
@@ -17,10 +20,10 @@ func doctorCommand(app *cli.App) *cobra.Command {
 		Short: "Say what looks wrong with the cluster, and what to do",
 		Long: `Check quorum, members, versions, clocks, lag, agreement of the replicas, disk
 space and speed, file descriptors, backups, TLS, the expiry of certificates, CAs
-and revocation lists, v3's alarms and quota, and access without a user, also where
-only one API has authentication. It checks both APIs, whatever --api says, and
-needs no user. Nothing is written. The exit code is 5 if there is a problem;
-warnings and notes give 0.`,
+and revocation lists, v3's alarms and quota, the entries below /services that you
+may read, and access without a user, also where only one API has authentication.
+It checks both APIs, whatever --api says, and needs no user. Nothing is written.
+The exit code is 5 if there is a problem; warnings and notes give 0.`,
 		Example: "  witanctl doctor\n  witanctl doctor -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,11 +35,12 @@ warnings and notes give 0.`,
 			if err != nil {
 				return err
 			}
-			found := diagnose(members, probeAccess(cmd.Context(), c, members), gatewayMetrics(cmd.Context(), c, members))
+			found := doctor.Diagnose(cmd.Context(), outside{c}, members, gatewayMetrics(cmd.Context(), c, members)).
+				WithServices(skippedServices(cmd.Context(), app, c, members))
 			if err := printFindings(app, found); err != nil {
 				return err
 			}
-			if slices.ContainsFunc(found, func(f finding) bool { return f.Severity == problem }) {
+			if slices.ContainsFunc(found, func(f doctor.Finding) bool { return f.Severity == doctor.Problem }) {
 				return cli.Exit(cli.ExitUnhealthy)
 			}
 			app.Warnf("No problems found on %s.", cli.Count(len(members), "member"))
@@ -46,10 +50,10 @@ warnings and notes give 0.`,
 }
 
 // gatewayMetrics returns the metrics of those given endpoints that are gateways.
-func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*member) map[string]string {
+func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*doctor.Member) map[string]string {
 	gateways := map[string]string{}
 	for _, endpoint := range c.Endpoints() {
-		if slices.ContainsFunc(members, func(m *member) bool { return slices.Contains(m.ClientURLs, endpoint) }) {
+		if slices.ContainsFunc(members, func(m *doctor.Member) bool { return slices.Contains(m.ClientURLs, endpoint) }) {
 			continue
 		}
 		if answer, err := c.Probe(ctx, endpoint, "/metrics"); err == nil && bytes.Contains(answer.Body, []byte("\nwitan_gateway_members ")) {
@@ -59,11 +63,24 @@ func gatewayMetrics(ctx context.Context, c *cli.Cluster, members []*member) map[
 	return gateways
 }
 
-func printFindings(app *cli.App, found findings) error {
+// skippedServices returns the entries below /services that are not understood, of those that the user
+// may read. It asks the given endpoints, because a password must not go to an advertised URL. Of a
+// failure nothing is said: the user may read none, the release has no such route, or there are other findings.
+func skippedServices(ctx context.Context, app *cli.App, c *cli.Cluster, members []*doctor.Member) []service.Skipped {
+	var listing struct{ Skipped []service.Skipped }
+	if slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
+		ctx, cancel := app.Bounded(ctx)
+		defer cancel()
+		_ = c.Call(ctx, http.MethodGet, "/v2/services", nil, &listing)
+	}
+	return listing.Skipped
+}
+
+func printFindings(app *cli.App, found doctor.Findings) error {
 	if app.JSON() {
 		return app.PrintJSON(map[string]any{"findings": found})
 	}
-	colors := map[severity]cli.Color{problem: cli.Red, warning: cli.Yellow, note: cli.Blue}
+	colors := map[doctor.Severity]cli.Color{doctor.Problem: cli.Red, doctor.Warning: cli.Yellow, doctor.Note: cli.Blue}
 	for _, f := range found {
 		if app.Pretty() {
 			fmt.Fprintf(app.Stdout, "%s %s\n%8s %s\n", app.Paint(colors[f.Severity], fmt.Sprintf("%-8s", f.Severity)), cli.Printable(f.What), "", cli.Printable(f.Advice))

@@ -1,5 +1,5 @@
 // Package status has the commands that query every member: status shows the results, and doctor
-// diagnoses problems.
+// diagnoses problems. Package doctor has the survey and the checks.
 package status
 
 import (
@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/doctor"
 )
 
 // Commands returns the commands of this package.
@@ -53,7 +54,7 @@ and whether the hash is the same as that of the members at the same log entry.`,
 			if err == nil {
 				err = printStatus(app, members)
 			}
-			if err == nil && slices.ContainsFunc(members, func(m *member) bool { return m.State != stateReady }) {
+			if err == nil && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State != doctor.StateReady }) {
 				err = cli.Failf(cli.ExitUnhealthy, "not all members are ready; 'witanctl doctor' says why")
 			}
 			return err
@@ -81,15 +82,15 @@ func watchStatus(ctx context.Context, app *cli.App, c *cli.Cluster, interval tim
 		}
 		// Go on through the others when the given member stops.
 		for _, m := range members {
-			if m.State == stateReady && !slices.Contains(c.Endpoints(), m.Endpoint) {
+			if m.State == doctor.StateReady && !slices.Contains(c.Endpoints(), m.Endpoint) {
 				_ = c.SetEndpoints(append(c.Endpoints(), m.Endpoint)) // it has just answered, so it is valid
 			}
 		}
 	}
 }
 
-func printStatus(app *cli.App, members []*member) error {
-	if app.V3() && !addFlatSpaces(members) && slices.ContainsFunc(members, func(m *member) bool { return m.State == stateReady }) {
+func printStatus(app *cli.App, members []*doctor.Member) error {
+	if app.V3() && !doctor.AddFlatSpaces(members) && slices.ContainsFunc(members, func(m *doctor.Member) bool { return m.State == doctor.StateReady }) {
 		app.Warnf("The cluster does not serve the v3 API yet; docs/operations.md says how to upgrade it.")
 	}
 	if app.JSON() {
@@ -110,48 +111,61 @@ func printStatus(app *cli.App, members []*member) error {
 	table := app.Table(slices.Concat([]string{"NAME", "ID", "ENDPOINT", "STATE", "VERSION", "LEADS"}, columns)...)
 	for _, m := range members {
 		color, figures := cli.Red, []any{"-", "-", "-", "-", "-", "-"}
-		if m.State == stateReady {
+		if m.State == doctor.StateReady {
 			color = cli.Green
 		}
-		if m.metrics != nil {
-			figures = []any{cmp.Or(m.Version, "-"), m.ledGroups(), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
+		if m.Answered() {
+			figures = []any{cmp.Or(m.Version, "-"), ledGroups(m), m.Index, m.Lag, size(m.SizeBytes), size(m.MemoryBytes)}
 		}
 		if m.IsLearner { // it leads nothing
 			figures[1] = "(learner)"
 		}
 		if app.V3() {
-			figures = append(figures[:2], m.V3.figures(size)...)
+			figures = append(figures[:2], flatFigures(m.V3, size)...)
 		} else if app.Pretty() {
-			figures = append(figures, m.supports())
+			figures = append(figures, supports(m))
 		}
 		table.Row(append([]any{cli.Printable(cmp.Or(m.Name, "-")), m.ID, cmp.Or(m.Endpoint, "-"), app.Paint(color, m.State)}, figures...)...)
 	}
 	if err := table.Flush(); err != nil {
 		return err
 	}
-	switch u := bestView(members); {
+	switch u := doctor.BestView(members); {
 	case u != nil && app.Pretty():
-		fmt.Fprintln(app.Stdout, u.summary())
+		fmt.Fprintln(app.Stdout, u.Summary())
 	case u != nil && len(u.WaitsFor) > 0:
-		app.Warnf("%s", u.summary())
+		app.Warnf("%s", u.Summary())
 	}
 	return nil
 }
 
 // supports returns the newest cluster version of the member's binary.
-func (m *member) supports() string {
+func supports(m *doctor.Member) string {
 	if m.Upgrade == nil {
 		return "-"
 	}
 	return strconv.Itoa(m.Upgrade.Supported)
 }
 
-func (m *member) ledGroups() string {
+func ledGroups(m *doctor.Member) string {
 	var groups []string
-	for _, r := range m.replicas() {
+	for _, r := range m.Replicas() {
 		if r.Leader == m.ID {
-			groups = append(groups, cmp.Or(cli.Printable(r.Kind), "g"+r.name()))
+			groups = append(groups, cmp.Or(cli.Printable(r.Kind), "g"+strconv.Itoa(r.Group)))
 		}
 	}
 	return cmp.Or(strings.Join(groups, ","), "-")
+}
+
+var flatColumns = []string{"REVISION", "COMPACTED", "KEYS", "LEASES", "SIZE", "HISTORY", "QUOTA", "ALARMS", "HASH"}
+
+// flatFigures returns the cells of flatColumns.
+func flatFigures(s *doctor.FlatSpace, size func(uint64) any) []any {
+	if s == nil {
+		return slices.Repeat([]any{"-"}, len(flatColumns))
+	}
+	return []any{
+		s.Revision, s.Compacted, s.Keys, s.Leases, size(s.LiveBytes), size(s.HistoryBytes), size(s.QuotaBytes),
+		cmp.Or(strings.Join(s.Alarms, ","), "-"), cmp.Or(s.Hash, "-"),
+	}
 }

@@ -1,4 +1,4 @@
-package status
+package doctor
 
 import (
 	"cmp"
@@ -6,36 +6,36 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/shell"
 )
 
-// upgrade is a member's view of the cluster's version, from /v2/stats/groups.
-type upgrade struct {
+// Upgrade is a member's view of the cluster's version, from /v2/stats/groups.
+type Upgrade struct {
 	Cluster   int    `json:"clusterVersion"`
 	Supported int    `json:"supported"`
 	Offered   int    `json:"offered"`
 	Directory int    `json:"directory"`
-	WaitsFor  []wait `json:"waitsFor"`
+	WaitsFor  []Wait `json:"waitsFor"`
 }
 
-// wait is a member that keeps the cluster's version from rising.
-type wait struct {
+// Wait is a member that keeps the cluster's version from rising.
+type Wait struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
 }
 
 // knowsNoVersions stands for the view of a member of e413b1c, which sends none.
-func knowsNoVersions() *upgrade {
+func knowsNoVersions() *Upgrade {
 	const v = formats.ClusterInitial
-	return &upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []wait{}}
+	return &Upgrade{Cluster: v, Supported: v, Offered: v, Directory: v, WaitsFor: []Wait{}}
 }
 
-// bestView returns the view of the member that knows most, or nil if none has answered. Only the
+// BestView returns the view of the member that knows most, or nil if none has answered. Only the
 // newest binaries know what the version waits for.
-func bestView(members []*member) (best *upgrade) {
+func BestView(members []*Member) (best *Upgrade) {
 	for _, m := range members {
 		if u := m.Upgrade; u != nil && (best == nil || cmp.Or(u.Cluster-best.Cluster, u.Supported-best.Supported, len(u.WaitsFor)-len(best.WaitsFor)) > 0) {
 			best = u
@@ -44,8 +44,8 @@ func bestView(members []*member) (best *upgrade) {
 	return best
 }
 
-// summary is one sentence on the version and what it waits for.
-func (u *upgrade) summary() string {
+// Summary is one sentence on the version and what it waits for.
+func (u *Upgrade) Summary() string {
 	if len(u.WaitsFor) == 0 {
 		return fmt.Sprintf("The cluster has version %d.", u.Cluster)
 	}
@@ -57,19 +57,19 @@ func (u *upgrade) summary() string {
 	return fmt.Sprintf("The cluster has version %d. Version %d waits: %s.", u.Cluster, u.Supported, strings.Join(waits, ", "))
 }
 
-func (w wait) describe() string {
+func (w Wait) describe() string {
 	why := map[string]string{
 		"older-binary": "runs an older release",
 		"held":         "has --max-cluster-version",
 		"unreachable":  "cannot be reached",
 		"starting":     "is starting",
 	}[w.Reason]
-	return cli.Printable(cmp.Or(w.Name, w.ID) + " " + cmp.Or(why, w.Reason))
+	return shell.Printable(cmp.Or(w.Name, w.ID) + " " + cmp.Or(why, w.Reason))
 }
 
 // checkUpgrade says for whom the cluster's version waits, and who cannot go back meanwhile.
-func (f *findings) checkUpgrade(members []*member) {
-	u := bestView(members)
+func (f *Findings) checkUpgrade(members []*Member) {
+	u := BestView(members)
 	if u == nil {
 		return
 	}
@@ -77,16 +77,16 @@ func (f *findings) checkUpgrade(members []*member) {
 		what := fmt.Sprintf("the cluster stays at version %d of %d because %s", u.Cluster, u.Supported, w.describe())
 		switch w.Reason {
 		case "older-binary":
-			f.add(warning, what, "Upgrade it. Until the version rises, the others can go back instead.")
+			f.add(Warning, what, "Upgrade it. Until the version rises, the others can go back instead.")
 		case "held":
-			f.add(note, what, "Restart it without the flag when no member needs to go back to the earlier release.")
+			f.add(Note, what, "Restart it without the flag when no member needs to go back to the earlier release.")
 		default:
-			f.add(note, what, "The version rises by itself when all members run and support it.")
+			f.add(Note, what, "The version rises by itself when all members run and support it.")
 		}
 	}
 	for _, m := range members {
 		if len(u.WaitsFor) > 0 && m.Upgrade != nil && m.Upgrade.Directory > u.Cluster {
-			f.add(note, fmt.Sprintf("%s has prepared for version %d, and the earlier release refuses its data", m.label(), m.Upgrade.Directory),
+			f.add(Note, fmt.Sprintf("%s has prepared for version %d, and the earlier release refuses its data", m.label(), m.Upgrade.Directory),
 				"To go back, first restart it once with its present binary.")
 		}
 	}
@@ -94,20 +94,20 @@ func (f *findings) checkUpgrade(members []*member) {
 
 // checkEtcdVersion reports members that claim different versions of etcd, and a cluster that has the v3
 // API but does not claim it. Some programs choose their API, and so their key space, by that version.
-func (f *findings) checkEtcdVersion(members []*member) {
+func (f *Findings) checkEtcdVersion(members []*Member) {
 	var claimed, claims []string
 	for _, m := range members {
-		if version := cli.Printable(m.EtcdVersion); version != "" {
+		if version := shell.Printable(m.EtcdVersion); version != "" {
 			claimed, claims = append(claimed, version), append(claims, m.label()+" says "+version)
 		}
 	}
-	switch u := bestView(members); {
+	switch u := BestView(members); {
 	case len(claimed) == 0:
 	case len(slices.Compact(claimed)) > 1:
-		f.add(warning, "the members differ in /version, by which some programs choose their key space: "+strings.Join(claims, ", "),
+		f.add(Warning, "the members differ in /version, by which some programs choose their key space: "+strings.Join(claims, ", "),
 			"Give all members the same --etcd-version, or none.")
 	case u != nil && u.Cluster >= formats.ClusterGroups && !etcdversion.AtLeast(claimed[0], 3, 0):
-		f.add(note, "the cluster serves the v3 API too, but /version says "+claimed[0]+", as it does after an upgrade from an earlier release",
+		f.add(Note, "the cluster serves the v3 API too, but /version says "+claimed[0]+", as it does after an upgrade from an earlier release",
 			"Programs that choose their API by it stay with their keys in v2. To move them to v3, restart all members with --etcd-version="+etcdversion.V3+".")
 	}
 }

@@ -1,4 +1,4 @@
-package status
+package doctor
 
 import (
 	"crypto/tls"
@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/shell"
 	"github.com/witan-kv/witan/internal/tlserror"
 )
 
@@ -14,11 +14,16 @@ import (
 type answerError struct{ error }
 
 // adviceFor says what to do about a member that cannot be asked. Removing it is suggested only if
-// the other members miss it too: most errors are between this machine and its client port.
-func adviceFor(m *member, members []*member) string {
+// the other members miss it too: most errors are between the one that asks and the member.
+func adviceFor(m *Member, members []*Member) string {
 	refusal, refused := errors.AsType[*tlserror.RefusedError](m.err)
 	heard, missed := peersOn(m, members)
 	switch {
+	case m.askedBy != nil && refused:
+		return "It runs. Check the --peer-cert-file and --peer-trusted-ca-file of both it and " + m.askedBy.label() + "."
+	case m.askedBy != nil && heard != nil:
+		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
+			"Otherwise check its load, and the network between it and " + m.askedBy.label() + "."
 	case refused && refusal.Remote:
 		return "It runs. Check --cert-file and --key-file here, and its --trusted-ca-file."
 	case refused:
@@ -30,14 +35,16 @@ func adviceFor(m *member, members []*member) string {
 	case heard != nil:
 		return heard.label() + " has heard from it in the last seconds. Start it if it has just stopped. " +
 			"Otherwise check its --advertise-client-urls, and the network and proxy of this machine."
-	case missed && slices.ContainsFunc(members, func(o *member) bool { return o.State == stateReady }):
-		return "The other members do not hear from it either. Start it. If it is lost: witanctl member remove " + cli.ShellQuote(m.ID)
+	case missed && slices.ContainsFunc(members, func(o *Member) bool { return o.State == StateReady }):
+		return "The other members do not hear from it either. Start it. If it is lost: witanctl member remove " + shell.Quote(m.ID)
+	case m.askedBy != nil:
+		return "Start it if it does not run. Otherwise check its peer URLs and the network."
 	}
 	return "Start it if it does not run. Otherwise check its --advertise-client-urls and the network."
 }
 
 // peersOn returns a member that hears from m, if any, and whether one reports that it does not.
-func peersOn(m *member, members []*member) (heard *member, missed bool) {
+func peersOn(m *Member, members []*Member) (heard *Member, missed bool) {
 	for _, other := range members {
 		for _, s := range seriesOf(other.metricsText, "witan_peer_up") {
 			if s.labels["peer_id"] != m.ID {

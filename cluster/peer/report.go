@@ -1,0 +1,122 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+)
+
+// A member tells another how it is with POST /report. What it says is not this package's business.
+// A member of e413b1c answers 404, before it looks at the caller.
+
+const (
+	reportPath = "/report"
+	// maxReport limits a report, in bytes.
+	maxReport = 8 << 20
+)
+
+// Reasons for which a member that runs gives no report. Compare with errors.Is.
+var (
+	// ErrNoReports means that the member's release does not know the request.
+	ErrNoReports = errors.New("its release does not report to other members")
+	// ErrNotServing means that the member does not serve clients yet.
+	ErrNotServing = errors.New("it does not serve clients yet")
+)
+
+// FetchReport returns what Info.Report of another member returns. It asks at all the member's peer
+// URLs at once, so that one which swallows packets does not use up ctx.
+func (t *Transport) FetchReport(ctx context.Context, member uint64) ([]byte, error) {
+	urls := t.cfg.Addresses(member)
+	if len(urls) == 0 {
+		return nil, fmt.Errorf("%w: %x", errNoAddress, member)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	reports, failures := make([][]byte, len(urls)), make([]error, len(urls))
+	done := make(chan int, len(urls))
+	for i, u := range urls {
+		go func() {
+			reports[i], failures[i] = t.fetchReportAt(ctx, member, u)
+			done <- i
+		}()
+	}
+	for range urls {
+		if i := <-done; failures[i] == nil || errors.Is(failures[i], ErrNoReports) || errors.Is(failures[i], ErrNotServing) {
+			return reports[i], failures[i]
+		}
+	}
+	return nil, failures[0]
+}
+
+// fetchReportAt never quotes a body in an error: clients see the error, and any server may answer at a URL.
+func (t *Transport) fetchReportAt(ctx context.Context, member uint64, peerURL string) ([]byte, error) {
+	c, err := t.call(ctx, peerURL, member, http.MethodPost, reportPath, http.Header{})
+	if err != nil {
+		return nil, err
+	}
+	defer c.conn.Close()
+	defer context.AfterFunc(ctx, func() { c.conn.Close() })()
+	switch status := c.resp.StatusCode; {
+	case status == http.StatusNotFound:
+		return nil, t.confirmOlderRelease(ctx, member, peerURL)
+	case Data(c.resp.Header.Get(headerData)) == DataNone:
+		return nil, fmt.Errorf("peer: %s: %w", peerURL, ErrNoData)
+	case status != http.StatusOK && status != http.StatusNoContent:
+		return nil, fmt.Errorf("peer: %s refuses this member with status %d", peerURL, status)
+	}
+	claim, err := c.transcript.claim(c.resp.Header)
+	if err != nil || t.admit(member, claim) != nil {
+		return nil, fmt.Errorf("peer: another server answers at %s", peerURL)
+	}
+	if c.resp.StatusCode == http.StatusNoContent {
+		return nil, ErrNotServing
+	}
+	report, err := io.ReadAll(http.MaxBytesReader(nil, c.resp.Body, maxReport))
+	if err != nil {
+		return nil, fmt.Errorf("peer: %s: %w", peerURL, err)
+	}
+	return report, nil
+}
+
+// confirmOlderRelease returns ErrNoReports if it is the member that has answered 404, as any server may.
+func (t *Transport) confirmOlderRelease(ctx context.Context, member uint64, peerURL string) error {
+	c, err := t.call(ctx, peerURL, member, http.MethodGet, "/members", http.Header{})
+	if err != nil {
+		return err
+	}
+	defer c.conn.Close()
+	if h := c.resp.Header; h.Get(headerClusterID) != Target(t.cfg.Cluster) || h.Get(headerMember) != Target(member) {
+		return fmt.Errorf("peer: another server answers at %s", peerURL)
+	}
+	return ErrNoReports
+}
+
+// serveReport answers POST /report, to members that have proved their data directory.
+func serveReport(t *Transport, report func(context.Context) []byte) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		sender, err := t.challenge(w, r)
+		if sender == nil && err == nil {
+			return
+		}
+		if err != nil || sender.to != t.cfg.Self || !sender.claim.RunsFrom(t.instance(sender.from)) || t.admit(sender.from, sender.claim) != nil {
+			http.Error(w, "only the members of this cluster get a report", http.StatusForbidden)
+			return
+		}
+		setBusy(r, true)
+		defer setBusy(r, false)
+		var body []byte
+		if report != nil {
+			body = report(r.Context())
+		}
+		t.signResponse(sender, w.Header())
+		if body == nil {
+			w.WriteHeader(http.StatusNoContent)
+			return
+		}
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // fails only without a connection
+		_, _ = w.Write(body)
+	}
+}

@@ -1,0 +1,60 @@
+// Package doctor asks every member of a cluster how it is, and says what looks wrong.
+//
+// All that it knows comes from routes of the client port that need no user. witanctl asks them from
+// outside. For GET /v2/cluster each member asks itself, and hands the answers to the one that reports.
+package doctor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+)
+
+// Asker puts questions to members. Its methods are called concurrently.
+type Asker interface {
+	// Endpoints returns the places at which a member may answer, the likeliest first.
+	Endpoints(m Identity) []string
+	// Ask sends one request. An answer of any status is no error.
+	Ask(ctx context.Context, endpoint string, q Question) (Answer, error)
+}
+
+// Errors by which an Asker says that a member runs, but takes no questions.
+var (
+	ErrOlderRelease = errors.New("it runs an older release")
+	ErrStarting     = errors.New("it is starting")
+)
+
+// Question is a request that changes nothing. A POST is a call of v3's JSON API without arguments.
+type Question struct {
+	Method, Path string
+	AsGuest      bool // the answer depends on the caller, who must not count as a user
+}
+
+// Answer is the response to a Question.
+type Answer struct {
+	Status int         `json:"status"`
+	Header http.Header `json:"header"`
+	Body   []byte      `json:"body"`
+}
+
+// decode reports whether the answer is a success whose JSON fits into v.
+func (a Answer) decode(v any) bool {
+	return a.Status == http.StatusOK && json.Unmarshal(a.Body, v) == nil
+}
+
+// The questions. Collect must answer each of them.
+var (
+	selfStats    = Question{Method: http.MethodGet, Path: "/v2/stats/self"}
+	groupStats   = Question{Method: http.MethodGet, Path: "/v2/stats/groups"}
+	metrics      = Question{Method: http.MethodGet, Path: "/metrics"}
+	version      = Question{Method: http.MethodGet, Path: "/version"}
+	readyz       = Question{Method: http.MethodGet, Path: "/readyz?verbose"}
+	whoAmI       = Question{Method: http.MethodGet, Path: "/v2/auth/whoami", AsGuest: true}
+	v3AuthStatus = Question{Method: http.MethodPost, Path: "/v3/auth/status", AsGuest: true}
+)
+
+// missingKey reads a key that does not exist. A guest hears that only from an API whose keys are open.
+func missingKey(api string) Question {
+	return Question{Method: http.MethodGet, Path: "/" + api + "/keys/_witanctl-doctor", AsGuest: true}
+}

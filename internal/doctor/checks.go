@@ -1,0 +1,181 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/witan-kv/witan/internal/shell"
+)
+
+// Where warnings begin.
+const (
+	maxLag          = 5000 // log entries; members are not asked at exactly the same time
+	maxSkew         = 5 * time.Second
+	maxFsyncSeconds = 0.1 // on average since the start
+	maxFilesInUse   = 0.8 // of the limit
+)
+
+// Diagnose returns the findings on the members of a Survey. gateways has the metrics of gateways by their URLs.
+func Diagnose(ctx context.Context, asker Asker, members []*Member, gateways map[string]string) Findings {
+	return diagnose(members, probeAccess(ctx, asker, members), gateways)
+}
+
+func diagnose(members []*Member, a access, gateways map[string]string) Findings {
+	f := Findings{}
+	f.checkQuorum(members)
+	f.checkReplicas(members)
+	for _, m := range members {
+		f.checkState(m, members)
+		f.checkResources(m)
+		f.checkFlat(m)
+		f.checkCertificates(m.label(), m.metricsText, time.Now())
+	}
+	for _, endpoint := range slices.Sorted(maps.Keys(gateways)) {
+		f.checkCertificates("the gateway "+endpoint, gateways[endpoint], time.Now())
+	}
+	f.checkSetup(members)
+	f.checkUpgrade(members)
+	f.checkEtcdVersion(members)
+	f.checkAccess(members, a)
+	return f.sorted()
+}
+
+func (f *Findings) checkQuorum(members []*Member) {
+	noun := "member"
+	if isLearner := func(m *Member) bool { return m.IsLearner }; slices.ContainsFunc(members, isLearner) {
+		members, noun = slices.DeleteFunc(slices.Clone(members), isLearner), "voting member"
+	}
+	count := map[string]int{}
+	for _, m := range members {
+		count[m.State]++
+	}
+	leaderless := slices.ContainsFunc(members, func(m *Member) bool { return m.leaderless })
+	switch started := len(members) - count[StateUnstarted]; {
+	case count[StateReady] == 0 && leaderless && count[StateUnready]+count[StateReachable] <= started/2:
+		f.add(Problem, fmt.Sprintf("there is no quorum: %d of %d %ss can be reached", count[StateUnready]+count[StateReachable], started, noun),
+			"Start the others. If they are lost for good, see docs/backup.md.")
+	case started == 1:
+		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one: witanctl member add.")
+	case started%2 == 0:
+		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
+	}
+}
+
+// checkReplicas compares the replicas that have applied the same log entries.
+func (f *Findings) checkReplicas(members []*Member) {
+	for i, a := range members {
+		for _, r := range a.Replicas() {
+			if r.Skipped > 0 {
+				f.add(Problem, fmt.Sprintf("%s has skipped unreadable log entries in group %d", a.label(), r.Group), "Keep its log and report a bug.")
+			}
+			for _, b := range members[i+1:] {
+				if slices.ContainsFunc(b.Replicas(), r.differs) {
+					f.add(Problem, fmt.Sprintf("%s and %s hold different data in group %s", a.label(), b.label(), r.name()),
+						"Make a backup of each, replace the member that differs from the rest, and report a bug.")
+				}
+			}
+		}
+	}
+}
+
+func (f *Findings) checkState(m *Member, members []*Member) {
+	switch m.State {
+	case StateUnstarted:
+		f.add(Warning, m.label()+" was added but has never started", "Start it, or: witanctl member remove "+shell.Quote(m.ID))
+	case StateUnreachable:
+		f.add(Problem, m.label()+" cannot be reached: "+m.Reason, adviceFor(m, members))
+	case StateUnready:
+		f.add(Problem, m.label()+" is not ready: "+m.Reason, "Read its log, and check that it reaches the peer URLs of the others.")
+	case StateReachable:
+		f.add(Note, m.label()+" runs an older release, which does not report to other members", "Check it from outside: witanctl doctor")
+	}
+	if m.Lag > maxLag {
+		f.add(Warning, fmt.Sprintf("%s is %d log entries behind", m.label(), m.Lag), "If that does not shrink, check its disk and its network.")
+	}
+	if m.skew > maxSkew {
+		ours := "this machine's"
+		if m.askedBy != nil {
+			ours = "that of " + m.askedBy.label()
+		}
+		f.add(Warning, fmt.Sprintf("the clock of %s differs from %s by %s", m.label(), ours, m.skew.Round(time.Second)),
+			"Run NTP. TTLs are not affected, but the times that are shown are.")
+	}
+}
+
+func (f *Findings) checkResources(m *Member) {
+	if free := m.metrics["witan_disk_free_bytes"]; m.metrics["witan_read_only"] > 0 {
+		f.add(Problem, m.label()+" refuses writes because its disk is nearly full", "Free some space or enlarge the disk.")
+	} else if free < 2*m.metrics["witan_disk_required_bytes"] || free < m.metrics["witan_disk_size_bytes"]/20 {
+		f.add(Warning, fmt.Sprintf("%s has only %s of free disk space", m.label(), humanize.IBytes(uint64(free))), "Free some space before it refuses writes.")
+	}
+	const fsync = "witan_raft_log_fsync_duration_seconds"
+	if mean := m.metrics[fsync+"_sum"] / max(m.metrics[fsync+"_count"], 1); mean > maxFsyncSeconds {
+		f.add(Warning, fmt.Sprintf("%s needs %.0f ms to sync a write", m.label(), mean*1000), "Give it a faster disk, or one of its own.")
+	}
+	if open, limit := m.metrics["process_open_fds"], m.metrics["process_max_fds"]; open > maxFilesInUse*limit {
+		f.add(Warning, fmt.Sprintf("%s uses %.0f of %.0f file descriptors", m.label(), open, limit), "Raise its limit (LimitNOFILE, ulimit -n).")
+	}
+	if interval := m.metrics["witan_backup_interval_seconds"]; interval > 0 && m.metrics["witan_backup_age_seconds"] > 2*interval {
+		f.add(Warning, m.label()+" has made no recent backup", "Its log says why. Make one now: witanctl backup")
+	}
+}
+
+func (f *Findings) checkSetup(members []*Member) {
+	versions, mayBackUp := map[string]bool{}, false
+	for _, m := range members {
+		if m.Version != "" {
+			versions[m.Version] = true
+		}
+		mayBackUp = mayBackUp || m.State != StateUnstarted && m.metrics == nil || m.metrics["witan_backup_interval_seconds"] > 0
+	}
+	if len(versions) > 1 {
+		f.add(Warning, "the members run different versions: "+strings.Join(slices.Sorted(maps.Keys(versions)), ", "), "Finish the upgrade.")
+	}
+	if !mayBackUp {
+		f.add(Note, "no member makes scheduled backups", "Start one with --backup-dir, or run witanctl backup regularly.")
+	}
+}
+
+func (f *Findings) checkAccess(members []*Member, a access) {
+	var urls []string
+	for _, m := range members {
+		urls = slices.Concat(urls, m.PeerURLs, m.ClientURLs)
+	}
+	if i := slices.IndexFunc(urls, isExposed); i >= 0 {
+		f.add(Warning, urls[i]+" is on the network without TLS", "See docs/security.md.")
+	}
+	f.checkLoneAuth(a)
+	switch guest := a.guest; {
+	case guest == nil || guest.User != "", !guest.Enabled && a.v3.Enabled:
+	case !guest.Enabled:
+		f.add(Note, "authentication is off", "Every client may change everything. See witanctl help auth enable.")
+	default:
+		f.checkGuest(guest.Permissions.KV.Read, guest.Permissions.KV.Write)
+	}
+}
+
+// checkGuest warns of the patterns that give guests every key.
+func (f *Findings) checkGuest(read, write []string) {
+	for _, all := range []string{"/*", "*"} {
+		revoke := "witanctl -u root role revoke guest --path " + shell.Quote(all)
+		switch reads := slices.Contains(read, all); {
+		case slices.Contains(write, all):
+			f.add(Warning, "authentication is on, but guests may write every key", revoke+map[bool]string{false: " --write", true: " --readwrite"}[reads])
+		case reads:
+			f.add(Warning, "authentication is on, but guests may read every key", revoke+" --read")
+		}
+	}
+}
+
+func isExposed(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Scheme == "http" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
+}

@@ -1,0 +1,191 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+var versionLabel = regexp.MustCompile(`(?m)^witan_build_info\{.*\bversion="([^"]*)"`)
+
+// Survey asks all members at the same time, and returns them sorted by name.
+func Survey(ctx context.Context, asker Asker, list []Identity) []*Member {
+	members := make([]*Member, len(list))
+	var asking sync.WaitGroup
+	for i, m := range list {
+		members[i] = &Member{Identity: m, State: StateUnstarted}
+		if m.Name != "" {
+			asking.Go(func() { members[i].ask(ctx, asker) })
+		}
+	}
+	asking.Wait()
+	slices.SortStableFunc(members, func(a, b *Member) int { return strings.Compare(a.Name, b.Name) })
+	measureLag(members)
+	return members
+}
+
+func (m *Member) ask(ctx context.Context, asker Asker) {
+	m.State = StateUnreachable
+	for _, endpoint := range asker.Endpoints(m.Identity) {
+		err := m.identify(ctx, asker, endpoint)
+		if err == nil {
+			m.Endpoint, m.Reason, m.err = endpoint, "", nil
+			if m.err = m.read(ctx, asker); m.err != nil {
+				m.Reason = m.err.Error()
+			}
+			return
+		}
+		if m.err == nil {
+			m.Endpoint, m.Reason, m.err = endpoint, err.Error(), err
+		}
+	}
+	switch {
+	case errors.Is(m.err, ErrOlderRelease):
+		m.State = StateReachable
+	case errors.Is(m.err, ErrStarting):
+		m.State, m.leaderless = StateUnready, true
+	case errors.As(m.err, new(answerError)) && slices.Contains(m.ClientURLs, m.Endpoint):
+		m.askStarting(ctx, asker)
+	}
+}
+
+// askStarting finds out whether the member answers only its probes, as it does until it has started.
+func (m *Member) askStarting(ctx context.Context, asker Asker) {
+	ready, err := m.readiness(ctx, asker)
+	if err != nil || !ready.fails("started") {
+		return
+	}
+	m.State, m.Reason, m.leaderless = StateUnready, strings.Join(ready.Reasons, "; "), true
+	if answer, err := asker.Ask(ctx, m.Endpoint, metrics); err == nil {
+		m.metricsText = string(answer.Body)
+	}
+}
+
+// readiness is the answer of /readyz.
+type readiness struct {
+	ok      bool
+	Reasons []string
+	Checks  []struct{ Name, Status string }
+}
+
+// fails reports whether one of the named checks has failed.
+func (r readiness) fails(names ...string) bool {
+	for _, check := range r.Checks {
+		if check.Status != "ok" && slices.Contains(names, check.Name) {
+			return true
+		}
+	}
+	return false
+}
+
+// leaderless reports whether the member is not ready for lack of a quorum.
+func (r readiness) leaderless() bool {
+	return !r.ok && (len(r.Checks) == 0 || r.fails("leader", "quorum"))
+}
+
+func (m *Member) readiness(ctx context.Context, asker Asker) (readiness, error) {
+	answer, err := asker.Ask(ctx, m.Endpoint, readyz)
+	return readinessOf(answer), err
+}
+
+func readinessOf(answer Answer) (r readiness) {
+	_ = json.Unmarshal(answer.Body, &r) // the status is enough
+	r.ok = answer.Status == http.StatusOK
+	return r
+}
+
+// identify checks that it is this member that answers at endpoint.
+func (m *Member) identify(ctx context.Context, asker Asker, endpoint string) error {
+	sent := time.Now()
+	answer, err := asker.Ask(ctx, endpoint, selfStats)
+	if err != nil {
+		return err
+	}
+	var self struct {
+		ID        string
+		StartTime time.Time
+	}
+	if answer.Status != http.StatusOK {
+		return answerError{fmt.Errorf("%s answers with status %d: %.200q", endpoint, answer.Status, answer.Body)}
+	} else if json.Unmarshal(answer.Body, &self) != nil || self.ID != m.ID {
+		return answerError{fmt.Errorf("another server answers at %s", endpoint)}
+	}
+	m.started = self.StartTime
+	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
+		m.skew = max(time.Until(date), sent.Sub(date)-time.Second, 0) // Date is cut to seconds
+	}
+	return nil
+}
+
+func (m *Member) read(ctx context.Context, asker Asker) error {
+	answer, err := asker.Ask(ctx, m.Endpoint, groupStats)
+	if err != nil {
+		return err
+	}
+	var stats struct {
+		Groups, Added []Replica
+		Meta          Replica
+		Upgrade       *Upgrade
+	}
+	if json.Unmarshal(answer.Body, &stats) != nil {
+		return answerError{fmt.Errorf("%s is not witan; use 'witanctl cluster-health'", m.Endpoint)}
+	}
+	m.Groups, m.Added, m.meta, m.Upgrade = stats.Groups, stats.Added, stats.Meta, cmp.Or(stats.Upgrade, knowsNoVersions())
+	if answer, err = asker.Ask(ctx, m.Endpoint, metrics); err != nil {
+		return err
+	}
+	m.readMetrics(string(answer.Body))
+	if answer, err = asker.Ask(ctx, m.Endpoint, version); err != nil {
+		return err
+	}
+	var claimed struct{ Etcdserver string }
+	_ = json.Unmarshal(answer.Body, &claimed) // without it nothing is said of the version
+	m.EtcdVersion = claimed.Etcdserver
+	ready, err := m.readiness(ctx, asker)
+	if err != nil {
+		return err
+	}
+	if m.State = StateReady; !ready.ok {
+		m.State, m.Reason = StateUnready, strings.Join(ready.Reasons, "; ")
+		m.leaderless = ready.leaderless()
+	}
+	return nil
+}
+
+func (m *Member) readMetrics(text string) {
+	m.metricsText, m.metrics = text, map[string]float64{}
+	for line := range strings.SplitSeq(text, "\n") {
+		value, err := strconv.ParseFloat(line[strings.LastIndex(line, " ")+1:], 64)
+		if end := strings.IndexAny(line, "{ "); err == nil && end > 0 {
+			m.metrics[line[:end]] += value
+		}
+	}
+	if match := versionLabel.FindStringSubmatch(text); match != nil {
+		m.Version = match[1]
+	}
+	m.SizeBytes = uint64(m.metrics["witan_store_size_bytes"] + m.metrics["witan_raft_log_size_bytes"])
+	m.MemoryBytes = uint64(m.metrics["process_resident_memory_bytes"])
+}
+
+func measureLag(members []*Member) {
+	newest := map[string]uint64{}
+	for _, m := range members {
+		for _, r := range m.Replicas() {
+			newest[r.name()] = max(newest[r.name()], r.RaftIndex)
+		}
+	}
+	for _, m := range members {
+		for _, r := range m.Replicas() {
+			m.Index, m.Lag = max(m.Index, r.Index), m.Lag+newest[r.name()]-r.RaftIndex
+		}
+	}
+}
