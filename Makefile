@@ -98,7 +98,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt shellcheck lint imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
+check: fmt shellcheck lint console imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -119,6 +119,12 @@ lint: $(LINT) ## run golangci-lint
 .PHONY: shellcheck
 shellcheck: ## check the shell scripts of the examples
 	shellcheck scripts/examples/*.sh
+
+# Debian's ESLint finds its own modules only through NODE_PATH, and its default format needs more packages.
+.PHONY: console
+console: ## check the types and the style of the console's JavaScript, with tsc and ESLint
+	tsc -p httpapi/internal/console
+	cd httpapi/internal/console && NODE_PATH=/usr/share/nodejs eslint --no-eslintrc -c eslintrc.js -f unix ui
 
 .PHONY: imports
 imports: ## check which package imports which, and what comments and pages cite
