@@ -32,7 +32,7 @@ export function openDialog({ title, content, action, submit, aside, danger, wide
   const dialog = h("dialog", { class: wide ? "wide-dialog" : undefined, "aria-label": title }, form);
 
   let busy = false;
-  dialog.oncancel = (event) => busy && event.preventDefault(); // the outcome must be seen
+  dialog.addEventListener("cancel", (event) => busy && event.preventDefault()); // the outcome must be seen
   form.onsubmit = async (event) => {
     event.preventDefault();
     if (busy) return;
