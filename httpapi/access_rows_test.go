@@ -10,6 +10,7 @@ const (
 	classWhoami class = "v2's guests and users"
 	classV2Keys class = "v2's keys below /app"
 	classV2Root class = "administration through v2"
+	classV3Self class = "all who show no wrong credentials of v3"
 	classV3User class = "any user of v3"
 	classV3Keys class = "v3's keys below app/"
 	classV3Root class = "administration through v3"
@@ -24,6 +25,7 @@ const (
 	v2Guests = "nobody v3-root-cert " + v2Users
 	v3Roots  = "v3-root v3-root-basic v3-root-cert"
 	v3Users  = "v3-app " + v3Roots
+	v3Guests = "nobody v2-root-cert v3-idle " + v3Users
 )
 
 // accessState is a cluster's auth, a member's flag, and who is served then. A missing class is open to everybody.
@@ -46,15 +48,15 @@ var accessStates = []accessState{
 	}},
 	{"both", true, true, "", map[class]string{
 		classWhoami: v2Guests, classV2Keys: v2Users, classV2Root: v2Roots,
-		classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
+		classV3Self: v3Guests, classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
 	}},
 	{"only v3", false, true, "", map[class]string{
 		classV2Keys: locked, classV2Root: v3Roots,
-		classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
+		classV3Self: v3Guests, classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
 	}},
 	{"only v3, v2 unprotected", false, true, "v2", map[class]string{
 		classV2Root: v3Roots,
-		classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
+		classV3Self: v3Guests, classV3User: v3Users + " v3-idle", classV3Keys: v3Users, classV3Root: v3Roots,
 	}},
 }
 
@@ -151,5 +153,6 @@ var v3PathRows = []struct {
 	{classV3Keys, "/v3/keys", "DELETE /v3/keys/app/a"},
 	{classV3Root, "/v3/auth/user/list", "POST /v3beta/auth/user/list"},
 	{classV3Root, "/v3/auth/user/list", "POST /v3alpha/auth/user/list"},
+	{classV3Self, "/v3/auth/whoami", "GET /v3/auth/whoami"},
 	{classPublic, "/v3/*", "POST /v3/unknown"},
 }

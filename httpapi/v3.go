@@ -111,6 +111,8 @@ func auditClass(rt *route.Route, need route.Access) route.Access {
 		return route.OfCall(rt.Call).Write
 	case rt.Pattern == route.V3Keys:
 		return route.ByKey
+	case rt.Pattern == route.V3Whoami: // it checks passwords
+		return route.AnyCaller
 	}
 	return need
 }

@@ -1704,6 +1704,47 @@ paths:
       responses:
         '200': { description: The response., content: { application/json: { schema: { $ref: '#/components/schemas/V3MoveLeaderResponse' } } } }
         default: { $ref: '#/components/responses/V3Error' }
+  /v3/auth/whoami:
+    get:
+      tags: [v3]
+      operationId: v3Whoami
+      summary: Show the caller of the v3 API and its permissions
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v3/auth/whoami
+        {"enabled":false,"locked":false,"user":"","method":"none","roles":[],"root":true,"permissions":{"read":[{"key":"AA==","range_end":"AA=="}],"write":[{"key":"AA==","range_end":"AA=="}]}}
+      description: Not in etcd. It needs no credentials.
+      responses:
+        '200':
+          description: The caller.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [enabled, locked, user, method, roles, root, permissions]
+                properties:
+                  enabled: { type: boolean, description: Whether v3 has auth enabled. }
+                  locked: { type: boolean, description: 'Whether the keys are refused to everybody, because only v2 has auth enabled.' }
+                  user: { type: string, description: The user of v3. Empty without credentials and while auth is disabled. }
+                  method: { type: string, description: '`password`, `token`, `certificate` or `none`.' }
+                  roles: { type: array, items: { type: string } }
+                  root: { type: boolean, description: Whether the caller may make the calls that need the role `root`. }
+                  permissions:
+                    type: object
+                    properties:
+                      read: &flatRanges
+                        type: array
+                        description: The ranges of all roles, merged and in order. A `range_end` of one zero byte follows all keys.
+                        items: { type: object, properties: { key: { type: string, format: byte }, range_end: { type: string, format: byte } } }
+                      write: *flatRanges
+        '401':
+          description: Auth is enabled, and the request has a wrong password or a token that has ended.
+          content: { application/json: { schema: { $ref: '#/components/schemas/V3Error' } } }
+        default: { $ref: '#/components/responses/V3Error' }
+    head:
+      tags: [v3]
+      operationId: headV3Whoami
+      summary: The headers that a GET would have
+      responses: *plainHead
   /v3/auth/status:
     post:
       tags: [v3]

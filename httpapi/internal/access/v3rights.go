@@ -29,8 +29,9 @@ type V3Rights struct {
 	// Version changes whenever the rest may.
 	Version [2]uint64
 
-	user  string
-	table *flatauth.Table
+	enabled bool // v3 has auth enabled
+	user    string
+	table   *flatauth.Table
 }
 
 // IsUser reports whether the caller is this user of v3.
@@ -62,7 +63,7 @@ func (c *V3Caller) rightsUnder(t bothTables) V3Rights {
 
 // rightsOfUser returns the rights while v3 has auth enabled.
 func (c *V3Caller) rightsOfUser(table *flatauth.Table) V3Rights {
-	r := V3Rights{Version: [2]uint64{table.Version}}
+	r := V3Rights{Version: [2]uint64{table.Version}, enabled: true}
 	switch user, exists := table.Users[c.user]; {
 	case c.refused != nil:
 		r.NoKeys = c.refused

@@ -5,6 +5,7 @@ import "strings"
 // Paths of the v3 API over HTTP/1.
 const (
 	V3Keys    = "/v3/keys" // Path maps every key of the flat key space to it
+	V3Whoami  = "/v3/auth/whoami"
 	V3Unknown = "/v3/*"
 )
 
@@ -18,6 +19,7 @@ func v3Routes() []*Route {
 	)
 	return []*Route{
 		{Pattern: V3Keys, Methods: "HEAD,GET,PUT,DELETE", Read: Public, Write: Public, Label: V3Keys, Waits: InHandler, V3: true},
+		{Pattern: V3Whoami, Methods: "GET", Read: Public, Write: Public, Label: V3Whoami, V3: true},
 		{Pattern: V3Unknown, Methods: "GET,POST", Read: Public, Write: Public, V3: true},
 
 		call("kv/range", kv+"Range"),

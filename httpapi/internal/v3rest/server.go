@@ -11,6 +11,7 @@
 //	write.go, lease.go    PUT and DELETE; the lease behind a TTL
 //	wait.go               long polls and server-sent events
 //	encode.go             keys as JSON and as headers
+//	whoami.go             /v3/auth/whoami, the other route that etcd lacks
 package v3rest
 
 import (
@@ -68,10 +69,15 @@ func (s *Server) RegisterService(_ *grpc.ServiceDesc, service any) {
 	}
 }
 
-// Handlers returns the handler for the row of route.Table that this package serves.
+// Handlers returns the handlers for the rows of route.Table that this package serves.
 func (s *Server) Handlers() route.Handlers {
-	return route.Handlers{route.V3Keys: func(w http.ResponseWriter, r *http.Request) {
-		err := s.serve(w, r)
+	return route.Handlers{route.V3Keys: handler(s.serve), route.V3Whoami: handler(s.whoami)}
+}
+
+// handler returns a handler that responds with the error of serve, if there is one.
+func handler(serve func(http.ResponseWriter, *http.Request) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		err := serve(w, r)
 		if err == nil {
 			return
 		}
@@ -80,7 +86,7 @@ func (s *Server) Handlers() route.Handlers {
 			e.RetryAfter = max(e.RetryAfter, time.Second) // nothing was done, so a gateway may try another member
 		}
 		e.Write(w)
-	}}
+	}
 }
 
 // request is a request that is being served.

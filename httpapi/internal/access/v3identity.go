@@ -1,0 +1,52 @@
+package access
+
+import (
+	"context"
+	"errors"
+
+	"github.com/witan-kv/witan/internal/flatauth"
+)
+
+// V3Identity is what a caller is told about itself: the response body of GET /v3/auth/whoami.
+type V3Identity struct {
+	Enabled bool     `json:"enabled"` // v3 has auth enabled
+	Locked  bool     `json:"locked"`  // only v2 has, so the keys are refused to everybody
+	User    string   `json:"user"`
+	Method  string   `json:"method"`
+	Roles   []string `json:"roles"`
+	Root    bool     `json:"root"` // the caller may administer the cluster
+
+	Permissions struct {
+		Read  []flatauth.Range `json:"read"`
+		Write []flatauth.Range `json:"write"`
+	} `json:"permissions"`
+}
+
+// Describe returns the identity of c, whose rights are r. A password or token that v3 does not accept is
+// an error. To have none is not, since that is how a client learns that it needs one.
+func (c *V3Caller) Describe(ctx context.Context, r *V3Rights) (V3Identity, error) {
+	id := V3Identity{
+		Enabled: r.enabled, Locked: errors.Is(r.NoKeys, ErrV3KeysLocked),
+		User: r.user, Method: "none", Roles: []string{}, Root: r.NotRoot == nil,
+	}
+	credential := credentialOf(ctx)
+	switch {
+	case r.enabled && credential != "" && r.NoKeys != nil:
+		return V3Identity{}, r.NoKeys
+	case r.user == "":
+	case c.certificate:
+		id.Method = "certificate"
+	case isBasic(credential):
+		id.Method = "password"
+	default:
+		id.Method = "token"
+	}
+	if r.user != "" {
+		id.Roles = append(id.Roles, r.table.Users[r.user].Roles...)
+	}
+	id.Permissions.Read, id.Permissions.Write = r.Grant.Ranges()
+	if r.AllKeys {
+		id.Permissions.Read, id.Permissions.Write = flatauth.AllKeys(), flatauth.AllKeys()
+	}
+	return id, nil
+}
