@@ -74,7 +74,7 @@ export function keyPath(api, key) {
 export async function send(call, signal) {
   const headers = new Headers(call.headers);
   const signedIn = credentialsFor(call);
-  if (signedIn) headers.set("Authorization", signedIn.authorization);
+  if (signedIn && !headers.has("Authorization")) headers.set("Authorization", signedIn.authorization);
   if (call.json !== undefined) headers.set("Content-Type", "application/json");
   const body = call.json === undefined ? call.body : JSON.stringify(call.json);
   const response = await fetch(urlOf(call), { method: call.method, headers, body, signal, cache: "no-store" }).catch(unanswered(signal));

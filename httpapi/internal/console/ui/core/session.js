@@ -1,33 +1,141 @@
 // Who the user is in each API, and what that user may do. The server decides; this only keeps the
 // console from offering what would be refused.
 
+import { credentials, fetchJSON, hasStatus } from "./api.js";
+import { toBase64, toBytes } from "./bytes.js";
+import { repeat, sleep } from "./loop.js";
+import { patternSet, prefixRange, rangeSet } from "./ranges.js";
+import { toast } from "./widgets.js";
+
 /** @typedef {import("./api.js").Api} Api */
 /** @typedef {"read" | "write"} Access */
 
-/** @returns {Promise<void>} when the caller is known, or cannot be known now */
-export async function startSession() {}
+/**
+ * @template Permission
+ * @typedef {object} Caller the answer of an API's whoami
+ * @property {boolean} enabled whether this API has auth enabled
+ * @property {string} user empty for a guest
+ * @property {string} method
+ * @property {string[]} roles
+ * @property {Record<Access, Permission[]>} permissions
+ */
 
-/** @param {() => void} _listener is called when the user or the rights have changed */
-export function onCallerChange(_listener) {}
+/** @typedef {{v2: Caller<string>, v3: Caller<import("./ranges.js").Range>}} Callers */
+
+/** @type {Api[]} */
+export const APIS = ["v2", "v3"];
+
+const NOBODY = { enabled: false, user: "", method: "none", roles: [] };
 
 /**
- * @param {Api} _api
- * @param {Access} _access
- * @param {string} _key
- * @returns {boolean}
+ * Until the server answers, nothing is held back.
+ * @type {Callers}
  */
-export function may(_api, _access, _key) {
-  return true;
+export const callers = {
+  v2: { ...NOBODY, permissions: { read: ["/*"], write: ["/*"] } },
+  v3: { ...NOBODY, permissions: { read: [prefixRange("")], write: [prefixRange("")] } },
+};
+
+const PAUSE = 5000;
+const changes = new EventTarget();
+let sets = keySets();
+let asked = 0; // counts the calls of refreshSession, so that an old answer never replaces a newer one
+let answered = 0;
+
+/** @returns {Promise<void>} when the caller is known, or cannot be known now */
+export async function startSession() {
+  await refreshSession().catch(() => {}); // the banner tells of an outage
+  const forever = new AbortController().signal;
+  sleep(PAUSE, forever).then(() => repeat(forever, PAUSE, refreshSession));
+}
+
+/** @param {() => void} listener is called when the user or the rights have changed */
+export function onCallerChange(listener) {
+  changes.addEventListener("change", listener);
 }
 
 /**
- * @param {Api} _api
- * @param {Access} _access
- * @param {string} _prefix a directory of v2, or any prefix of v3
+ * Asks the server again.
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<void>}
+ */
+export async function refreshSession(signal) {
+  const turn = ++asked;
+  const [v2, v3] = await Promise.all(APIS.map((api) => identify(api, signal)));
+  if (turn < answered) return;
+  answered = turn;
+  const before = JSON.stringify(callers);
+  Object.assign(callers, { v2, v3 });
+  if (JSON.stringify(callers) === before) return;
+  for (const api of APIS) if (!callers[api].enabled) credentials.delete(api);
+  sets = keySets();
+  changes.dispatchEvent(new Event("change"));
+}
+
+/**
+ * @param {Api} api
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Caller<unknown>>}
+ */
+async function identify(api, signal) {
+  const used = credentials.get(api);
+  try {
+    const { enabled, user, method, roles, permissions } = await fetchJSON({ path: `${api}/auth/whoami` }, signal);
+    return { enabled, user, method, roles, permissions: permissions.kv ?? permissions };
+  } catch (error) {
+    if (hasStatus(error, 404, 501)) return callers[api]; // a member of an earlier release, behind a gateway
+    if (!used || !hasStatus(error, 401)) throw error;
+    if (credentials.get(api) === used) {
+      credentials.delete(api);
+      toast(`Signed out of ${api}: the password is no longer accepted`);
+    }
+    return identify(api, signal);
+  }
+}
+
+/**
+ * Makes the requests to an API use a password from now on. Call refreshSession afterwards.
+ * @param {Api} api
+ * @param {string} user
+ * @param {string} password
+ * @returns {Promise<void>} it fails if the server does not accept them
+ */
+export async function signIn(api, user, password) {
+  const authorization = `Basic ${toBase64(toBytes(`${user}:${password}`))}`;
+  await fetchJSON({ path: `${api}/auth/whoami`, headers: { Authorization: authorization } });
+  credentials.set(api, { user, authorization });
+}
+
+/** @returns {Promise<void>} */
+export async function signOut() {
+  credentials.clear();
+  await refreshSession().catch(() => location.reload()); // what the user has seen must go, even in an outage
+}
+
+/** @returns {Record<Api, Record<Access, import("./ranges.js").KeySet>>} */
+function keySets() {
+  const [v2, v3] = [callers.v2.permissions, callers.v3.permissions];
+  return { v2: { read: patternSet(v2.read), write: patternSet(v2.write) }, v3: { read: rangeSet(v3.read), write: rangeSet(v3.write) } };
+}
+
+/**
+ * @param {Api} api
+ * @param {Access} access
+ * @param {string} key
+ * @returns {boolean}
+ */
+export function may(api, access, key) {
+  return sets[api][access].has(key);
+}
+
+/**
+ * @param {Api} api
+ * @param {Access} access
+ * @param {string} prefix a directory of v2, or any prefix of v3
  * @returns {boolean} whether all keys below it are allowed
  */
-export function mayBelow(_api, _access, _prefix) {
-  return true;
+export function mayBelow(api, access, prefix) {
+  return sets[api][access].hasBelow(prefix);
 }
 
 /**
@@ -35,10 +143,23 @@ export function mayBelow(_api, _access, _prefix) {
  * @returns {{key: string, below: boolean}[]} the keys and prefixes from which the user can start to read
  */
 export function readable(api) {
-  return [{ key: api === "v2" ? "/" : "", below: true }];
+  return sets[api].read.starts();
 }
 
-/** @returns {Api | undefined} the API whose credentials may change members and take backups, for Call.as */
-export function rootApi() {
-  return "v2";
+/**
+ * @param {Api} api
+ * @returns {boolean} whether its keys are refused to everybody, because only the other API has auth enabled
+ */
+export function isLocked(api) {
+  return !callers[api].enabled && callers[api].permissions.read.length === 0;
+}
+
+/**
+ * @param {Api} api whose routes are called
+ * @returns {Api | undefined} the API whose credentials may change members and users and take backups, for Call.as
+ */
+export function rootApi(api = "v2") {
+  const ruling = [api, ...APIS].find((one) => callers[one].enabled);
+  if (!ruling) return api;
+  return callers[ruling].roles.includes("root") ? ruling : undefined;
 }

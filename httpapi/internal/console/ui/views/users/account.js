@@ -1,8 +1,80 @@
-// The control in the sidebar that shows who is signed in.
+// Signing in and out: the control in the sidebar, and the dialog.
 
-import { h } from "../../core/dom.js";
+import { credentials, hasStatus } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
+import { openDialog } from "../../core/dialog.js";
+import { h, redraw } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { APIS, callers, isLocked, onCallerChange, refreshSession, signIn, signOut } from "../../core/session.js";
+import { empty, field, toast } from "../../core/widgets.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
 
 /** @returns {HTMLElement} */
 export function accountControl() {
-  return h("div");
+  const element = h("div", { class: "account" });
+  onCallerChange(() => {
+    const names = [...new Set(APIS.map((api) => printable(callers[api].user)))].filter(Boolean).join(", ");
+    redraw(element,
+      names && h("a", { class: "button quiet", href: "#/users", "aria-label": `Signed in as ${names}` }, icon("user"), h("span", { class: "clip" }, names)),
+      credentials.size > 0
+        ? h("button", { class: "quiet", onclick: signOut }, icon("leave"), h("span", { class: "wide" }, "Sign out"))
+        : APIS.some((api) => callers[api].enabled) && signInButton(undefined, ""));
+  });
+  return element;
+}
+
+/**
+ * @param {Api} [api] the one to propose
+ * @param {string} look
+ * @returns {HTMLElement}
+ */
+export function signInButton(api, look = "primary") {
+  return h("button", { class: look, "data-api": api, onclick: () => openSignIn(api) }, icon("enter"), "Sign in");
+}
+
+/**
+ * @param {Api} api
+ * @param {string} what
+ * @returns {HTMLElement} says why the user may not read something, and what would help
+ */
+export function noAccess(api, what = "keys") {
+  const { user } = callers[api];
+  if (isLocked(api)) {
+    return empty(`The keys of ${api} are refused`, h("p", {}, `Only the other API has auth enabled. Its root can enable auth in ${api} too, under `,
+      h("a", { href: `#/users?api=${api}` }, "Users"), "."));
+  }
+  return user
+    ? empty(`No ${what} to show`, h("p", {}, `The roles of ${printable(user)} in ${api} do not allow reading any.`))
+    : empty(`Sign in to see ${what}`, signInButton(api));
+}
+
+/** @param {Api} [proposed] */
+function openSignIn(proposed) {
+  const enabled = APIS.filter((api) => callers[api].enabled);
+  const user = h("input", { required: true, autocomplete: "username", autocapitalize: "none", spellcheck: "false" });
+  const password = h("input", { type: "password", required: true, autocomplete: "current-password" });
+  const where = h("select", {}, h("option", { value: "" }, "v2 and v3"), enabled.map((api) => h("option", {}, api)));
+  where.value = (credentials.size > 0 && proposed) || "";
+  openDialog({
+    title: "Sign in",
+    action: "Sign in",
+    content: [
+      field("User", user),
+      field("Password", password, "Only this tab keeps it, until you reload or close it."),
+      enabled.length > 1 && field("API", where, "Each API has users of its own."),
+    ],
+    async submit() {
+      if (user.value.includes(":")) throw new Error("A name with a colon cannot sign in with a password");
+      const apis = enabled.filter((api) => api === (where.value || api));
+      const results = await Promise.allSettled(apis.map((api) => signIn(api, user.value, password.value)));
+      const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
+      if (errors.length === apis.length) {
+        password.select();
+        throw errors.find((error) => !hasStatus(error, 401)) ?? new Error("The user or the password is wrong");
+      }
+      await refreshSession();
+      if (errors.length > 0) toast(`Signed in to ${apis.find((_, i) => results[i].status === "fulfilled")} only`);
+    },
+  });
 }
