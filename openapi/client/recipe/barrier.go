@@ -4,14 +4,16 @@ import (
 	"context"
 	"errors"
 	"path"
-	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/openapi/client"
 )
 
+// openName is the key that keeps a barrier open.
+const openName = "open"
+
 // Barrier holds processes back until Count of them wait at the same time. Then
-// it stays open: delete Dir when all have passed, or use a new one each round.
+// it stays open: delete Dir when all have passed, or use a [CyclicBarrier].
 //
 // A waiter that is paused for longer than TTL stops counting, and waits or
 // passes when it runs again. One that has died counts until its TTL is over, so
@@ -26,7 +28,7 @@ type Barrier struct {
 // Wait returns nil when the barrier is open.
 func (b Barrier) Wait(ctx context.Context) error {
 	for {
-		lease, err := join(ctx, b.Client, b.Dir, b.TTL, "")
+		lease, err := join(ctx, b.Client, b.Dir, "", b.TTL, "")
 		if err != nil {
 			return err
 		}
@@ -40,10 +42,10 @@ func (b Barrier) Wait(ctx context.Context) error {
 
 // awaitOpen waits for the key "open". Any waiter that counts enough waiters writes that key.
 func (b Barrier) awaitOpen(ctx context.Context) error {
-	open := path.Join("/", b.Dir, "open")
+	open := path.Join("/", b.Dir, openName)
 	for {
 		l, err := list(ctx, b.Client, b.Dir)
-		if err != nil || slices.ContainsFunc(l.nodes, func(n *client.Node) bool { return n.Key == open }) {
+		if err != nil || l.find(openName) != nil {
 			return err
 		}
 		if len(l.leases()) >= b.Count {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"path"
 	"slices"
 
 	"github.com/witan-kv/witan/openapi/client"
@@ -35,6 +36,14 @@ func list(ctx context.Context, c *client.Client, dir string) (listing, error) {
 // leases returns the keys that have a TTL.
 func (l listing) leases() []*client.Node {
 	return slices.DeleteFunc(slices.Clone(l.nodes), func(n *client.Node) bool { return n.Expiration == nil })
+}
+
+// find returns the key that has a name, or nil.
+func (l listing) find(name string) *client.Node {
+	if i := slices.IndexFunc(l.nodes, func(n *client.Node) bool { return path.Base(n.Key) == name }); i >= 0 {
+		return l.nodes[i]
+	}
+	return nil
 }
 
 // follow yields a view of a directory at first and whenever it differs from the last one. watched

@@ -34,18 +34,27 @@ const (
 //
 // A worker that others keep beating to the jobs pauses before it looks again,
 // for 250 ms at most.
+//
+// With MaxTries, each claim is counted in Dir/tries/ID, however it ends, and a
+// job that has used up its tries moves to Dir/failed/ID. Workers without
+// MaxTries neither count nor move jobs. It needs witan's batches.
 type Queue struct {
 	Client *client.Client
 	Dir    string
 	TTL    time.Duration // how long a dead worker keeps its job
+
+	MaxTries int // how often a job is handed out before it is set aside; 0 means for ever
 }
 
-// Job is a claimed job. End it with [Job.Ack], or give it back with Release.
+// Job is a claimed job. End it with [Job.Ack] or [Job.Fail], or give it back with Release.
 type Job struct {
 	*Lease
 	ID    string
 	Value string
-	queue Queue
+	Try   int // 1 for the first claim that was counted; 0 without MaxTries
+
+	queue    Queue
+	modified uint64 // the index at which the job was written
 }
 
 // Push adds a job and returns its id. It does not retry: after
@@ -112,7 +121,14 @@ func (q Queue) claimOldest(ctx context.Context, claims listing, missed map[strin
 		if claimed[id] {
 			continue
 		}
-		if job, err := q.claim(ctx, id); !errors.Is(err, client.ErrKeyExists) && !isGone(err) {
+		job, err := q.claim(ctx, id)
+		if err == nil && q.MaxTries > 0 {
+			job, err = job.count(ctx, claimed)
+		}
+		if errors.Is(err, errSetAside) {
+			continue
+		}
+		if !errors.Is(err, client.ErrKeyExists) && !isGone(err) {
 			return job, err
 		}
 		if !missed[id] {
@@ -134,7 +150,7 @@ func (q Queue) claim(ctx context.Context, id string) (*Job, error) {
 		lease.abort(ctx)
 		return nil, err
 	}
-	return &Job{Lease: lease, ID: id, Value: r.Node.Value, queue: q}, nil
+	return &Job{Lease: lease, ID: id, Value: r.Node.Value, queue: q, modified: r.Node.ModifiedIndex}, nil
 }
 
 // Receipt names the claim, so that another process can call [Queue.Ack].
@@ -143,7 +159,11 @@ func (j *Job) Receipt() string { return j.ID + "." + j.Lease.value }
 // Ack ends the lease and removes the job; see [Queue.Ack].
 func (j *Job) Ack(ctx context.Context) error {
 	j.Detach()
-	return j.queue.Ack(ctx, j.Receipt())
+	err := j.queue.Ack(ctx, j.Receipt())
+	if err == nil && j.Try > 0 {
+		j.queue.forgetTries(ctx, j.ID)
+	}
+	return err
 }
 
 // Ack removes a job that is done. If the claim is gone it returns [ErrLost]
@@ -173,5 +193,7 @@ func (q Queue) claimEntry(id, owner string) entry {
 	return entry{client: q.Client, key: q.claimKey(id), value: owner, ttl: cmp.Or(q.TTL, DefaultTTL)}
 }
 
-func (q Queue) jobKey(id string) string   { return path.Join("/", q.Dir, "jobs", id) }
-func (q Queue) claimKey(id string) string { return path.Join("/", q.Dir, "claims", id) }
+func (q Queue) jobKey(id string) string    { return path.Join("/", q.Dir, "jobs", id) }
+func (q Queue) claimKey(id string) string  { return path.Join("/", q.Dir, "claims", id) }
+func (q Queue) triesKey(id string) string  { return path.Join("/", q.Dir, "tries", id) }
+func (q Queue) failedKey(id string) string { return path.Join("/", q.Dir, "failed", id) }

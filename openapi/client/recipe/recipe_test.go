@@ -20,6 +20,7 @@ func TestRecipes(t *testing.T) {
 	endpoint := witantest.Start(t, "--groups", "4").URL
 	testRecipes(t, endpoint)
 	t.Run("guard", func(t *testing.T) { testGuard(newFixture(t, endpoint)) })
+	t.Run("tries", func(t *testing.T) { testTries(t, endpoint) })
 	t.Run("costs", func(t *testing.T) { testCosts(t, endpoint) })
 }
 
@@ -28,6 +29,8 @@ func testRecipes(t *testing.T, endpoint string) {
 		"exclusion": testExclusion, "lost place": testLostPlace, "partition": testPartition, "renewal": testRenewal,
 		"cancellation": testCancellation, "lost answers": testLostAnswers, "election": testElection,
 		"claims": testClaims, "unclaimable": testUnclaimable, "workers": testWorkers, "barrier": testBarrier, "registry": testRegistry,
+		"semaphore": testSemaphore, "mixed limits": testMixedLimits,
+		"rounds": testRounds, "absentee": testAbsentee, "withdrawal": testWithdrawal, "both barriers": testBothBarriers,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,7 +11,7 @@ import (
 
 // readOnly lists the commands that change no data, and the groups of commands, which only print their help.
 var readOnly = strings.Fields(`get ls watch tree find history diff dump list status doctor health cluster-health discover
-	version completion help member endpoint user role auth queue`)
+	version completion help member endpoint user role auth queue failed`)
 
 // synonyms maps what other tools call a command that only reads to its name here.
 var synonyms = map[string]string{"export": "dump", "list": "ls", "cat": "get", "search": "find", "log": "history"}

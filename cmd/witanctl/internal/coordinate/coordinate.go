@@ -20,9 +20,9 @@ const (
 	exitLost        = 76
 )
 
-// Commands returns lock, elect, queue, register and discover.
+// Commands returns lock, elect, barrier, queue, register and discover.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{lockCommand(app), electCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app)}
+	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app)}
 }
 
 // directory returns where the keys of a name are: below parent, unless the name begins with a slash.
@@ -60,6 +60,22 @@ func (f *ttlFlag) Set(text string) (err error) {
 	if f.Duration, err = time.ParseDuration(text); err != nil || f.Duration < time.Second {
 		return errors.New("give at least one second, such as 15, 15s or 2m")
 	}
+	return nil
+}
+
+// countFlag is a number of at least 1.
+type countFlag int
+
+func (*countFlag) Type() string { return "number" }
+
+func (f *countFlag) String() string { return strconv.Itoa(int(*f)) }
+
+func (f *countFlag) Set(text string) error {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		return errors.New("give a whole number of at least 1")
+	}
+	*f = countFlag(n)
 	return nil
 }
 

@@ -1,3 +1,3 @@
 // Package coordinate has the commands over the client's recipes: lock, elect,
-// queue, register and discover. docs/coordination.md describes them.
+// barrier, queue, register and discover. docs/coordination.md describes them.
 package coordinate

@@ -15,6 +15,7 @@ import (
 
 func lockCommand(app *cli.App) *cobra.Command {
 	h := &holder{app: app}
+	limit := countFlag(1)
 	cmd := &cobra.Command{
 		Use:   "lock NAME [-- COMMAND [ARG...]]",
 		Short: "Hold a lock while a command runs",
@@ -23,27 +24,32 @@ the command did. Without a command, print the fencing token and hold the lock
 until interrupted. A NAME that begins with a slash is the directory itself.
 
 The command gets WITAN_FENCING_TOKEN, which is higher for every later holder.
-If the lock is lost, the command is stopped and the exit code is 76.`,
+If the lock is lost, the command is stopped and the exit code is 76.
+
+With --limit N, up to N hold the lock together, in the order in which they came.
+There are never more holders than the lowest limit among them.`,
 		Example: `  witanctl lock migration -- ./migrate.sh
-  witanctl lock --wait 0 nightly -- ./report.sh`,
+  witanctl lock --wait 0 nightly -- ./report.sh
+  witanctl lock --limit 2 restart -- systemctl restart web`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			host, _ := os.Hostname()
-			return h.lock(cmd, directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()))
+			return h.lock(cmd, directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()), int(limit))
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)
+	cmd.Flags().Var(&limit, "limit", "how many may hold the lock at the same time")
 	return cmd
 }
 
 // lock holds a lock, or the leadership of an election, which has the same keys.
-func (h *holder) lock(cmd *cobra.Command, dir, value string) error {
+func (h *holder) lock(cmd *cobra.Command, dir, value string, limit int) error {
 	ctx := cmd.Context()
 	c, err := h.app.RetryingClient(ctx)
 	if err != nil {
 		return err
 	}
-	lock := recipe.Lock{Client: c, Dir: dir, TTL: h.ttl.Duration, Value: value}
+	lock := recipe.Semaphore{Client: c, Dir: dir, Limit: limit, TTL: h.ttl.Duration, Value: value}
 	lease, err := acquire(cmd, h, lock.Acquire, lock.TryAcquire)
 	if err != nil {
 		return err
@@ -79,7 +85,7 @@ and then behave like lock. Without one, print the value of the leader.`,
 			case hasValue && watch:
 				return cli.Usagef("--watch only observes; leave out the value")
 			case hasValue:
-				return h.lock(cmd, dir, args[1])
+				return h.lock(cmd, dir, args[1], 1)
 			case h.command.Given():
 				return cli.Usagef("a candidate needs a value: elect NAME VALUE -- COMMAND")
 			}

@@ -34,6 +34,7 @@ func V3Commands(app *cli.App) []*cobra.Command {
 
 func v3LockCommand(app *cli.App) *cobra.Command {
 	h := &holder{app: app}
+	limit := countFlag(1)
 	cmd := &cobra.Command{
 		Use:   "lock NAME [[--] COMMAND [ARG...]]",
 		Short: "Hold a lock of v3 while a command runs",
@@ -53,10 +54,15 @@ input but a terminal. If the lock is lost, it is stopped and the exit code is 76
 			if err := cli.V3Args(1, math.MaxInt)(cmd, args); err != nil {
 				return err
 			}
+			if limit > 1 {
+				return cli.Usagef("a lock of v3 has one holder; --limit works on v2 only: witanctl --api 2 lock --limit %d %s", limit, cli.ShellQuote(args[0]))
+			}
 			return h.withV3Client(cmd.Context(), func(c *clientv3.Client) error { return h.v3Lock(cmd, c, args[0]) })
 		},
 	}
 	h.bind(cmd, v3LockTTL)
+	cmd.Flags().Var(&limit, "limit", "refused: only a lock of v2 can have several holders")
+	cmd.Flags().Lookup("limit").Hidden = true
 	return cmd
 }
 

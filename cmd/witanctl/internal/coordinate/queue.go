@@ -3,6 +3,8 @@ package coordinate
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,7 +21,7 @@ func queueCommand(app *cli.App) *cobra.Command {
 		Long: `A queue in /queues/NAME hands out jobs, oldest first. A job that is not
 acknowledged is handed out again, so each is done at least once.`,
 	}
-	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app))
+	cmd.AddCommand(pushCommand(app), popCommand(app), ackCommand(app), failedCommand(app), retryCommand(app))
 	return cmd
 }
 
@@ -60,6 +62,7 @@ func pushCommand(app *cli.App) *cobra.Command {
 
 func popCommand(app *cli.App) *cobra.Command {
 	h := &holder{app: app}
+	var maxTries countFlag
 	cmd := &cobra.Command{
 		Use:   "pop NAME [-- COMMAND [ARG...]]",
 		Short: "Wait for a job and claim it",
@@ -67,9 +70,13 @@ func popCommand(app *cli.App) *cobra.Command {
 if the command succeeds, and goes back to the queue otherwise.
 
 Without one, print a receipt on the first line and then the job. Pass the
-receipt to 'queue ack' within --ttl.`,
+receipt to 'queue ack' within --ttl.
+
+With --max-tries N, a job that was handed out N times and never acknowledged is
+set aside; see 'queue failed'. The command gets WITAN_JOB_TRY, from 1 to N.`,
 		Example: `  while witanctl queue pop mail -- ./send.sh; do :; done
-  witanctl queue pop mail --ttl 5m --wait 0`,
+  witanctl queue pop mail --ttl 5m --wait 0
+  witanctl queue pop mail --max-tries 3 -- ./send.sh`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := app.RetryingClient(cmd.Context())
@@ -77,7 +84,7 @@ receipt to 'queue ack' within --ttl.`,
 				return err
 			}
 			q := newQueue(c, args[0])
-			q.TTL = h.ttl.Duration
+			q.TTL, q.MaxTries = h.ttl.Duration, int(maxTries)
 			job, err := acquire(cmd, h, q.Pop, q.TryPop)
 			if err != nil {
 				return err
@@ -87,6 +94,9 @@ receipt to 'queue ack' within --ttl.`,
 			}
 			job.Detach()
 			result := map[string]any{"id": job.ID, "receipt": job.Receipt(), "token": job.Token(), "value": job.Value}
+			if job.Try > 0 {
+				result["try"] = job.Try
+			}
 			if err = app.Result(result, "%s\n%s", job.Receipt(), job.Value); err != nil {
 				h.release(cmd.Context(), job.Lease) // nobody has the receipt
 			}
@@ -94,18 +104,41 @@ receipt to 'queue ack' within --ttl.`,
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)
+	cmd.Flags().Var(&maxTries, "max-tries", "set a job aside after this many tries (default: never)")
 	return cmd
 }
 
 func (h *holder) work(ctx context.Context, job *recipe.Job) error {
+	env := []string{"WITAN_JOB_ID=" + job.ID}
+	if job.Try > 0 {
+		env = append(env, fmt.Sprint("WITAN_JOB_TRY=", job.Try))
+	}
 	// A command that was told to stop may exit with 0 before its job is done.
-	if err := cmp.Or(h.run(ctx, job.Lease, strings.NewReader(job.Value), "WITAN_JOB_ID="+job.ID), ctx.Err()); err != nil {
-		h.release(ctx, job.Lease)
+	if err := cmp.Or(h.run(ctx, job.Lease, strings.NewReader(job.Value), env...), ctx.Err()); err != nil {
+		h.release(ctx, failingJob{job, h.app})
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), h.ttl.Duration)
 	defer cancel()
 	return lost(job.Ack(ctx))
+}
+
+// failingJob is the lease of a job whose command has failed.
+type failingJob struct {
+	*recipe.Job
+	app *cli.App
+}
+
+// Release gives the job back, or sets it aside after its last try.
+func (j failingJob) Release(ctx context.Context) error {
+	setAside, err := j.Fail(ctx)
+	if setAside {
+		j.app.Warnf("Job %s is set aside after try %d; 'witanctl queue failed' lists it.", cli.Printable(j.ID), j.Try)
+	}
+	if errors.Is(err, recipe.ErrLost) {
+		return nil // the claim is gone already
+	}
+	return err
 }
 
 func ackCommand(app *cli.App) *cobra.Command {

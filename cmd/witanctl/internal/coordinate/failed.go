@@ -1,0 +1,91 @@
+package coordinate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/spf13/cobra"
+
+	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/openapi/client/recipe"
+)
+
+func failedCommand(app *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "failed NAME",
+		Short:   "List the jobs that are set aside",
+		Long:    "Print id and value of each job that 'queue pop --max-tries' has moved to /queues/NAME/failed.",
+		Example: "  witanctl queue failed mail",
+		Args:    nameAnd(0, 0),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := app.BulkClient(cmd.Context())
+			if err != nil {
+				return err
+			}
+			table := app.Table("ID", "VALUE")
+			for job, err := range newQueue(c, args[0]).Failed(cmd.Context()) {
+				if err == nil && app.JSON() {
+					err = app.PrintJSON(job)
+				} else if err == nil {
+					table.Row(cli.Printable(job.ID), app.Preview(job.Value))
+				}
+				if err != nil {
+					return cmp.Or(table.Flush(), err)
+				}
+			}
+			return table.Flush()
+		},
+	}
+}
+
+func retryCommand(app *cli.App) *cobra.Command {
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "retry NAME {ID... | --all}",
+		Short: "Put jobs that are set aside back",
+		Long:  "Put jobs that are set aside back into their old places, with all their tries, and print their ids.",
+		Example: `  witanctl queue retry mail 00000000000000000042
+  witanctl queue retry mail --all`,
+		Args: nameAnd(0, math.MaxInt),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, ids := cmd.Context(), args[1:]
+			if all == (len(ids) > 0) {
+				return cli.Usagef("give either the ids of jobs or --all")
+			}
+			c, err := app.BulkClient(ctx)
+			if err != nil {
+				return err
+			}
+			q := newQueue(c, args[0])
+			if all {
+				for job, err := range q.Failed(ctx) {
+					if err != nil {
+						return err
+					}
+					ids = append(ids, job.ID)
+				}
+			}
+			for _, id := range ids {
+				// With --all, somebody else may have put a job back meanwhile.
+				if err := retryJob(ctx, app, q, id); err != nil && (!all || !errors.Is(err, recipe.ErrNotFailed)) {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "put back all jobs that are set aside")
+	return cmd
+}
+
+func retryJob(ctx context.Context, app *cli.App, q recipe.Queue, id string) error {
+	ctx, cancel := app.Bounded(ctx)
+	defer cancel()
+	if err := q.Retry(ctx, id); err != nil {
+		return fmt.Errorf("job %s of %s: %w", cli.Printable(id), cli.Printable(q.Dir), err)
+	}
+	return app.Result(map[string]string{"id": id}, "%s", cli.Printable(id))
+}

@@ -1,0 +1,67 @@
+package recipe
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+)
+
+// round is the oldest waiters of a CyclicBarrier that have not passed, and no more of them than are needed.
+type round struct {
+	names     map[string]bool
+	count     int    // the highest Count among them
+	last      uint64 // the CreatedIndex of the youngest
+	staysOpen bool   // one of them waits at a Barrier
+}
+
+func (r round) complete() bool { return len(r.names) >= r.count && r.count > 0 }
+
+func (b CyclicBarrier) nextRound(l listing) round {
+	r, passed := round{names: make(map[string]bool)}, passedIndex(l)
+	for _, n := range l.leases() {
+		if n.CreatedIndex <= passed || len(b.Expected) > 0 && !slices.Contains(b.Expected, n.Value) {
+			continue
+		}
+		name, count := n.Value, numberIn(n.Key, countMarker)
+		if name == "" {
+			name = path.Base(n.Key)
+		}
+		if count == 0 {
+			count, r.staysOpen = b.Count, true
+		}
+		r.names[name], r.count, r.last = true, max(r.count, count), n.CreatedIndex
+		if r.complete() {
+			break
+		}
+	}
+	return r
+}
+
+func (b CyclicBarrier) incomplete(r round, seen map[string]bool) *IncompleteError {
+	without := func(names []string, drop map[string]bool) []string {
+		names = slices.DeleteFunc(names, func(name string) bool { return drop[name] })
+		return slices.Compact(slices.Sorted(slices.Values(names)))
+	}
+	return &IncompleteError{
+		Count:   max(r.count, b.Count),
+		Present: slices.Sorted(maps.Keys(r.names)),
+		Left:    without(slices.Collect(maps.Keys(seen)), r.names),
+		Missing: without(slices.Clone(b.Expected), seen),
+	}
+}
+
+// passedIndex returns the value of the key "passed". One that is not below the key's own index was
+// copied from another cluster, and must let nobody through.
+func passedIndex(l listing) uint64 {
+	if n := l.find(passedName); n != nil {
+		if index, err := strconv.ParseUint(n.Value, 10, 64); err == nil && index < n.ModifiedIndex {
+			return index
+		}
+	}
+	return 0
+}
+
+func hasPassed(l listing, token uint64) bool {
+	return token <= passedIndex(l) || l.find(openName) != nil
+}
