@@ -1,6 +1,7 @@
-// Package recipe builds coordination on the v2 API: [Lock], [Election],
-// [Queue], [Barrier] and [Registry]. Each keeps its keys in one directory and
-// also works with etcd. Calls retry temporary failures until their context ends.
+// Package recipe builds coordination on the v2 API: [Lock], [Semaphore],
+// [Election], [Queue], [Barrier], [CyclicBarrier] and [Registry]. Each keeps its
+// keys in one directory and, but for [Queue.MaxTries], also works with etcd.
+// Calls retry temporary failures until their context ends.
 //
 // # Paused holders
 //
