@@ -147,10 +147,10 @@ start_witan() {
 # start_member N starts one member of start_witan, also again after a crash. It does not wait.
 start_member() {
   local _client=http://$net.$1:$_client_port _peer=http://$net.$1:$_peer_port
-  local _command=(witan --name "witan$1" --data-dir "$tmp/witan$1" --initial-cluster "$_cluster"
+  local _argv=(witan --name "witan$1" --data-dir "$tmp/witan$1" --initial-cluster "$_cluster"
     --listen-client-urls "$_client" --advertise-client-urls "$_client"
     --listen-peer-urls "$_peer" --initial-advertise-peer-urls "$_peer" "${_flags[@]//'{ip}'/$net.$1}")
-  spawn "witan$1" "${_command[*]@Q}"
+  spawn "witan$1" "${_argv[*]@Q}"
 }
 
 # site NAME makes the directory NAME, from which `busybox httpd -f -p ADDRESS -h NAME` answers with NAME.
@@ -163,8 +163,12 @@ backend() {
   await "$1 to answer" "curl -fsS http://$2/"
 }
 
+# at_exit COMMAND adds to the clean-up. It runs when the processes are gone and $tmp still exists.
+_at_exit=()
+at_exit() { _at_exit+=("$1"); }
+
 _finish() {
-  local _status=$? _log
+  local _status=$? _log _command
   trap '' INT TERM HUP PIPE
   set +e
   if ((_status > 0 && _status < 128)); then
@@ -173,6 +177,7 @@ _finish() {
     done
   fi
   _end_all
+  for _command in "${_at_exit[@]}"; do (eval "$_command"); done
   cd / && rm -rf "$tmp"
   ((_status)) || printf '\n%s: passed in %d s; nothing is left running.\n' "$_example" $SECONDS
   exit $_status
