@@ -28,7 +28,7 @@ func startTwoAPIs(t *testing.T) twoAPIs {
 		t.Fatal(err)
 	}
 	addUser(t, m, auth.Root, "", "")
-	addUser(t, m, "app", "/app*", "/app*")
+	addUser(t, m, "app", "/app* /services/app/*", "/app*")
 	changeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: "admin2", Hash: string(hash), GrantRoles: []string{auth.Root}})
 	m.changeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "app"})
 	m.changeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app",

@@ -130,6 +130,9 @@ var accessRows = map[string]accessRow{
 	"/v2/search":    {rankReader, rankRoot, "/v2/search?prefix=/app&q=a", ""},
 	"/v2/history/*": {rankReader, rankRoot, "/v2/history/app/a", ""},
 
+	"/v2/services":   {read: rankReader, write: rankRoot},
+	"/v2/services/*": {rankReader, rankRoot, "/v2/services/app", ""},
+
 	"/v2/auth/whoami":   {read: rankGuest, write: rankRoot},
 	"/v2/auth/enable":   {write: rankRoot},
 	"/v2/members":       {write: rankRoot},
@@ -154,7 +157,7 @@ func TestAccessTable(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	addUser(t, m, "idle", "", "")
-	addUser(t, m, "reader", "/app/*", "")
+	addUser(t, m, "reader", "/app/* /services/app/*", "")
 	addUser(t, m, "writer", "/*", "/*") // all keys, which is not root
 	enableAuth(t, m)
 	users := m.users.Load()

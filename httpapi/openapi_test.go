@@ -48,6 +48,8 @@ func TestDocumentHasEveryRoute(t *testing.T) {
 		"/v2/keys":      {"/v2/keys", "/v2/keys/{key}"},
 		"/v2/members/*": {"/v2/members/{id}", "/v2/members/leader"},
 
+		"/v2/services/*": {"/v2/services/{name}"},
+
 		"/ui/*":            {"/ui/", "/ui/{file}"},
 		"/debug/pprof/*":   {"/debug/pprof/{profile}"},
 		"/v2/auth/users/*": {"/v2/auth/users/{name}"},

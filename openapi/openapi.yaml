@@ -48,6 +48,8 @@ security:
 tags:
   - name: keys
     description: Read, write and watch the tree.
+  - name: services
+    description: The keys below `/services` as services and their instances. A caller sees the services whose directories it may list. Not in etcd.
   - name: flat keys
     description: The keys of the v3 API, with plain values. An unknown or contradictory parameter is status 400.
   - name: members
@@ -422,6 +424,111 @@ paths:
       operationId: headSearch
       summary: The headers of a search
       parameters: *searchParameters
+      responses: *headResponses
+
+  /v2/services:
+    get:
+      tags: [services]
+      operationId: listServices
+      summary: List the services and their instances
+      x-curl: |
+        $ curl http://127.0.0.1:2379/v2/keys/services/web/a -XPUT -d 'value={"address":"10.0.0.5:8080","weight":3,"tags":["canary"]}'
+        {"action":"set","node":{"key":"/services/web/a",…}}
+        $ curl http://127.0.0.1:2379/v2/services
+        {"index":…,"view":"…","services":[{"name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{}}]}],"skipped":[]}
+      description: |
+        An instance is the key `/services/NAME/ID`. Its value is an address, or a JSON object with `address`, `weight`, `tags` and `meta`.
+        A long poll responds with the whole list: after a change, after a change of the caller's permissions, after `timeout`, or when
+        the member stops. Continue with `waitIndex` = `index` + 1 to miss no change. A caller who may list no service gets 401.
+      parameters: &servicesParameters
+        - name: tag
+          in: query
+          description: Only the instances that have all these tags, in any case.
+          schema: { type: array, maxItems: 32, items: { type: string } }
+        - name: format
+          in: query
+          description: With `prometheus` the response is that of Prometheus's HTTP service discovery.
+          schema: { type: string, enum: [json, prometheus], default: json }
+        - $ref: '#/components/parameters/quorum'
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/waitIndex'
+        - name: view
+          in: query
+          description: With `wait`, the `view` of the last response. If the caller's permissions have changed since, the response comes at once.
+          schema: { type: string }
+        - name: timeout
+          in: query
+          description: How long to wait, as `30s`, `1m30s` or a number of seconds.
+          schema: { type: string }
+      responses:
+        '200':
+          description: The services, or their targets.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          content:
+            application/json:
+              schema:
+                oneOf: [{ $ref: '#/components/schemas/ServiceList' }, { $ref: '#/components/schemas/TargetGroups' }]
+              example:
+                index: 5
+                view: 1x9k2c
+                services: [{ name: web, instances: [{ id: a, address: '10.0.0.5:8080', host: 10.0.0.5, port: 8080, weight: 3, tags: [canary], meta: { zone: eu }, ttl: 12 }] }]
+                skipped: [{ key: /services/web/b, reason: the weight 300 is not from 0 to 255 }]
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [services]
+      operationId: headServices
+      summary: The headers of the list of services
+      description: It cannot `wait`.
+      parameters: *servicesParameters
+      responses: *headResponses
+
+  /v2/services/{name}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the service.
+        schema: { type: string }
+        example: web
+    get:
+      tags: [services]
+      operationId: getService
+      summary: List the instances of one service
+      x-curl: |
+        $ curl 'http://127.0.0.1:2379/v2/services/web?tag=canary'
+        {"index":…,"view":"…","name":"web","instances":[{"id":"a","address":"10.0.0.5:8080","host":"10.0.0.5","port":8080,"weight":3,"tags":["canary"],"meta":{}}],"skipped":[]}
+        $ curl 'http://127.0.0.1:2379/v2/services/db?format=prometheus'
+        []
+      description: The parameters are those of `/v2/services`. A service that does not exist has no instances.
+      parameters: *servicesParameters
+      responses:
+        '200':
+          description: The instances, or their targets.
+          headers:
+            X-Etcd-Cluster-Id: { $ref: '#/components/headers/X-Etcd-Cluster-Id' }
+            X-Etcd-Index: { $ref: '#/components/headers/X-Etcd-Index' }
+          content:
+            application/json:
+              schema:
+                oneOf: [{ $ref: '#/components/schemas/ServiceInstances' }, { $ref: '#/components/schemas/TargetGroups' }]
+              example: { index: 4, view: 1x9k2c, name: web, instances: [{ id: a, address: '10.0.0.5:8080', host: 10.0.0.5, port: 8080, weight: 3, tags: [canary], meta: { zone: eu }, ttl: 12 }], skipped: [] }
+        '400': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Error' }
+        '500': { $ref: '#/components/responses/Error' }
+        '503': { $ref: '#/components/responses/Unavailable' }
+        default: { $ref: '#/components/responses/Error' }
+    head:
+      tags: [services]
+      operationId: headService
+      summary: The headers of one service
+      description: It cannot `wait`.
+      parameters: *servicesParameters
       responses: *headResponses
 
   /v2/batch:
@@ -2719,6 +2826,68 @@ components:
         events:
           type: array
           items: { $ref: '#/components/schemas/Event' }
+    ServiceList:
+      type: object
+      required: [index, view, services, skipped]
+      properties:
+        index: { type: integer, format: int64, description: The index at which the keys were read. }
+        view: { type: string, description: A digest of the caller's permissions. }
+        services:
+          type: array
+          items: { $ref: '#/components/schemas/Service' }
+        skipped:
+          type: array
+          items: { $ref: '#/components/schemas/SkippedKey' }
+    Service:
+      type: object
+      required: [name, instances]
+      properties:
+        name: { type: string }
+        instances:
+          type: array
+          items: { $ref: '#/components/schemas/Instance' }
+    ServiceInstances:
+      type: object
+      required: [index, view, name, instances, skipped]
+      properties:
+        index: { type: integer, format: int64, description: The index at which the keys were read. }
+        view: { type: string, description: A digest of the caller's permissions. }
+        name: { type: string }
+        instances:
+          type: array
+          items: { $ref: '#/components/schemas/Instance' }
+        skipped:
+          type: array
+          items: { $ref: '#/components/schemas/SkippedKey' }
+    Instance:
+      type: object
+      required: [id, address, host, port, weight, tags, meta]
+      properties:
+        id: { type: string, description: The last element of its key. }
+        address: { type: string }
+        host: { type: string, description: Empty if the address has none. }
+        port: { type: integer, description: 0 if the address has none. }
+        weight: { type: integer, minimum: 0, maximum: 255, description: 0 means that it is draining. }
+        tags: { type: array, items: { type: string } }
+        meta: { type: object, additionalProperties: { type: string } }
+        ttl: { type: integer, format: int64, description: The seconds left. Absent if the key does not expire. }
+    SkippedKey:
+      type: object
+      description: A key below `/services` that is not understood.
+      required: [key, reason]
+      properties:
+        key: { type: string }
+        reason: { type: string }
+    TargetGroups:
+      type: array
+      description: One group for each instance that has a host.
+      items: { $ref: '#/components/schemas/TargetGroup' }
+    TargetGroup:
+      type: object
+      required: [targets, labels]
+      properties:
+        targets: { type: array, items: { type: string } }
+        labels: { type: object, additionalProperties: { type: string }, description: Their names begin with `__meta_witan_`. }
     SearchPage:
       type: object
       required: [action, index, nodes]

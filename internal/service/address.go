@@ -14,6 +14,11 @@ const maxHostBytes = 253
 // schemePorts has the ports that URLs leave out.
 var schemePorts = map[string]string{"http": "80", "ws": "80", "https": "443", "wss": "443"}
 
+// HostPort returns HOST:PORT, or HOST if there is no port. An IPv6 address is in brackets.
+func (in Instance) HostPort() string {
+	return strings.TrimSuffix(net.JoinHostPort(in.Host, strconv.Itoa(in.Port)), ":0")
+}
+
 // SplitAddress returns the host and port of HOST, HOST:PORT, [IPV6]:PORT or a URL. The port is 0 if
 // there is none. For other text, such as the path of a socket, the host is "" too. A host has no
 // character that means something in a configuration file.

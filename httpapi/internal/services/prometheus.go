@@ -2,7 +2,6 @@ package services
 
 import (
 	"maps"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,15 +28,11 @@ func targetGroups(l service.Listing) []targetGroup {
 	for _, s := range l.Services {
 		for _, in := range s.Instances {
 			if in.Host != "" {
-				groups = append(groups, targetGroup{[]string{target(in)}, labels(s.Name, in)})
+				groups = append(groups, targetGroup{[]string{in.HostPort()}, labels(s.Name, in)})
 			}
 		}
 	}
 	return groups
-}
-
-func target(in service.Instance) string {
-	return strings.TrimSuffix(net.JoinHostPort(in.Host, strconv.Itoa(in.Port)), ":0")
 }
 
 func labels(name string, in service.Instance) map[string]string {

@@ -1,0 +1,161 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/internal/service"
+)
+
+// listServices returns a listing, and its names, instances and skipped keys as one line.
+func listServices(t *testing.T, address, query string, headers ...string) (l service.Listing, line string) {
+	t.Helper()
+	resp, body := request(t, address, "GET", "/v2/services?"+query, "", headers...)
+	if err := json.Unmarshal([]byte(body), &l); err != nil || resp.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s %s, %v", query, resp.Status, body, err)
+	}
+	return l, summarizeServices(l)
+}
+
+func summarizeServices(l service.Listing) string {
+	var words []string
+	for _, s := range l.Services {
+		words = append(words, s.Name+":")
+		for _, in := range s.Instances {
+			words = append(words, in.ID)
+		}
+	}
+	for _, s := range l.Skipped {
+		words = append(words, "!"+s.Key)
+	}
+	return strings.Join(words, " ")
+}
+
+func TestServices(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	address := serve(t, m, httpapi.Config{})
+	if _, body := request(t, address, "GET", "/v2/services?format=prometheus", ""); body != "[]\n" {
+		t.Errorf("targets without /services: %s", body)
+	}
+	for _, entry := range [][2]string{
+		{"web/a", `{"address":"[::1]:80","weight":0,"tags":["x","y"],"meta":{"git.ref-name":"v1"}}`},
+		{"web/b", `{"address":"b","tags":["x"]}`},
+		{"web/bad", `{"weight":256}`},
+		{"web/dir/deep", "c:1"},
+		{"web/huge", strings.Repeat("a", 1<<19)},
+		{"web/_hidden", "d:1"},
+		{"web-2/socket", "/run/a.sock"},
+		{"_hidden/a", "e:1"},
+		{"value", "f:1"},
+	} {
+		set(m, "/services/"+entry[0], entry[1])
+	}
+	const skipped = " !/services/value !/services/web/bad !/services/web/dir !/services/web/huge"
+	for query, want := range map[string]string{"": "web: a b web-2: socket", "tag=X": "web: a b", "tag=x&tag=y": "web: a"} {
+		if _, got := listServices(t, address, query); got != want+skipped {
+			t.Errorf("?%s: %s, want %s", query, got, want+skipped)
+		}
+	}
+	for target, want := range map[string]string{
+		"/web/?tag=y": `"name":"web","instances":[{"id":"a","address":"[::1]:80","host":"::1","port":80,"weight":0,"tags":["x","y"],`,
+		"/web?tag=z":  `"name":"web","instances":[],"skipped":[{"key":"/services/web/bad","reason":"the weight 256 is not`,
+		"/none":       `"name":"none","instances":[],"skipped":[]}`,
+		"/value":      `"instances":[],"skipped":[{"key":"/services/value",`,
+
+		"/web-2?format=prometheus": "[]\n",
+		"?format=prometheus": `[{"targets":["[::1]:80"],"labels":{"__meta_witan_address":"[::1]:80","__meta_witan_id":"a",` +
+			`"__meta_witan_meta_git_ref_name":"v1","__meta_witan_service":"web","__meta_witan_tags":",x,y,","__meta_witan_weight":"0"}},{"targets":["b"],`,
+
+		"/_hidden": "not the name of a service", "/web/a": "not the name of a service",
+		"?tag=": `"errorCode":209`, "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
+		"?" + strings.Repeat("tag=a&", service.MaxTags+1): "at most 32",
+	} {
+		if _, body := request(t, address, "GET", "/v2/services"+target, ""); !strings.Contains(body, want) {
+			t.Errorf("%s: %s, want %s", target, body, want)
+		}
+	}
+}
+
+func TestServicesLongPollAndPermissions(t *testing.T) {
+	t.Parallel()
+	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
+		user := basic("app:pw")
+		addUser(t, b, "app", "/services/web/*", "")
+		setKey(t, b, "/services/db/a", "db:1")
+		enableAuth(t, b)
+		for _, target := range []string{"/v2/services/db", "/v2/services/db?wait=true", "/v2/services/none"} {
+			if resp, _ := request(t, address, "GET", target, "", user); resp.StatusCode != http.StatusUnauthorized {
+				t.Errorf("%s: %s", target, resp.Status)
+			}
+		}
+		last, _ := listServices(t, address, "", user)
+		// expectAfter makes changes while a long poll begins or waits; the result must be the same.
+		expectAfter := func(want string, change func()) {
+			t.Helper()
+			c := openConn(t, address)
+			fmt.Fprintf(c, "GET /v2/services?wait=true&waitIndex=%d&view=%s HTTP/1.0\r\n%s\r\n\r\n", last.Index+1, last.View, user)
+			change()
+			resp, err := http.ReadResponse(c.r, nil)
+			if last = (service.Listing{}); err == nil {
+				err = json.NewDecoder(resp.Body).Decode(&last)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := fmt.Sprint(resp.StatusCode, " ", summarizeServices(last)); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		expectAfter("200 web: a", func() { setKey(t, b, "/services/web/a", "a:1") })
+		expectAfter("200 web: a b", func() {
+			for _, form := range []string{"refresh=true&ttl=600", "ttl=600&value=" + url.QueryEscape("a:1")} { // heartbeats
+				request(t, address, "PUT", "/v2/keys/services/web/a", form, basic("root:pw"))
+			}
+			setKey(t, b, "/services/db/b", "not readable")
+			setKey(t, b, "/services/web/_hidden", "")
+			addUser(t, b, "other", "/*", "")
+			setKey(t, b, "/services/web/b", "b:1")
+		})
+		if l, got := listServices(t, address, "wait=true&timeout=1ms", user); got != "web: a b" || l.Services[0].Instances[0].TTL == 0 {
+			t.Errorf("after the timeout: %+v", l)
+		}
+		db := auth.Permissions{Read: []string{"/services/db/*"}}
+		expectAfter("200 db: a b web: a b", func() { changeAuth(t, b, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: db}) })
+		expectAfter("200 ", func() { request(t, address, "DELETE", "/v2/keys/services?recursive=true", "", basic("root:pw")) })
+		expectAfter("401 ", func() { changeAuth(t, b, auth.Command{Op: auth.OpDeleteRole, Name: "app"}) })
+	})
+}
+
+func TestServicesLongPollIsAWatchAndEndsWithTheServer(t *testing.T) {
+	t.Parallel()
+	server := httpapi.NewServer(newMember(t), httpapi.Config{Admission: admission.Limits{Watches: 1}})
+	statuses := make(chan int, 2)
+	for range 2 {
+		go func() { statuses <- direct(server.Handler(), "GET", "/v2/services/web?wait=true", "").Code }()
+	}
+	expect := func(want int) {
+		t.Helper()
+		select {
+		case got := <-statuses:
+			if got != want {
+				t.Errorf("status %d, want %d", got, want)
+			}
+		case <-time.After(time.Minute):
+			t.Fatalf("no status %d", want)
+		}
+	}
+	expect(http.StatusServiceUnavailable)
+	if err := server.Close(t.Context()); err != nil {
+		t.Error(err)
+	}
+	expect(http.StatusOK)
+}
