@@ -31,6 +31,7 @@ func testRecipes(t *testing.T, endpoint string) {
 		"claims": testClaims, "unclaimable": testUnclaimable, "workers": testWorkers, "barrier": testBarrier, "registry": testRegistry,
 		"semaphore": testSemaphore, "mixed limits": testMixedLimits,
 		"rounds": testRounds, "absentee": testAbsentee, "withdrawal": testWithdrawal, "both barriers": testBothBarriers,
+		"attributes": testAttributes,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

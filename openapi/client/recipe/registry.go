@@ -1,20 +1,28 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"net/url"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client"
 )
 
-// Registry lists the instances of one service. An instance is a key in Dir
-// whose value is its address.
+// ErrNotListed says that a service has no such instance.
+var ErrNotListed = errors.New("no such instance is listed")
+
+// Registry lists the instances of one service. An instance is a key in Dir whose value is its
+// address, or a JSON object with its address and attributes (docs/services.md). Members serve
+// those of /services/NAME over HTTP and DNS.
 //
 // An instance that is paused for longer than TTL leaves the list and comes back
 // when it runs again. One that has died stays until its TTL is over, so a
@@ -25,35 +33,97 @@ type Registry struct {
 	TTL    time.Duration
 }
 
+// Attributes describe an instance that registers. The zero value is valid.
+type Attributes struct {
+	Weight *int // its share of the traffic, from 0 (draining) to 255; nil means 1
+	Tags   []string
+	Meta   map[string]string
+}
+
+// Instance is a listed instance.
+type Instance struct {
+	ID      string            `json:"id"` // the last element of its key
+	Address string            `json:"address"`
+	Host    string            `json:"host"`   // "" if Address has none
+	Port    int               `json:"port"`   // 0 if Address has none
+	Weight  int               `json:"weight"` // 0 means that it is draining
+	Tags    []string          `json:"tags"`
+	Meta    map[string]string `json:"meta"`
+}
+
 // Register keeps an address in the list until ctx ends, then removes it and
 // returns nil. It returns earlier only with a permanent error.
 func (r Registry) Register(ctx context.Context, address string) error {
+	_, err := r.RegisterWith(ctx, address, Attributes{})
+	return err
+}
+
+// RegisterWith is Register with attributes. When somebody else changes them, as [Registry.SetWeight]
+// does, the change stays. It returns the last ones, so that the next registration can keep them.
+func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
 	// The key follows from the address, so a restarted instance is not listed
 	// twice. A leading "_" would hide it, and ".." is no name.
-	name := strings.TrimLeft(url.PathEscape(address), "_.")
-	if name == "" {
-		return errors.New("an address is needed, such as 10.0.0.5:8080")
+	id := strings.TrimLeft(url.PathEscape(address), "_.")
+	if id == "" {
+		return a, errors.New("an address is needed, such as 10.0.0.5:8080")
 	}
-	instance := entry{client: r.Client, key: path.Join("/", r.Dir, name), value: address, ttl: r.TTL, shared: true}
+	g := registration{client: r.Client, key: path.Join("/", r.Dir, id), ttl: cmp.Or(r.TTL, DefaultTTL), address: strings.TrimSpace(address), attributes: a}
+	if g.ttl < time.Second {
+		return a, fmt.Errorf("a TTL of %s is too short; the least is 1s", g.ttl)
+	}
+	in := service.Instance{Address: address, Weight: *cmp.Or(a.Weight, new(service.DefaultWeight)), Tags: a.Tags, Meta: a.Meta}
+	var err error
+	if g.value, err = in.Value(); err == nil {
+		err = g.run(ctx)
+	}
+	return g.attributes, err
+}
+
+// SetWeight changes the weight of the instances that have an address or ID, or returns
+// [ErrNotListed]. They stay listed meanwhile, and keep their other attributes and their TTL.
+func (r Registry) SetWeight(ctx context.Context, instance string, weight int) error {
+	if _, err := (service.Instance{Weight: weight}).Value(); err != nil {
+		return err
+	}
 	for {
-		lease, err := retry(ctx, func() (*Lease, error) { return instance.create(ctx) })
-		if err != nil && ctx.Err() != nil {
-			return nil
-		}
-		if err != nil {
+		_, err := retry(ctx, func() (struct{}, error) { return struct{}{}, r.trySetWeight(ctx, instance, weight) })
+		if !isGone(err) { // else a renewal or another change came between the read and the write
 			return err
-		}
-		select {
-		case <-lease.ctx.Done():
-			lease.Detach()
-		case <-ctx.Done():
-			lease.abort(ctx)
-			return nil
 		}
 	}
 }
 
-// Addresses returns the addresses of the instances, sorted.
+func (r Registry) trySetWeight(ctx context.Context, instance string, weight int) error {
+	l, err := list(ctx, r.Client, r.Dir)
+	if err != nil {
+		return err
+	}
+	result := fmt.Errorf("%w: %q in %s", ErrNotListed, instance, r.Dir)
+	for _, n := range l.nodes {
+		in, err := service.Parse(path.Base(n.Key), n.Value)
+		if err != nil || in.Address != instance && in.ID != instance {
+			continue
+		}
+		if result = nil; in.Weight == weight {
+			continue
+		}
+		in.Weight = weight
+		value, err := in.Value()
+		if err != nil {
+			return err
+		}
+		opts := &client.SetOptions{PrevIndex: n.ModifiedIndex}
+		if n.Expiration != nil {
+			opts.TTL = time.Duration(max(n.TTL, 1)) * time.Second
+		}
+		if _, err := r.Client.Set(ctx, n.Key, value, opts); err != nil {
+			return err
+		}
+	}
+	return result
+}
+
+// Addresses returns the addresses of the instances that are not draining, sorted.
 func (r Registry) Addresses(ctx context.Context) ([]string, error) {
 	l, err := list(ctx, r.Client, r.Dir)
 	return addressesOf(l), err
@@ -65,11 +135,42 @@ func (r Registry) Watch(ctx context.Context) iter.Seq2[[]string, error] {
 	return follow(ctx, r.Client, r.Dir, addressesOf, slices.Equal, func(listing) string { return r.Dir })
 }
 
-func addressesOf(l listing) []string {
-	addresses := make([]string, len(l.nodes))
-	for i, n := range l.nodes {
-		addresses[i] = n.Value
+// Instances returns the instances that have all the tags, draining ones too, sorted by address.
+// Invalid entries are left out. A JSON object of another format counts as an address.
+func (r Registry) Instances(ctx context.Context, tags ...string) ([]Instance, error) {
+	l, err := list(ctx, r.Client, r.Dir)
+	return instancesOf(l, tags), err
+}
+
+// WatchInstances is Watch for the result of Instances.
+func (r Registry) WatchInstances(ctx context.Context, tags ...string) iter.Seq2[[]Instance, error] {
+	view := func(l listing) []Instance { return instancesOf(l, tags) }
+	equal := func(a, b []Instance) bool { return reflect.DeepEqual(a, b) }
+	return follow(ctx, r.Client, r.Dir, view, equal, func(listing) string { return r.Dir })
+}
+
+func instancesOf(l listing, tags []string) []Instance {
+	instances := []Instance{}
+	for _, n := range l.nodes {
+		in, err := service.Parse(path.Base(n.Key), n.Value)
+		if errors.Is(err, service.ErrUnknownField) { // programs register their own JSON, and expect it back
+			in, err = service.Parse(path.Base(n.Key), "")
+			in.Address, in.Host, in.Port = n.Value, "", 0
+		}
+		if err == nil && in.HasTags(tags...) {
+			instances = append(instances, Instance{in.ID, in.Address, in.Host, in.Port, in.Weight, in.Tags, in.Meta})
+		}
 	}
-	slices.Sort(addresses)
+	slices.SortFunc(instances, func(a, b Instance) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.ID, b.ID)) })
+	return instances
+}
+
+func addressesOf(l listing) []string {
+	addresses := []string{}
+	for _, in := range instancesOf(l, nil) {
+		if in.Weight > 0 {
+			addresses = append(addresses, in.Address)
+		}
+	}
 	return addresses
 }

@@ -20,9 +20,9 @@ const (
 	exitLost        = 76
 )
 
-// Commands returns lock, elect, barrier, queue, register and discover.
+// Commands returns lock, elect, barrier, queue, register, discover and weight.
 func Commands(app *cli.App) []*cobra.Command {
-	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app)}
+	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app), weightCommand(app)}
 }
 
 // directory returns where the keys of a name are: below parent, unless the name begins with a slash.

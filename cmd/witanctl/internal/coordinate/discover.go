@@ -4,59 +4,96 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
 func newRegistry(c *client.Client, name string) recipe.Registry {
-	return recipe.Registry{Client: c, Dir: directory("/services", name)}
+	return recipe.Registry{Client: c, Dir: directory(service.Dir, name)}
+}
+
+// discovery is one run of discover.
+type discovery struct {
+	app         *cli.App
+	tags        []string
+	watch, long bool
+	printed     []string // the last addresses; nil before the first
 }
 
 func discoverCommand(app *cli.App) *cobra.Command {
-	var watch bool
+	d := &discovery{app: app}
 	cmd := &cobra.Command{
 		Use:   "discover NAME",
 		Short: "Print the addresses of a service",
+		Long: `Print the addresses of a service, without those that are draining (weight 0).
+With --long, print all its instances with their weights, tags and metadata.`,
 		Example: `  witanctl discover web
+  witanctl discover web --tag canary --long
   witanctl discover web --watch -o json`,
 		Args: nameAnd(0, 0),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			show := func(addresses []string) error { return printAddresses(app, addresses, watch) }
-			if watch {
-				return printEach(ctx, app, show, func(c *client.Client) iter.Seq2[[]string, error] { return newRegistry(c, args[0]).Watch(ctx) })
-			}
-			return app.Do(ctx, func(ctx context.Context, c *client.Client) error {
-				addresses, err := newRegistry(c, args[0]).Addresses(ctx)
-				if err != nil {
-					return err
-				}
-				return show(addresses)
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return d.run(cmd.Context(), args[0]) },
 	}
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "keep the list up to date; in a pipe, print it as one line after each change")
+	cmd.Flags().BoolVarP(&d.watch, "watch", "w", false, "keep the list up to date; in a pipe, print it as one line after each change")
+	cmd.Flags().BoolVarP(&d.long, "long", "l", false, "print address, weight, tags and metadata")
+	cmd.Flags().StringSliceVar(&d.tags, "tag", nil, "only instances with all these tags; may be repeated")
 	return cmd
 }
 
-func printAddresses(app *cli.App, addresses []string, live bool) error {
-	lines := make([]string, len(addresses))
-	for i, address := range addresses {
-		lines[i] = cli.Printable(address)
+func (d *discovery) run(ctx context.Context, name string) error {
+	for _, tag := range d.tags {
+		if err := service.CheckTag(tag); err != nil {
+			return cli.Usagef("%v", err)
+		}
 	}
-	if app.JSON() || live && !app.Pretty() {
+	show := d.printAddresses
+	if d.long {
+		show = d.printInstances
+	}
+	if d.watch {
+		return printEach(ctx, d.app, show, func(c *client.Client) iter.Seq2[[]recipe.Instance, error] {
+			return newRegistry(c, name).WatchInstances(ctx, d.tags...)
+		})
+	}
+	return d.app.Do(ctx, func(ctx context.Context, c *client.Client) error {
+		instances, err := newRegistry(c, name).Instances(ctx, d.tags...)
+		if err != nil {
+			return err
+		}
+		return show(instances)
+	})
+}
+
+func (d *discovery) printAddresses(instances []recipe.Instance) error {
+	app, addresses, lines := d.app, []string{}, []string{}
+	for _, in := range instances {
+		if in.Weight > 0 {
+			addresses, lines = append(addresses, in.Address), append(lines, cli.Printable(in.Address))
+		}
+	}
+	if app.JSON() || d.watch && !app.Pretty() {
+		if d.printed != nil && slices.Equal(d.printed, addresses) {
+			return nil // only attributes have changed
+		}
+		d.printed = addresses
 		return app.Result(addresses, "%s", strings.Join(lines, " "))
 	}
-	if live {
+	if d.watch {
 		app.ClearScreen()
 	}
 	if app.Pretty() {
-		lines = append(lines, app.Paint(cli.Faint, cli.Count(len(addresses), "instance")))
+		count := cli.Count(len(addresses), "instance")
+		if draining := len(instances) - len(addresses); draining > 0 {
+			count += fmt.Sprintf(", and %d draining", draining)
+		}
+		lines = append(lines, app.Paint(cli.Faint, count))
 	}
 	for _, line := range lines {
 		if _, err := fmt.Fprintln(app.Stdout, line); err != nil {
@@ -64,4 +101,26 @@ func printAddresses(app *cli.App, addresses []string, live bool) error {
 		}
 	}
 	return nil
+}
+
+func (d *discovery) printInstances(instances []recipe.Instance) error {
+	if d.app.JSON() {
+		return d.app.PrintJSON(instances)
+	}
+	if d.watch {
+		d.app.ClearScreen()
+	}
+	table := d.app.Table("ADDRESS", "WEIGHT", "TAGS", "META")
+	for _, in := range instances {
+		var pairs []string
+		for _, name := range slices.Sorted(maps.Keys(in.Meta)) {
+			pairs = append(pairs, name+"="+cli.Printable(in.Meta[name]))
+		}
+		table.Row(cli.Printable(in.Address), in.Weight, cli.Printable(strings.Join(in.Tags, ",")), strings.Join(pairs, " "))
+	}
+	if err := table.Flush(); err != nil || !d.watch {
+		return err
+	}
+	_, err := fmt.Fprintln(d.app.Stdout) // so that a reader sees where a list ends, also an empty one
+	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witanctl/internal/child"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/cli"
+	"github.com/witan-kv/witan/internal/service"
 	"github.com/witan-kv/witan/openapi/client/recipe"
 )
 
@@ -24,24 +25,61 @@ type instance struct {
 	registry recipe.Registry
 	address  string
 
+	attributes recipe.Attributes // from the flags, and then as they were last listed
+
 	check                       string
 	checkInterval, checkTimeout time.Duration
 }
 
+// attributeFlags are --weight, --tag and --meta.
+type attributeFlags struct {
+	weight     int
+	tags, meta []string
+}
+
+func (f *attributeFlags) bind(cmd *cobra.Command) {
+	cmd.Flags().IntVar(&f.weight, "weight", service.DefaultWeight, "share of the traffic, from 0 (draining) to 255")
+	cmd.Flags().StringSliceVar(&f.tags, "tag", nil, "tags, by which clients select instances; may be repeated")
+	cmd.Flags().StringArrayVar(&f.meta, "meta", nil, "metadata, as `NAME=VALUE`; may be repeated")
+}
+
+// attributes checks the flags, so that a mistake is reported before the command starts.
+func (f *attributeFlags) attributes(address string) (recipe.Attributes, error) {
+	a := recipe.Attributes{Weight: &f.weight, Tags: f.tags, Meta: map[string]string{}}
+	for _, pair := range f.meta {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return a, fmt.Errorf("--meta %.40q is not NAME=VALUE", pair)
+		}
+		a.Meta[name] = value
+	}
+	_, err := service.Instance{Address: address, Weight: f.weight, Tags: a.Tags, Meta: a.Meta}.Value()
+	return a, err
+}
+
 func registerCommand(app *cli.App) *cobra.Command {
 	in, ttl := &instance{app: app}, ttlFlag{recipe.DefaultTTL}
+	var given attributeFlags
 	cmd := &cobra.Command{
 		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
 		Short: "Register an instance of a service while it runs",
 		Long: `Keep ADDRESS in /services/NAME while the command runs, or until interrupted.
 With --check it is listed only while the check passes. After an interrupt the
-address is removed first, and then the command is stopped.`,
+address is removed first, and then the command is stopped.
+
+A weight that "witanctl weight" sets stays until register ends. docs/services.md
+has the format of the key, and the ways to read it.`,
 		Example: `  witanctl register web 10.0.0.5:8080 --check http://localhost:8080/health -- ./web
-  witanctl register db 10.0.0.6:5432 --check pg_isready`,
+  witanctl register db 10.0.0.6:5432 --check pg_isready
+  witanctl register web 10.0.0.7:8080 --weight 3 --tag canary --meta version=1.4`,
 		Args: nameAnd(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if in.checkInterval <= 0 || in.checkTimeout <= 0 {
 				return cli.Usagef("--check-interval and --check-timeout must be above 0")
+			}
+			var err error
+			if in.attributes, err = given.attributes(args[1]); err != nil {
+				return cli.Usagef("%v", err)
 			}
 			c, err := app.RetryingClient(cmd.Context())
 			if err != nil {
@@ -53,6 +91,7 @@ address is removed first, and then the command is stopped.`,
 		},
 	}
 	in.command.Bind(cmd)
+	given.bind(cmd)
 	cmd.Flags().Var(&ttl, "ttl", "time after which the registration of a dead instance expires")
 	cmd.Flags().StringVar(&in.check, "check", "", "health check: an http(s):// URL, tcp://HOST:PORT or a shell command")
 	cmd.Flags().DurationVar(&in.checkInterval, "check-interval", 2*time.Second, "time between health checks")
@@ -83,7 +122,7 @@ func (in *instance) run(ctx context.Context) error {
 // keepListed registers the address whenever it is healthy, until ctx ends.
 func (in *instance) keepListed(ctx context.Context) error {
 	if in.check == "" {
-		return in.registry.Register(ctx, in.address)
+		return in.register(ctx)
 	}
 	for failure := in.probe(ctx); ctx.Err() == nil; {
 		if failure != nil {
@@ -94,7 +133,7 @@ func (in *instance) keepListed(ctx context.Context) error {
 		in.app.Warnf("%s passes its check", in.address)
 		healthy, cancel := context.WithCancelCause(ctx)
 		go func() { cancel(in.awaitHealth(healthy, false)) }()
-		err := in.registry.Register(healthy, in.address)
+		err := in.register(healthy)
 		cancel(nil)
 		if err != nil {
 			return err
@@ -102,6 +141,13 @@ func (in *instance) keepListed(ctx context.Context) error {
 		failure = context.Cause(healthy)
 	}
 	return nil
+}
+
+// register keeps the address listed until ctx ends. An instance that was drained and then failed
+// its check comes back drained.
+func (in *instance) register(ctx context.Context) (err error) {
+	in.attributes, err = in.registry.RegisterWith(ctx, in.address, in.attributes)
+	return err
 }
 
 // awaitHealth repeats the check until it passes or fails as wanted, and returns its result.

@@ -38,6 +38,7 @@ func keyFuncs(values map[string]string, orderLists bool) template.FuncMap {
 		"getallkvs": func() []pair { return s.lists.sort(slices.Clone(s.pairs)) },
 		"ls":        s.ls,
 		"lsdir":     s.lsdir,
+		"service":   s.service,
 	}
 }
 

@@ -1,0 +1,70 @@
+package recipe
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/openapi/client"
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func testAttributes(f fixture) {
+	r, key := f.registry(), f.dir+"/a:1"
+	next, stop := iter.Pull2(r.WatchInstances(f.ctx, "BLUE"))
+	defer stop()
+	wantListed := func(want string) {
+		f.Helper()
+		got, err, _ := next()
+		f.wantEqual(fmt.Sprint(must(got, err)), want)
+	}
+	wantListed("[]")
+	f.wantError(r.SetWeight(f.ctx, "a:1", 0), ErrNotListed)
+
+	ctx, leave := context.WithCancel(f.ctx)
+	last := background(func() Attributes {
+		return must(r.RegisterWith(ctx, "a:1", Attributes{Tags: []string{"blue"}, Meta: map[string]string{"k": "v"}}))
+	})
+	wantListed("[{a:1 a:1 a 1 1 [blue] map[k:v]}]")
+	f.wantError(r.SetWeight(f.ctx, "a:1", 0), nil)
+	wantListed("[{a:1 a:1 a 1 0 [blue] map[k:v]}]")
+	f.wantEqual(f.leaseKeys(), []string{key})
+	f.wantEqual(must(r.Addresses(f.ctx)), []string{})
+
+	// A value that somebody else writes gets a TTL, and comes back after a removal.
+	const changed = `{"weight":7}`
+	must(f.client.Set(f.ctx, key, changed, nil))
+	f.awaitLeases(1)
+	must(f.client.Delete(f.ctx, key, nil))
+	f.awaitLeases(1)
+	f.wantEqual(must(f.client.Get(f.ctx, key, &client.GetOptions{Quorum: true})).Node.Value, changed)
+
+	// An invalid one is replaced.
+	must(f.client.Set(f.ctx, key, `{"weight":700}`, nil))
+	witantest.Eventually(f, "the instance is listed again", func() bool { return len(must(r.Addresses(f.ctx))) == 1 })
+
+	leave()
+	f.wantEqual(*(<-last).Weight, 7)
+	f.wantEqual(len(f.leaseKeys()), 0)
+}
+
+func TestAddressesOfEntries(t *testing.T) {
+	var l listing
+	for i, value := range []string{"c:1", `{"address":"b:1"}`, "", `{"host":"d"}`, `{"weight":0}`, `{"address":`} {
+		l.nodes = append(l.nodes, &client.Node{Key: fmt.Sprint("/web/a:", i), Value: value})
+	}
+	if got, want := fmt.Sprint(addressesOf(l)), `[a:2 b:1 c:1 {"host":"d"}]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestRegistryRefusesBeforeItWrites(t *testing.T) {
+	_, weight := Registry{}.RegisterWith(t.Context(), "a:1", Attributes{Weight: new(256)})
+	for i, err := range []error{weight, Registry{TTL: time.Millisecond}.Register(t.Context(), "a:1"), Registry{}.SetWeight(t.Context(), "a:1", -1)} {
+		if err == nil {
+			t.Errorf("call %d was accepted", i)
+		}
+	}
+}
