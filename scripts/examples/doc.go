@@ -1,0 +1,3 @@
+// Package examples has the scripts that `make example` runs, one for each guide in
+// docs/guides, and their tests. lib.sh is the frame that they share.
+package examples

@@ -1,0 +1,43 @@
+//go:build e2e
+
+package examples
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+// TestE2EExamples runs all examples at the same time, whatever -parallel is: they mostly wait for TTLs.
+func TestE2EExamples(t *testing.T) {
+	bin := t.TempDir()
+	for _, name := range []string{"witan", "witanctl"} {
+		if err := os.Symlink(witantest.Binary(t, name), filepath.Join(bin, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var all sync.WaitGroup
+	for _, name := range names(t) {
+		all.Go(func() { t.Run(name, func(t *testing.T) { testExample(t, bin, name) }) })
+	}
+	all.Wait()
+}
+
+func testExample(t *testing.T, bin, name string) {
+	const lastLines = 12
+	start := time.Now()
+	output, exitCode := runScript(t, bin, "./"+name+".sh")
+	switch {
+	case exitCode != 0 && os.Getenv("CI") == "" && strings.Contains(output, "FAILED: install with"):
+		t.Skip(output) // as witantest.Program does
+	case exitCode != 0 || !strings.Contains(output, name+": passed in"):
+		t.Fatalf("exit code %d:\n%s", exitCode, output)
+	}
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	t.Logf("took %s, and ends:\n%s", time.Since(start).Round(time.Second), strings.Join(lines[max(0, len(lines)-lastLines):], "\n"))
+}

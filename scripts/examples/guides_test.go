@@ -1,0 +1,73 @@
+package examples
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	b, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+// names returns the examples that the Makefile offers.
+func names(t *testing.T) []string {
+	t.Helper()
+	m := regexp.MustCompile(`(?m)^EXAMPLES := (.+)$`).FindStringSubmatch(read(t, "../../Makefile"))
+	if m == nil {
+		t.Fatal("the Makefile has no list EXAMPLES")
+	}
+	return strings.Fields(m[1])
+}
+
+var (
+	shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
+	lineEnd    = regexp.MustCompile(`( +[&\\])?((^| +)#.*)?$`)
+)
+
+// commands returns the lines of a page's sh blocks, without indentation, comments and a final & or \.
+func commands(page string) (lines []string) {
+	for _, block := range shellBlock.FindAllStringSubmatch(page, -1) {
+		for line := range strings.Lines(block[1]) {
+			if line = lineEnd.ReplaceAllString(strings.TrimSpace(line), ""); line != "" {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}
+
+// Each line of a guide's sh blocks stands literally in its example, and so is run by TestE2EExamples.
+func TestGuidesQuoteTheirExamples(t *testing.T) {
+	guides, _ := filepath.Glob("../../docs/guides/*.md")
+	if len(guides) != len(names(t)) {
+		t.Errorf("the guides are %q, but the Makefile has the examples %q", guides, names(t))
+	}
+	readme := read(t, "../../README.md")
+	for _, name := range names(t) {
+		t.Run(name, func(t *testing.T) {
+			start, guide := "make example NAME="+name, read(t, "../../docs/guides/"+name+".md")
+			if !strings.Contains(guide, start) || !strings.Contains(readme, start) {
+				t.Errorf("the guide and README.md must both show %q", start)
+			}
+			quoted := slices.DeleteFunc(commands(guide), func(line string) bool { return line == start })
+			if len(quoted) == 0 {
+				t.Error("the guide has no commands")
+			}
+			script := strings.ReplaceAll(read(t, name+".sh"), `'\''`, `'`)
+			for _, line := range quoted {
+				if !strings.Contains(script, line) {
+					t.Errorf("the guide has a command that %s.sh does not run: %s", name, line)
+				}
+			}
+		})
+	}
+}
