@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"sync"
@@ -132,6 +133,9 @@ func (s *Server) fetch(ctx context.Context, id string) (answers doctor.Answers, 
 		return nil, doctor.ErrStarting
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("it has not answered within %s", patience)
+	}
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" { // it names the address, and needs no more
+		return nil, failed
 	}
 	return nil, err
 }

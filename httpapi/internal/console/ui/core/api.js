@@ -15,6 +15,7 @@ import { queryString } from "./router.js";
  * @property {Uint8Array} [body]
  * @property {unknown} [json] a body in JSON
  * @property {Api} [as] whose credentials to send, if not those of the path's API
+ * @property {boolean} [guest] send no credentials
  */
 
 const ROOT = new URL("..", document.baseURI);
@@ -46,7 +47,7 @@ export const credentials = new Map();
  * @returns {{user: string, authorization: string} | undefined}
  */
 export function credentialsFor(call) {
-  return credentials.get(call.as ?? (call.path.startsWith("v3/") ? "v3" : "v2"));
+  return call.guest ? undefined : credentials.get(call.as ?? (call.path.startsWith("v3/") ? "v3" : "v2"));
 }
 
 /**

@@ -1,7 +1,72 @@
-import { fill } from "../../core/dom.js";
-import { pageHeader } from "../../core/widgets.js";
+// The cluster view: lays out the parts, and draws them again after each report.
+
+import { hasStatus } from "../../core/api.js";
+import { fill, h, redraw } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { followReports } from "../../core/report.js";
+import { rootApi } from "../../core/session.js";
+import { badge, card, empty, errorNotice, notice, pageHeader } from "../../core/widgets.js";
+import { addMember } from "./add.js";
+import { downloadBackup } from "./backup.js";
+import { graphs } from "./graphs.js";
+import { leaderPicture, legend } from "./leaders.js";
+import { membersCard } from "./members.js";
+import { certificatesCard, summary } from "./summary.js";
+import { Samples } from "./traffic.js";
+
+/** @typedef {import("../../core/report.js").Report} Report */
 
 /** @type {import("../../core/router.js").Mount} */
-export function mount(root) {
-  fill(root, pageHeader("Cluster"));
+export function mount(root, _params, signal) {
+  const [status, top, picture, bottom] = [h("div"), h("div", { class: "cluster-parts" }), h("div"), h("div", { class: "cluster-parts" })];
+  const leaders = card("Leaders", legend(), h("div", { class: "card-body" }, picture));
+  const body = h("div", { class: "cluster-parts", hidden: true }, top, leaders, bottom);
+  const samples = new Samples();
+  /** @type {Report | undefined} */
+  let shown;
+
+  fill(root,
+    pageHeader("Cluster", rootApi() && [
+      h("button", { onclick: downloadBackup }, icon("download"), "Backup"),
+      h("button", { onclick: () => addMember() }, icon("plus"), "Add member"),
+    ]),
+    fill(status, empty("Asking the members…")), body);
+
+  const drawLeaders = () => shown && redraw(picture, leaderPicture(shown, picture.clientWidth));
+  addEventListener("resize", drawLeaders, { signal });
+  followReports(({ report, error }) => {
+    if (error) {
+      redraw(status, failure(error, Boolean(shown)));
+    } else if (report) {
+      shown = report;
+      samples.add(report);
+      body.hidden = false;
+      fill(status);
+      redraw(top, summary(report), membersCard(report), graphs(samples.points));
+      redraw(bottom, findingsCard(report), certificatesCard(report));
+      drawLeaders();
+    }
+  }, { asUser: true, signal });
+}
+
+/**
+ * @param {unknown} error
+ * @param {boolean} stale whether an earlier report is on the page
+ * @returns {HTMLElement}
+ */
+function failure(error, stale) {
+  if (hasStatus(error, 404)) return notice("info", "The member that answers runs an older release, which has no report. Use witanctl status.");
+  return stale ? notice("plain", "This is the last report that came. It may be out of date.") : errorNotice(error);
+}
+
+/**
+ * @param {Report} report
+ * @returns {HTMLElement}
+ */
+function findingsCard({ findings }) {
+  const items = findings.map(({ severity, what, advice }) => h("li", {},
+    badge(severity === "problem" ? "bad" : severity === "warning" ? "warn" : "info", severity),
+    h("div", {}, h("p", {}, what), h("small", {}, advice))));
+  return card("Findings", h("small", {}, "The checks of ", h("code", {}, "witanctl doctor")),
+    items.length > 0 ? h("ul", { class: "findings" }, items) : empty("Nothing looks wrong"));
 }

@@ -1,0 +1,70 @@
+// Polls GET /v2/cluster, once for the banner and the cluster view together.
+
+import { ApiError, fetchJSON } from "./api.js";
+import { printable } from "./bytes.js";
+import { repeat } from "./loop.js";
+
+/**
+ * openapi.yaml describes these as ClusterReport and MemberFigures.
+ * @typedef {{reads: number, writes: number, failed: number, latency: {seconds: number, count: number}[]}} Traffic
+ * @typedef {{side: string, kind: string, subject: string, expires: string, soon: boolean}} Certificate
+ * @typedef {{version: string, startTime: string, lag: number, sizeBytes: number, memoryBytes: number, diskFreeBytes: number,
+ *   certificates: Certificate[], backup?: {last?: string, intervalSeconds: number}, traffic: Traffic}} Figures
+ * @typedef {{id: string, name: string, peerURLs: string[], clientURLs: string[], isLearner?: boolean,
+ *   state: string, reason?: string, figures?: Figures}} Member
+ * @typedef {{name: string, leader: string, voters: string[]}} Group
+ * @typedef {{self: string, time: string, quorum: {ok: boolean, reason?: string, voters: number, reachable: number},
+ *   members: Member[], groups: Group[], findings: {severity: string, what: string, advice: string}[]}} Report
+ */
+
+/** @typedef {{report?: Report, error?: unknown}} News the last report that came, and why the last poll failed */
+
+const PAUSE = 2000;
+const PATIENCE = 6000; // a member answers within two seconds, unless it hangs
+
+/** @type {News} */
+let news = {};
+
+/** @type {Map<(news: News) => void, boolean>} with whether each needs the user's own findings */
+const listeners = new Map();
+
+/** @type {AbortController | undefined} */
+let polling;
+
+/**
+ * Calls listener after each poll, the first of which begins now.
+ * @param {(news: News) => void} listener
+ * @param {{asUser?: boolean, signal?: AbortSignal}} options
+ */
+export function followReports(listener, { asUser = false, signal } = {}) {
+  listeners.set(listener, asUser);
+  signal?.addEventListener("abort", () => listeners.delete(listener));
+  pollNow();
+}
+
+/** Asks again without the pause. */
+export function pollNow() {
+  polling?.abort();
+  polling = new AbortController();
+  repeat(polling.signal, PAUSE, async (signal) => {
+    const limit = new AbortController();
+    const timer = setTimeout(() => limit.abort(new ApiError("The server does not answer")), PATIENCE);
+    signal.addEventListener("abort", () => limit.abort());
+    const call = { path: "v2/cluster", guest: ![...listeners.values()].includes(true) };
+    tell({ report: await fetchJSON(call, limit.signal).finally(() => clearTimeout(timer)) });
+  }, (error) => tell({ report: news.report, error }));
+}
+
+/** @param {News} next */
+function tell(next) {
+  news = next;
+  for (const listener of listeners.keys()) listener(news);
+}
+
+/**
+ * @param {{id: string, name: string}} member
+ * @returns {string} its name, or its id until it has started
+ */
+export function nameOf(member) {
+  return printable(member.name || member.id);
+}

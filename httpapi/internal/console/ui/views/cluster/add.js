@@ -1,0 +1,82 @@
+// Adds a member, and shows the command that starts it.
+
+import { fetchJSON } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
+import { curlButton, quote } from "../../core/curl.js";
+import { openDialog } from "../../core/dialog.js";
+import { h } from "../../core/dom.js";
+import { pollNow } from "../../core/report.js";
+import { rootApi } from "../../core/session.js";
+import { command, field, notice } from "../../core/widgets.js";
+
+/** @typedef {{id: string, name: string, peerURLs: string[]}} Listed */
+
+/** @param {Listed} [added] a member that is added already, and only needs its command */
+export async function addMember(added) {
+  const plain = { class: "mono", required: true, spellcheck: "false", autocapitalize: "off" };
+  const name = h("input", { ...plain, pattern: "[^,=]+", title: "A name without a comma or an equals sign" });
+  const peer = h("input", { ...plain, type: "url", placeholder: "http://10.0.0.4:2380", value: added?.peerURLs[0], readonly: Boolean(added) });
+  const client = h("input", { ...plain, type: "url", placeholder: "http://10.0.0.4:2379" });
+  const call = () => ({ method: "POST", path: "v2/members", json: { peerURLs: [peer.value] }, as: rootApi() });
+  let start = "";
+  const done = await openDialog({
+    title: added ? "Start the new member" : "Add a member",
+    content: [
+      field("Name", name),
+      field("Peer URL", peer, "Where the other members reach it. It votes once it has started and caught up."),
+      field("Client URL", client, "Where clients reach it."),
+    ],
+    action: added ? "Show the command" : "Add member",
+    aside: !added && curlButton(call),
+    submit: async () => {
+      /** @type {{members: Listed[]}} */
+      const { members } = await fetchJSON({ path: "v2/members" }); // first, so that nothing fails after the change
+      const chosen = name.value.trim();
+      if (!chosen || members.some((m) => m.name === chosen)) throw new Error("The member needs a name that no other has");
+      const clientURL = client.value.replace(/\/$/, "");
+      if (!/^https?:\/\/[^/?#@]+:\d+$/.test(clientURL)) throw new Error("The client URL must look like http://HOST:PORT");
+      if (clientURL === peer.value) throw new Error("The client URL needs another port than the peer URL");
+      /** @type {Listed} */
+      const member = added ?? await fetchJSON(call());
+      start = startCommand({ ...member, name: chosen }, clientURL, members.filter((m) => m.id !== member.id));
+      pollNow();
+    },
+  });
+  if (!done) return;
+  openDialog({
+    title: `Start ${printable(name.value.trim())}`,
+    content: [
+      h("p", {}, "It is added. Run this on its machine, with an empty data directory:"),
+      command(start),
+      start.includes("https://") && notice("info", "Add the flags for its certificates, as the other members have them."),
+    ],
+    wide: true,
+  });
+}
+
+/**
+ * @param {Listed} member
+ * @param {string} clientURL
+ * @param {Listed[]} others
+ * @returns {string}
+ */
+function startCommand(member, clientURL, others) {
+  const flags = {
+    name: [member.name],
+    "initial-cluster-state": ["existing"],
+    "initial-cluster": [...others, member].flatMap((m) => m.peerURLs.map((url) => `${m.name}=${url}`)),
+    "initial-advertise-peer-urls": member.peerURLs,
+    "listen-peer-urls": member.peerURLs.map(listenURL),
+    "advertise-client-urls": [clientURL],
+    "listen-client-urls": [listenURL(clientURL)],
+  };
+  return ["witan", ...Object.entries(flags).map(([flag, values]) => `--${flag}=${quote(values.join())}`)].join(" \\\n  ");
+}
+
+/**
+ * @param {string} url
+ * @returns {string} with all addresses in place of a host name, on which a server cannot listen
+ */
+function listenURL(url) {
+  return url.replace(/\/\/(?!localhost:|[\d.]+:|\[)[^:]+/, "//0.0.0.0");
+}

@@ -1,0 +1,36 @@
+// Downloads a backup. A link could send no credentials, and would save a file that breaks off.
+
+import { send } from "../../core/api.js";
+import { curlButton } from "../../core/curl.js";
+import { openDialog } from "../../core/dialog.js";
+import { h } from "../../core/dom.js";
+import { formatBytes } from "../../core/format.js";
+import { rootApi } from "../../core/session.js";
+import { saveFile, toast } from "../../core/widgets.js";
+
+// A backup ends with a block of 512 bytes that begins like this (store/backup/doc.go).
+const TRAILER = [0x57, 0x2a, 0x4d, 0x18, 0xf8, 0x01, 0, 0, "E".charCodeAt(0)];
+
+/** Asks, downloads, and saves the file if it is whole. */
+export function downloadBackup() {
+  const call = { path: "v2/backup", as: rootApi() };
+  openDialog({
+    title: "Download a backup",
+    content: [
+      h("p", {}, "It has the keys of v2 and v3, and the users with their password hashes. The cluster keeps serving."),
+      h("small", {}, "The browser holds all of it before it saves the file. For gigabytes, use curl or witanctl backup."),
+    ],
+    action: "Download",
+    aside: curlButton(() => call, "-fsS", "-o", "backup.wbk"),
+    submit: async () => {
+      const response = await send(call);
+      const file = await response.blob().catch(() => new Blob());
+      // A proxy may end a broken response as if it was complete.
+      const end = new Uint8Array(await file.slice(-512).arrayBuffer());
+      if (!TRAILER.every((byte, i) => end[i] === byte)) throw new Error("The download broke off, so nothing was saved");
+      const name = /filename="([^"]+)"/.exec(response.headers.get("Content-Disposition") ?? "")?.[1] ?? "backup.wbk";
+      saveFile(name, file);
+      toast(`Saved ${name}, ${formatBytes(file.size)}`);
+    },
+  });
+}

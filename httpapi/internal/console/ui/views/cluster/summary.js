@@ -1,0 +1,126 @@
+// The figures at the top of the cluster view, and the list of certificates.
+
+import { printable } from "../../core/bytes.js";
+import { h } from "../../core/dom.js";
+import { formatBytes, formatCount, formatDuration, formatTime } from "../../core/format.js";
+import { nameOf } from "../../core/report.js";
+import { badge, card, table } from "../../core/widgets.js";
+
+/** @typedef {import("../../core/report.js").Report} Report */
+/** @typedef {[value: string, detail: string, tone?: string | false]} Figure */
+
+/** @type {Record<string, string>} */
+const KINDS = { certificate: "certificate", intermediate: "intermediate CA", ca: "CA", "extra-ca": "CA", crl: "revocation list" };
+
+/**
+ * @param {Report} report
+ * @returns {HTMLElement}
+ */
+export function summary(report) {
+  const figures = { Health: health(report), Size: size(report), "Last backup": backup(report), Certificates: expiry(report) };
+  return h("dl", { class: "figures" }, Object.entries(figures).map(([name, [value, detail, tone]]) =>
+    h("div", { class: `card ${tone || ""}` }, h("dt", {}, name), h("dd", {}, h("strong", {}, value), h("small", {}, detail)))));
+}
+
+/**
+ * @param {number} voters
+ * @param {number} reachable
+ * @returns {number} how many more may fail; below 0 there is no quorum
+ */
+export function spare(voters, reachable) {
+  return reachable - Math.floor(voters / 2) - 1;
+}
+
+/**
+ * @param {Report} report
+ * @returns {Figure}
+ */
+function health({ quorum, findings }) {
+  if (!quorum.ok) return ["No quorum", `${quorum.reachable} of ${formatCount(quorum.voters, "voter")} reached`, "bad"];
+  const left = spare(quorum.voters, quorum.reachable);
+  const problems = findings.filter((f) => f.severity === "problem").length;
+  const detail = left > 0 ? `Survives the loss of ${formatCount(left, "member")}` : "No member to spare";
+  return problems > 0 ? [formatCount(problems, "problem"), detail, "warn"] : ["Healthy", detail, "good"];
+}
+
+/**
+ * @param {Report} report
+ * @returns {Figure}
+ */
+function size({ members }) {
+  const figures = members.flatMap((m) => m.figures ?? []);
+  if (figures.length === 0) return ["Unknown", "No member has answered"];
+  return [formatBytes(Math.max(...figures.map((f) => f.sizeBytes))), `${formatBytes(Math.min(...figures.map((f) => f.diskFreeBytes)))} free on the fullest disk`];
+}
+
+/**
+ * @param {Report} report
+ * @returns {Figure}
+ */
+function backup({ members, time }) {
+  const [newest] = members.flatMap((m) => (m.figures?.backup ? { ...m.figures.backup, by: nameOf(m) } : []))
+    .sort((a, b) => (b.last ?? "").localeCompare(a.last ?? ""));
+  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["Not scheduled", "No member has --backup-dir"];
+  const detail = `Every ${span(newest.intervalSeconds)}, by ${newest.by}`;
+  if (!newest.last) return ["None yet", detail, "warn"];
+  const age = -secondsTo(newest.last, time);
+  return [`${span(age)} ago`, detail, age > 2 * newest.intervalSeconds && "warn"];
+}
+
+/**
+ * @param {Report} report
+ * @returns {Figure}
+ */
+function expiry(report) {
+  const [first] = certificates(report);
+  if (!first) return ["None", "TLS is off"];
+  return [first.left, `${first.use} of ${first.users.join(", ")}`, first.tone];
+}
+
+/**
+ * @param {Report} report
+ * @returns {HTMLElement | false}
+ */
+export function certificatesCard(report) {
+  const rows = certificates(report).map((c) => [
+    h("span", { class: "mono" }, printable(c.subject)), c.use, c.users.join(", "),
+    h("div", { class: "row" }, formatTime(new Date(c.expires)), badge(c.tone || "plain", c.left)),
+  ]);
+  return rows.length > 0 && card("Certificates", null, table(["Subject", "Use", "Members", "Expires"], rows));
+}
+
+/**
+ * @param {Report} report
+ * @returns {{subject: string, expires: string, use: string, left: string, tone: "bad" | "warn" | false, users: string[]}[]}
+ *   each once, however many members use it; the first expires first
+ */
+function certificates({ members, time }) {
+  const all = new Map();
+  for (const member of members) {
+    for (const { side, kind, subject, expires, soon } of member.figures?.certificates ?? []) {
+      const use = `${side === "peer" ? "Peer" : "Client"} ${KINDS[kind] ?? kind}`;
+      const seconds = secondsTo(expires, time);
+      const key = [expires, use, subject].join();
+      const users = [...(all.get(key)?.users ?? []), nameOf(member)];
+      all.set(key, { subject, expires, use, users, left: seconds < 0 ? "Expired" : `${span(seconds)} left`, tone: seconds < 0 ? "bad" : soon && "warn" });
+    }
+  }
+  return [...all.keys()].sort().map((key) => all.get(key));
+}
+
+/**
+ * @param {string} time
+ * @param {string} now by the member's clock, because the browser's may be wrong
+ * @returns {number}
+ */
+function secondsTo(time, now) {
+  return (Date.parse(time) - Date.parse(now)) / 1000;
+}
+
+/**
+ * @param {number} seconds
+ * @returns {string} such as "6h 30m" or "364 days"
+ */
+function span(seconds) {
+  return seconds < 2 * 86400 ? formatDuration(seconds).replace(/ 0.$/, "") : formatCount(Math.floor(seconds / 86400), "day");
+}
