@@ -43,13 +43,12 @@ type Lease struct {
 	running sync.WaitGroup
 }
 
-// entry describes the key of a lease. Unless it is shared, each pair of key and value is used for
+// entry describes the key of a lease. In create, each pair of key and value is used for
 // one attempt only, so that a delayed write cannot recreate a lease that has ended.
 type entry struct {
 	client     *client.Client
 	key, value string
 	ttl        time.Duration
-	shared     bool // an existing key is overwritten
 }
 
 // create makes one attempt to create the key, and starts renewing it.
@@ -60,10 +59,7 @@ func (e entry) create(ctx context.Context) (*Lease, error) {
 	if e.ttl = cmp.Or(e.ttl, DefaultTTL); e.ttl < time.Second {
 		return nil, fmt.Errorf("a TTL of %s is too short; the least is 1s", e.ttl)
 	}
-	opts := &client.SetOptions{TTL: e.ttl}
-	if !e.shared {
-		opts.PrevExist = new(false)
-	}
+	opts := &client.SetOptions{TTL: e.ttl, PrevExist: new(false)}
 	// A cancelled write could be applied after the delete that cleans up, and
 	// block others for its TTL. So it is awaited; the client's Timeout limits it.
 	sent := time.Now()
