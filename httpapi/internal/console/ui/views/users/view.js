@@ -1,7 +1,77 @@
-import { fill } from "../../core/dom.js";
-import { pageHeader } from "../../core/widgets.js";
+// The view "Users": who the user is in one API, and for root its users and roles.
+
+import { fetchJSON } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
+import { fill, h, redraw } from "../../core/dom.js";
+import { repeat } from "../../core/loop.js";
+import { href } from "../../core/router.js";
+import { APIS, callers, isLocked, rootApi } from "../../core/session.js";
+import { badge, card, errorNotice, linkGroup, pageHeader } from "../../core/widgets.js";
+import { signInButton } from "./account.js";
+import { disableAuth, enableAuth } from "./enable.js";
+import { grantsOf } from "./model.js";
+import { grantList, roleList, rolesCard, usersCard } from "./tables.js";
+import { v2 } from "./v2.js";
+import { patternOf, v3 } from "./v3.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
 
 /** @type {import("../../core/router.js").Mount} */
-export function mount(root) {
-  fill(root, pageHeader("Users"));
+export function mount(root, params, signal) {
+  const api = APIS.find((one) => one === params.api) ?? APIS.find((one) => callers[one].user) ?? APIS.find((one) => callers[one].enabled) ?? "v2";
+  const { enabled } = callers[api];
+  const [toggle, failure, lists] = [h("div"), h("div"), h("div", { class: "stack users" })];
+  fill(root,
+    pageHeader("Users", linkGroup("API", APIS.map((one) => [one, href("users", { api: one }), one === api]), "segments")),
+    card(`Auth in ${api}`, [badge(enabled ? "good" : "warn", enabled ? "Enabled" : "Disabled"), toggle], h("div", { class: "card-body stack" }, identity(api))),
+    failure, lists);
+  const as = rootApi(api);
+  if (!as) return;
+
+  /** @type {import("./model.js").Table} */
+  let table = { users: [], roles: [] };
+  let [asked, answered] = [0, 0]; // a slow answer must not replace a later one
+  /** @type {import("./model.js").Admin} */
+  const admin = {
+    api, as, dialect: api === "v2" ? v2 : v3,
+    shown: () => table,
+    async reload() {
+      const turn = ++asked;
+      const loaded = await admin.dialect.load((call) => fetchJSON({ ...call, as }), table);
+      if (turn < answered) return table;
+      [table, answered] = [loaded, turn];
+      fill(failure);
+      redraw(toggle, h("button", { class: enabled ? "danger" : "primary", onclick: () => (enabled ? disableAuth : enableAuth)(admin) }, enabled ? "Disable auth" : "Enable auth"));
+      redraw(lists, usersCard(admin), rolesCard(admin));
+      return table;
+    },
+  };
+  fill(lists, h("p", { class: "muted" }, "Loading…"));
+  repeat(signal, 5000, admin.reload, (error) => {
+    redraw(failure, errorNotice(error));
+    if (answered === 0) fill(lists);
+  });
+}
+
+/**
+ * @param {Api} api
+ * @returns {import("../../core/dom.js").Child}
+ */
+function identity(api) {
+  const { enabled, user, method, roles } = callers[api];
+  const other = api === "v2" ? "v3" : "v2";
+  if (!enabled && !callers[other].enabled) return h("p", {}, "Everybody who reaches the cluster may do everything. Each API has users and roles of its own.");
+  if (!enabled) {
+    return h("p", {}, `Only ${other} has auth enabled, so the keys of ${api} are ${isLocked(api) ? "refused to" : "open, by --unprotected-api, to"} everybody. `,
+      `The root of ${other} manages the users of ${api}.`);
+  }
+  const { read, write } = callers.v3.permissions;
+  const grants = grantsOf(api === "v2" ? callers.v2.permissions : { read: read.map(patternOf), write: write.map(patternOf) });
+  return h("dl", { class: "identity" },
+    h("dt", {}, "You are"),
+    h("dd", { class: "row" }, user
+      ? [h("strong", { class: "name" }, printable(user)), h("span", { class: "muted" }, `by ${method}`)]
+      : [api === "v2" ? "a guest" : "not signed in", signInButton(api)]),
+    h("dt", {}, "Roles"), h("dd", {}, roleList(roles)),
+    h("dt", {}, "You may use"), h("dd", {}, roles.includes("root") ? "Everything" : grantList(grants)));
 }

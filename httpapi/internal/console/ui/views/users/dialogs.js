@@ -1,0 +1,164 @@
+// The dialogs for one user or role.
+
+import { credentials } from "../../core/api.js";
+import { printable } from "../../core/bytes.js";
+import { h } from "../../core/dom.js";
+import { formatCount } from "../../core/format.js";
+import { signIn } from "../../core/session.js";
+import { field } from "../../core/widgets.js";
+import { newPassword, openChange } from "./change.js";
+import { accessOf } from "./model.js";
+
+/** @typedef {import("./model.js").Admin} Admin */
+/** @typedef {import("./model.js").Table} Table */
+
+/** @param {Admin} admin */
+export function addUser(admin) {
+  const name = textInput();
+  const password = newPassword("Password");
+  const roles = roleChoice(admin.shown(), []);
+  openChange(admin, {
+    title: `New user in ${admin.api}`,
+    action: "Add user",
+    content: [field("Name", name), ...password.fields, roles.element],
+    password,
+    calls(table, secret) {
+      if (name.value.includes(":")) throw new Error("A name with a colon could not sign in");
+      // v2 would take the request for a change of that user's password.
+      if (table.users.some((user) => user.name === name.value)) throw new Error(`The user ${printable(name.value)} exists already`);
+      return admin.dialect.addUser(name.value, secret, roles.chosen());
+    },
+  });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name
+ */
+export function setPassword(admin, name) {
+  const password = newPassword("New password");
+  const own = credentials.get(admin.api)?.user === name;
+  openChange(admin, {
+    title: `Password of ${printable(name)}`,
+    action: "Change password",
+    content: [...password.fields, h("p", { class: "muted" }, "Clients that use the old one are refused at once.")],
+    password,
+    calls: (table, secret) => admin.dialect.setPassword(named(table.users, name).name, secret),
+    after: (secret) => own && signIn(admin.api, name, secret),
+  });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name
+ */
+export function changeRoles(admin, name) {
+  const before = named(admin.shown().users, name).roles;
+  const roles = roleChoice(admin.shown(), before);
+  openChange(admin, {
+    title: `Roles of ${printable(name)}`,
+    action: "Save",
+    content: roles.element,
+    calls(table) { // only what was ticked or unticked here, so that another's change stays
+      const [now, chosen] = [named(table.users, name).roles, roles.chosen()];
+      return admin.dialect.changeRoles(name,
+        chosen.filter((role) => !before.includes(role) && !now.includes(role)),
+        now.filter((role) => before.includes(role) && !chosen.includes(role)));
+    },
+  });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name
+ */
+export function deleteUser(admin, name) {
+  const content = h("p", {}, "Clients that sign in as this user are refused at once.");
+  openChange(admin, { title: `Delete the user ${printable(name)}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteUser(name) });
+}
+
+/** @param {Admin} admin */
+export function addRole(admin) {
+  const name = textInput();
+  const content = field("Name", name, "It allows nothing until you grant it keys.");
+  openChange(admin, { title: `New role in ${admin.api}`, action: "Add role", content, calls: () => admin.dialect.addRole(name.value) });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name
+ */
+export function deleteRole(admin, name) {
+  const content = h("p", {}, losers(admin, name), " will lose what it allows.");
+  openChange(admin, { title: `Delete the role ${printable(name)}?`, action: "Delete", danger: true, content, calls: () => admin.dialect.deleteRole(name) });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name of the role
+ */
+export function grant(admin, name) {
+  const keys = textInput();
+  keys.placeholder = admin.api === "v2" ? "/app/*" : "app/*";
+  const access = h("select", {}, ["Read", "Read and write", "Write"].map((text) => h("option", {}, text)));
+  openChange(admin, {
+    title: `Grant to ${printable(name)}`,
+    action: "Grant",
+    content: [field("Keys", keys, "One key, or with a * at the end all keys that begin so."), field("Access", access)],
+    calls: (table) => admin.dialect.grant(named(table.roles, name), { keys: keys.value, read: access.value !== "Write", write: access.value !== "Read" }),
+  });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} name of the role
+ * @param {import("./model.js").Grant} granted
+ */
+export function revoke(admin, name, granted) {
+  openChange(admin, {
+    title: `Revoke from ${printable(name)}?`,
+    action: "Revoke",
+    danger: true,
+    content: h("p", {}, losers(admin, name), ` will lose this role's right to ${accessOf(granted)} `, h("code", {}, printable(granted.keys)), "."),
+    calls: (table) => admin.dialect.revoke(named(table.roles, name), granted),
+  });
+}
+
+/**
+ * @param {Admin} admin
+ * @param {string} role
+ * @returns {string} who has it
+ */
+function losers({ api, shown }, role) {
+  return api === "v2" && role === "guest" ? "Clients without a password" : formatCount(shown().users.filter((user) => user.roles.includes(role)).length, "user");
+}
+
+/**
+ * @template {{name: string}} T
+ * @param {T[]} list
+ * @param {string} name
+ * @returns {T}
+ */
+function named(list, name) {
+  const found = list.find((item) => item.name === name);
+  if (!found) throw new Error(`${printable(name)} has been deleted meanwhile`);
+  return found;
+}
+
+/** @returns {HTMLInputElement} */
+function textInput() {
+  return h("input", { required: true, autocomplete: "off", autocapitalize: "none", spellcheck: "false" });
+}
+
+/**
+ * @param {Table} table
+ * @param {string[]} held
+ * @returns {{element: HTMLElement, chosen: () => string[]}}
+ */
+function roleChoice({ roles }, held) {
+  const boxes = roles.map(({ name }) => h("input", { type: "checkbox", checked: held.includes(name) }));
+  return {
+    element: h("fieldset", { class: "role-choice" }, h("legend", {}, "Roles"), roles.map(({ name }, i) => h("label", {}, boxes[i], printable(name)))),
+    chosen: () => roles.filter((_, i) => boxes[i].checked).map(({ name }) => name),
+  };
+}

@@ -1,0 +1,50 @@
+// The users and roles of v2, below /v2/auth.
+
+import { percentEncode } from "../../core/bytes.js";
+import { grantsOf } from "./model.js";
+
+/**
+ * @param {"user" | "role"} kind
+ * @param {string} name
+ * @param {object} [fields] without them it is deleted
+ * @returns {import("./model.js").Call[]}
+ */
+function change(kind, name, fields) {
+  // The name is part of the path, where these would lead to another route.
+  if (/\/|^\.\.?$/.test(name)) throw new Error("In v2 a name cannot have a slash, or be . or ..");
+  return [{ method: fields ? "PUT" : "DELETE", path: `v2/auth/${kind}s/${percentEncode(name)}`, json: fields && { [kind]: name, ...fields } }];
+}
+
+/** @type {import("./model.js").Dialect["grant"]} */
+function setAccess(role, wanted) {
+  const held = role.grants.find((grant) => grant.keys === wanted.keys) ?? { read: false, write: false };
+  /** @type {(a: typeof held, b: typeof held) => object} */
+  const only = (a, b) => ({ kv: { read: a.read && !b.read ? [wanted.keys] : [], write: a.write && !b.write ? [wanted.keys] : [] } });
+  if (held.read === wanted.read && held.write === wanted.write) return [];
+  return change("role", role.name, { grant: only(wanted, held), revoke: only(held, wanted) });
+}
+
+/** @type {import("./model.js").Dialect} */
+export const v2 = {
+  async load(ask) {
+    /** @typedef {{role: string, permissions: {kv: {read?: string[], write?: string[]}}}} Role */
+    /** @type {[{users?: {user: string, roles?: Role[]}[]}, {roles: Role[]}]} */
+    const [{ users }, { roles }] = await Promise.all([ask({ path: "v2/auth/users" }), ask({ path: "v2/auth/roles" })]);
+    return {
+      users: (users ?? []).map((user) => ({ name: user.user, roles: (user.roles ?? []).map((role) => role.role) })),
+      roles: roles.map(({ role, permissions: { kv } }) => ({ name: role, grants: grantsOf({ read: kv.read ?? [], write: kv.write ?? [] }) })),
+    };
+  },
+  addUser: (name, password, roles) => change("user", name, { password, roles }),
+  setPassword: (name, password) => change("user", name, { password }),
+  changeRoles: (name, grant, revoke) => (grant.length + revoke.length > 0 ? change("user", name, { grant, revoke }) : []),
+  deleteUser: (name) => change("user", name),
+  addRole: (name) => change("role", name, {}),
+  deleteRole: (name) => change("role", name),
+  grant(role, grant) {
+    if (!/^(\/|\*$)/.test(grant.keys)) throw new Error("In v2 keys begin with a slash, as in /app/*");
+    return setAccess(role, grant);
+  },
+  revoke: (role, { keys }) => setAccess(role, { keys, read: false, write: false }),
+  switchAuth: (on) => [{ method: on ? "PUT" : "DELETE", path: "v2/auth/enable" }],
+};
