@@ -50,7 +50,9 @@ export function toBytes(text) {
  * @returns {string}
  */
 export function toBase64(bytes) {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  let text = "";
+  for (let i = 0; i < bytes.length; i += 8192) text += Reflect.apply(String.fromCharCode, null, bytes.subarray(i, i + 8192));
+  return btoa(text);
 }
 
 /**
@@ -58,7 +60,9 @@ export function toBase64(bytes) {
  * @returns {Uint8Array}
  */
 export function fromBase64(base64) {
-  return fromLatin1(atob(base64));
+  const text = atob(base64), bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /**
@@ -100,12 +104,4 @@ export function printable(key) {
  */
 export function hex(number, digits = 2) {
   return number.toString(16).padStart(digits, "0");
-}
-
-/**
- * @param {string} text with a character for each byte
- * @returns {Uint8Array}
- */
-function fromLatin1(text) {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

@@ -1,7 +1,7 @@
 // "Copy as curl": the command that does what the console does.
 
 import { credentialsFor, urlOf } from "./api.js";
-import { toBase64, toText } from "./bytes.js";
+import { toBase64, toBytes, toText } from "./bytes.js";
 import { copyButton } from "./widgets.js";
 
 /** @typedef {import("./api.js").Call} Call */
@@ -19,14 +19,17 @@ export function curl(call, ...options) {
   if (user) words.push("-u", user);
   for (const [name, value] of Object.entries(call.headers ?? {})) words.push("-H", `${name}: ${value}`);
   let pipe = "";
+  let { body } = call;
   if (call.json !== undefined) {
-    words.push("-H", "Content-Type: application/json", "--data-raw", JSON.stringify(call.json).replace(UNSAFE, jsonEscape));
-  } else if (call.body) {
-    const text = toText(call.body);
+    words.push("-H", "Content-Type: application/json");
+    body = toBytes(JSON.stringify(call.json).replace(UNSAFE, jsonEscape));
+  }
+  if (body) {
+    const text = toText(body);
     if (text !== undefined && text.length <= LONGEST_ARGUMENT && text.search(UNSAFE) < 0) {
       words.push("--data-raw", text);
     } else {
-      pipe = `echo ${toBase64(call.body)} | base64 -d | `;
+      pipe = `echo ${toBase64(body)} | base64 -d | `;
       words.push("--data-binary", "@-");
     }
   }

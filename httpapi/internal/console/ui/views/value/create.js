@@ -1,0 +1,69 @@
+// The dialog for a new key or directory.
+
+import { keyPath } from "../../core/api.js";
+import { printable, toBytes } from "../../core/bytes.js";
+import { curlButton } from "../../core/curl.js";
+import { openDialog } from "../../core/dialog.js";
+import { fill, h } from "../../core/dom.js";
+import { formatBytes } from "../../core/format.js";
+import { go, href, keyHref } from "../../core/router.js";
+import { field, toast } from "../../core/widgets.js";
+import { drafts, newDraft, textArea } from "./editor.js";
+import { fileButton, keyInput, keyOf, parseTTL } from "./fields.js";
+import { Conflict, commit, putCalls } from "./store.js";
+
+/** @type {(api: import("./store.js").Api, dir: string) => Promise<void>} */
+export async function newKey(api, dir) {
+  // Escape closes a dialog at once, so the text is kept for the next.
+  const draft = drafts.get("new") ?? newDraft(undefined);
+  drafts.set("new", draft);
+  const input = keyInput(api === "v2" ? dir.replace(/\/?$/, "/") : dir), initial = input.value;
+  const area = textArea(draft), source = h("div", { class: "row spread" });
+  const ttl = h("input", { name: "ttl", placeholder: "Never expires" });
+  const value = h("div", { class: "stack" }, field("Value", area), source);
+  const isDir = h("input", { type: "checkbox" });
+  isDir.onchange = () => (value.hidden = isDir.checked);
+  /** @type {Uint8Array | undefined} */
+  let file;
+  useFile();
+  await openDialog({
+    title: "New key",
+    action: "Create",
+    content: [
+      field("Key", input, "\\xff stands for a byte."),
+      api === "v2" && h("label", {}, isDir, "A directory"),
+      value,
+      field("Time to live", ttl, "Seconds, or such as 1h 30m."),
+    ],
+    aside: curlButton(calls),
+    async submit() {
+      const key = keyOf(api, input);
+      await commit(calls()).catch((error) => {
+        throw error instanceof Conflict ? new Error(`${printable(key)} exists already, and was not changed.`) : error;
+      });
+      drafts.delete("new");
+      toast("Created");
+      go(isDir.checked ? href("keys", { api, dir: key }) : keyHref(api, key));
+    },
+  });
+
+  /** @returns {import("./store.js").Call[]} */
+  function calls() {
+    if (input.value === initial && initial.endsWith("/")) throw new Error("The key needs a name.");
+    const key = keyOf(api, input), expiry = { ttl: parseTTL(ttl.value) };
+    if (isDir.checked) return [{ method: "PUT", path: keyPath(api, key), query: { dir: true, prevExist: "false", ...expiry } }];
+    return putCalls(api, key, file ?? toBytes(draft.text), undefined, expiry);
+  }
+
+  /**
+   * @param {Uint8Array} [bytes] without a file, the text is the value
+   * @param {string} name
+   */
+  function useFile(bytes, name = "") {
+    area.hidden = !!(file = bytes);
+    if (input.value === initial) input.value += keyInput(name).value;
+    fill(source, bytes
+      ? [h("span", { class: "mono" }, `${printable(name)} · ${formatBytes(bytes.length)}`), h("button", { type: "button", onclick: () => useFile() }, "Type instead")]
+      : fileButton("From a file", useFile));
+  }
+}

@@ -1,0 +1,56 @@
+// The inputs for a key, a time to live and a file.
+
+import { printable, toBytes, toKey } from "../../core/bytes.js";
+import { h } from "../../core/dom.js";
+import { formatBytes } from "../../core/format.js";
+import { icon } from "../../core/icons.js";
+import { messageOf, toast } from "../../core/widgets.js";
+import { cleanKey } from "./store.js";
+
+const ESCAPE = /\\(?:x([0-9a-f]{2})|u([0-9a-f]{4}))/g;
+const LARGEST_FILE = 32 << 20; // no setting lets a member take more
+
+/** @type {(key: string) => HTMLInputElement} with escapes for what an input cannot hold */
+export function keyInput(key) {
+  const value = printable(key.replace(ESCAPE, (text) => `\\x5c${text.slice(1)}`));
+  const input = h("input", { class: "mono", name: "key", value, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "off" });
+  input.setSelectionRange(value.length, value.length);
+  return input;
+}
+
+/** @type {(api: import("./store.js").Api, input: HTMLInputElement) => string} */
+export function keyOf(api, input) {
+  const typed = input.value.replace(ESCAPE, (_, byte, unit) => String.fromCharCode(parseInt(unit ?? byte, 16) + (byte >= "80" ? 0xdc00 : 0)));
+  const key = cleanKey(api, toKey(toBytes(typed)));
+  if (key === cleanKey(api, "")) throw new Error("The key needs a name.");
+  return key;
+}
+
+/** @type {(text: string) => number | undefined} the seconds of "90" or "1h 30m"; undefined for no text */
+export function parseTTL(text) {
+  if (!text.trim()) return undefined;
+  let seconds = 0;
+  const rest = text.replace(/(\d+)\s*([dhms]|$)/g, (_, count, /** @type {string} */ unit) => {
+    seconds += count * ({ d: 86400, h: 3600, m: 60 }[unit] ?? 1);
+    return "";
+  });
+  if (rest.trim() || seconds < 1 || seconds > 7e9) throw new Error("A time to live is 1 to 7,000,000,000 seconds, written as 90 or as 1h 30m.");
+  return seconds;
+}
+
+/** @type {(label: string, take: (value: Uint8Array, name: string) => unknown) => HTMLElement} a button that reads a file */
+export function fileButton(label, take) {
+  const input = h("input", { type: "file", hidden: true });
+  input.onchange = async () => {
+    const file = input.files?.[0];
+    if (!file) return;
+    try {
+      if (file.size > LARGEST_FILE) throw new Error(`${formatBytes(file.size)} is too large for a value`);
+      take(new Uint8Array(await file.arrayBuffer()), file.name);
+    } catch (error) {
+      toast(`The file was not read: ${messageOf(error)}`);
+    }
+    input.value = ""; // so that the same file can be chosen again
+  };
+  return h("span", {}, h("button", { type: "button", class: "quiet", onclick: () => input.click() }, icon("upload"), label), input);
+}

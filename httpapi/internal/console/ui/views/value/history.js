@@ -1,0 +1,125 @@
+// The history of a key: its versions, the diff of two of them, and restore.
+
+import { printable } from "../../core/bytes.js";
+import { curlButton } from "../../core/curl.js";
+import { fill, h, redraw } from "../../core/dom.js";
+import { formatBytes, formatTime } from "../../core/format.js";
+import { go } from "../../core/router.js";
+import { may } from "../../core/session.js";
+import { badge, empty, errorNotice } from "../../core/widgets.js";
+import { diffView } from "./diffview.js";
+import { readCall } from "./store.js";
+import { PAGE, historyCall, v2Versions, v3Versions } from "./versions.js";
+
+/** @typedef {import("./versions.js").Version} Version */
+/** @typedef {import("../../core/router.js").Params} Params */
+
+/**
+ * The parameters "from" and "to" name the versions that are compared.
+ * @param {import("./panel.js").Panel} panel
+ * @param {AbortSignal} signal
+ * @returns {{element: HTMLElement, show: (params: Params, changed: boolean) => void}} changed says that there may be new versions
+ */
+export function historyView({ api, key, link, replace }, signal) {
+  const open = () => (api === "v2" ? v2Versions : v3Versions)(key, signal);
+  const unit = api === "v2" ? "Index" : "Revision";
+  const failure = h("div"), list = h("div", { class: "stack" }, h("p", { class: "muted" }, "Loading…")), bar = h("div", { class: "row spread" }), changes = h("div");
+  /** @type {Version[]} one more than is listed, if there is one, so that the last in the list has a diff */
+  let versions = [];
+  /** @type {Params} */
+  let params = {};
+  /** @type {AsyncGenerator<Version> | undefined} goes on after versions */
+  let older;
+  let listed = PAGE, stale = true, busy = false, compared = "";
+  return {
+    element: h("div", { class: "stack" }, failure, list, bar, changes),
+    show(next, changed) {
+      params = next;
+      stale ||= changed;
+      load();
+    },
+  };
+
+  /** @returns {Promise<void>} */
+  async function load() {
+    if (busy) return;
+    busy = true;
+    try {
+      do {
+        if (stale) await loadNewer();
+        const lacks = () => [params.from, params.to].some((index) => Number(index) <= (versions.at(-1)?.index ?? 0));
+        while (older && (versions.length <= listed || lacks())) {
+          const { done, value } = await older.next();
+          if (done) older = undefined;
+          else versions.push(value);
+        }
+        listed = Math.max(listed, versions.findIndex((v) => v.index === Number(params.to)) + 1);
+        fill(failure);
+        draw();
+      } while (stale);
+    } catch (error) {
+      [versions, stale] = [[], true]; // a generator ends with its error
+      if (!signal.aborted) fill(failure, errorNotice(error, load));
+      setTimeout(() => signal.aborted || load(), 3000);
+    }
+    busy = false;
+  }
+
+  /** @returns {Promise<void>} */
+  async function loadNewer() {
+    stale = false;
+    const source = open(), newer = [];
+    while (newer.length <= listed) {
+      const { done, value } = await source.next();
+      if (done) break;
+      if (value.index === versions[0]?.index) {
+        versions.unshift(...newer);
+        return;
+      }
+      newer.push(value);
+    }
+    [versions, older] = [newer, source];
+  }
+
+  /** Lists another page. */
+  function showOlder() {
+    listed += PAGE;
+    load();
+  }
+
+  /** Draws the list, and the diff if other versions are chosen. */
+  function draw() {
+    const find = (/** @type {string | undefined} */ index) => versions.find((v) => v.index === Number(index));
+    const to = find(params.to) ?? versions[0];
+    const from = find(params.from) ?? versions[versions.indexOf(to) + 1];
+    redraw(list,
+      !to ? empty("No history", "No change of this key is kept.") : h("nav", { class: "versions", "aria-label": "Versions" },
+        versions.slice(0, listed).map((v) => row(v, v === to)),
+        versions.length > listed && h("button", { class: "quiet", onclick: showOlder }, "Show older")),
+      api === "v3" && h("small", {}, "v3 stores no author or time. Revisions go back to the last compaction."),
+      [params.from, params.to].some((index) => index && !find(index)) && h("small", {}, "A version that this link names is not in the history."));
+    const choices = versions.filter((v) => v !== to);
+    redraw(bar, to && [
+      h("label", { class: "row" }, h("h3", {}, `${unit} ${to.index}`), choices.length > 0 && [h("span", { class: "muted" }, "compared with"),
+        h("select", { "data-pair": `${from?.index} ${to.index}`, onchange: (event) => go(link({ to: String(to.index), from: event.target.value || undefined })) },
+          !versions[versions.indexOf(to) + 1] && h("option", { value: "" }, "nothing"),
+          choices.map((v) => h("option", { value: v.index, selected: v === from }, `${v.index} · ${v.action}`)))]),
+      h("div", { class: "row", "data-index": to.index },
+        curlButton(() => (api === "v2" ? historyCall(key) : readCall(api, key, to.value ? to.index : to.index - 1))),
+        to.value && to !== versions[0] && may(api, "write", key) && h("button", { class: "primary", onclick: () => to.value && replace("Restore", to.value) }, "Restore")),
+    ]);
+    const pair = `${from?.index} ${to?.index}`;
+    if (pair !== compared) fill(changes, to && diffView(from?.value, to.value));
+    compared = pair;
+  }
+
+  /** @type {(version: Version, chosen: boolean) => HTMLElement} */
+  function row({ index, action, value, time, user }, chosen) {
+    return h("a", { href: link({ to: String(index), from: undefined }), "aria-current": chosen },
+      h("span", { class: "number" }, index),
+      h("span", {}, badge(!value ? "bad" : action === "Created" ? "good" : "plain", action)),
+      h("span", { class: "clip" }, user && printable(user)),
+      h("span", { class: "muted number" }, time && formatTime(new Date(time))),
+      h("span", { class: "muted number" }, value && formatBytes(value.length)));
+  }
+}

@@ -1,0 +1,66 @@
+// The step before a value is replaced: its diff, and both versions if someone else was faster.
+
+import { printable } from "../../core/bytes.js";
+import { curlButton } from "../../core/curl.js";
+import { openDialog } from "../../core/dialog.js";
+import { h } from "../../core/dom.js";
+import { formatDuration } from "../../core/format.js";
+import { notice, toast } from "../../core/widgets.js";
+import { diffView } from "./diffview.js";
+import { putCalls, read, sameValue, swap } from "./store.js";
+import { viewer } from "./viewer.js";
+
+/** @typedef {import("./store.js").Entry} Entry */
+/**
+ * @typedef {object} Change
+ * @property {import("./store.js").Api} api
+ * @property {string} key
+ * @property {string} verb such as "Save"
+ * @property {Uint8Array} value
+ * @property {Entry} [base] the key as the user has seen it
+ * @property {import("./store.js").Expiry} [expiry] without it the key keeps its own
+ */
+
+/** @type {(change: Change, now?: Entry) => Promise<boolean>} whether the value was written. now is the key as it was last read */
+export async function review(change, now) {
+  const { api, key, verb, value, base, expiry } = change;
+  const conflict = !sameValue(now?.value, base?.value);
+  const calls = (/** @type {Entry | undefined} */ entry) => putCalls(api, key, value, entry, expiry ?? entry ?? {});
+  /** @type {{now?: Entry} | undefined} */
+  let found;
+  const submitted = await openDialog({
+    title: `${verb} ${printable(key)}`,
+    wide: true,
+    danger: conflict,
+    action: conflict ? (now ? "Overwrite" : "Create again") : verb,
+    content: [
+      conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Yours is not saved yet."),
+      conflict && h("div", { class: "grid" }, now ? version("On the server", now.value) : base && version("Before it went", base.value), version("Yours", value)),
+      conflict && now && h("h3", {}, "What overwriting changes"),
+      (!conflict || now) && diffView(now?.value, value),
+      h("p", { class: "muted" }, expiryText(change, now)),
+    ],
+    aside: curlButton(async () => {
+      const fresh = await read(api, key).catch(() => now);
+      return calls(sameValue(fresh?.value, now?.value) ? fresh : now);
+    }),
+    submit: async () => (found = await swap(api, key, now, calls)),
+  });
+  if (!submitted) return false;
+  // The value is there already if an attempt without an answer has succeeded.
+  if (found && (expiry || !sameValue(found.now?.value, value))) return review({ ...change, base: now }, found.now);
+  toast("Saved");
+  return true;
+}
+
+/** @type {(title: string, value: Uint8Array) => HTMLElement} */
+export function version(title, value) {
+  return h("div", { class: "stack version" }, h("h3", {}, title), viewer(value, title));
+}
+
+/** @type {(change: Change, now?: Entry) => string} */
+function expiryText({ expiry }, now) {
+  if (expiry?.ttl) return `The key will expire in ${formatDuration(expiry.ttl)}.`;
+  if (expiry || !(now?.lease || now?.ttl)) return "The key will not expire.";
+  return now.lease ? "The key stays on its lease." : "The key keeps its time to live.";
+}

@@ -1,0 +1,74 @@
+// Turns a value into text to read or to edit, and edited text back into a value.
+
+import { hex } from "../../core/bytes.js";
+import { diff } from "./diff.js";
+
+const BOM = "\ufeff";
+const ENDING = /\r\n?|\n/g;
+const DEEPEST_INDENT = 40; // or the result would grow with the square of the depth
+
+/** Matches the strings, numbers, words and signs of valid JSON. */
+export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\{\s*\}|\[\s*\]|\S/g;
+
+/** @type {(text: string) => string | undefined} an object or array with only its white space changed; undefined for other text */
+export function formatJSON(text) {
+  if (!/^\s*[[{]/.test(text)) return undefined;
+  try {
+    JSON.parse(text.replace(/^\ufeff/, "")); // only to check it: the result has rounded numbers and no duplicates
+  } catch {
+    return undefined;
+  }
+  let depth = 0, out = "";
+  const newline = () => `\n${"  ".repeat(Math.min(depth, DEEPEST_INDENT))}`;
+  for (const token of text.match(JSON_TOKEN) ?? []) {
+    if (token === "{" || token === "[") depth++;
+    if (token === "}" || token === "]") depth--;
+    if (token === "{" || token === "[" || token === ",") out += token + newline();
+    else if (token === "}" || token === "]") out += newline() + token;
+    else out += token === ":" ? ": " : token[0] === '"' ? token : token.replace(/\s+/, "");
+  }
+  return out;
+}
+
+const DIGITS = Array.from({ length: 256 }, (_, byte) => `${hex(byte)} `);
+
+/** @type {(bytes: Uint8Array) => string[]} 16 bytes a line, each line with its newline */
+export function hexLines(bytes) {
+  const lines = [];
+  for (let at = 0; at < bytes.length; at += 16) {
+    let digits = "", letters = "";
+    for (const byte of bytes.subarray(at, at + 16)) {
+      digits += DIGITS[byte];
+      letters += byte >= 32 && byte < 127 ? String.fromCharCode(byte) : ".";
+    }
+    lines.push(`${hex(at, 6)}  ${digits.padEnd(49)}${letters}\n`);
+  }
+  return lines;
+}
+
+/** @type {(text: string) => string} as a textarea holds it: each line ends with LF, and there is no BOM to type before */
+export const toEditable = (text) => text.replace(/^\ufeff/, "").replace(ENDING, "\n");
+
+/** @type {(original: string, edited: string) => string} undoes toEditable. A new line gets the ending that most lines have */
+export function fromEditable(original, edited) {
+  const bom = original.startsWith(BOM) ? BOM : "";
+  const endings = original.match(ENDING) ?? [];
+  const count = (/** @type {string} */ ending) => endings.filter((e) => e === ending).length;
+  const usual = ["\n", "\r\n", "\r"].sort((x, y) => count(y) - count(x))[0];
+  if (count(usual) === endings.length) return bom + edited.replaceAll("\n", usual);
+
+  const a = toEditable(original).split("\n"), b = edited.split("\n");
+  /** @type {(string | undefined)[]} */
+  const kept = [];
+  let i = 0;
+  for (const change of [...diff(a, b), { a: a.length, removed: 0, b: b.length, added: 0 }]) {
+    while (i < change.a) kept.push(endings[i++]);
+    // A change can span lines that were not edited. They are found by their text, and the others by their place.
+    /** @type {Map<string, string[]>} */
+    const byText = new Map();
+    for (let k = i + change.removed - 1; k >= i; k--) byText.get(a[k])?.push(endings[k]) ?? byText.set(a[k], [endings[k]]);
+    for (let k = 0; k < change.added; k++) kept.push(byText.get(b[change.b + k])?.pop() ?? (k < change.removed ? endings[i + k] : usual));
+    i += change.removed;
+  }
+  return bom + b.map((line, k) => (k < b.length - 1 ? line + (kept[k] ?? usual) : line)).join("");
+}

@@ -1,0 +1,71 @@
+// Plans a copy or a move. Each write has conditions, so that none replaces a key or removes one that has changed.
+
+import { fetchJSON, keyPath, send } from "../../core/api.js";
+import { fromBase64, toBase64, toBytes, toKey } from "../../core/bytes.js";
+import { deleteCalls, entryOf, key64, putCalls, read, unchanged, v3Call } from "./store.js";
+
+/** @typedef {import("./store.js").Api} Api */
+/** @typedef {import("./store.js").Call} Call */
+/** @typedef {import("./store.js").Entry & {key: string}} Item */
+/** @typedef {{copy: Call[], remove?: Call[], move: Call[]}} Plan move does the other two in one step */
+
+/** More than one request can hold. */
+export class TooLarge extends Error {}
+
+/** @type {(node: Record<string, any>) => Record<string, any>[]} a node of v2 and all below it, each directory first */
+export const flatten = (node) => [node, ...(node.nodes ?? []).flatMap(flatten)];
+
+/** @type {(api: Api, from: string, to: string, isDir: boolean) => Promise<Plan>} */
+export async function plan(api, from, to, isDir) {
+  if (to === from) throw new Error("Choose another name.");
+  if (isDir && to.startsWith(api === "v2" ? `${from}/` : from)) throw new Error("The new place is inside the old one.");
+  const entry = isDir ? undefined : await read(api, from);
+  const items = isDir ? await list(api, from) : entry && !entry.dir ? [{ ...entry, key: from }] : [];
+  if (!items.length) throw new Error("The original no longer exists.");
+  const target = (/** @type {Item} */ item) => to + item.key.slice(from.length);
+  const all = api === "v2" ? batches(items, target) : transactions(items, target, isDir ? [from, to] : undefined);
+  // A plain write takes a larger value than a batch does.
+  return entry ? { move: all.move, copy: putCalls(api, to, entry.value, undefined, entry), remove: deleteCalls(api, from, entry) } : all;
+}
+
+/** @type {(api: Api, dir: string) => Promise<Item[]>} */
+async function list(api, dir) {
+  const path = keyPath(api, dir);
+  if (api === "v3") {
+    const { kvs = [], next } = await fetchJSON({ path, query: { prefix: true } });
+    if (next) throw new TooLarge();
+    return kvs.map((/** @type {Record<string, any>} */ kv) => ({
+      key: kv.key ?? toKey(fromBase64(kv.keyBase64)), index: kv.modRevision, lease: kv.lease,
+      value: kv.valueBase64 ? fromBase64(kv.valueBase64) : toBytes(kv.value ?? ""),
+    }));
+  }
+  const response = await send({ path, query: { recursive: true, hidden: true, quorum: true, encoding: "base64", limit: 1000, maxBytes: 4 << 20 } });
+  if (response.headers.has("X-Witan-After")) throw new TooLarge();
+  const nodes = flatten((await response.json()).node);
+  if (nodes.some(({ key }) => key.includes("\ufffd"))) throw new Error("The name of a key in it is not UTF-8, so it cannot be read exactly.");
+  return nodes.map((node) => ({ ...entryOf(node), key: node.key }));
+}
+
+/** @type {(items: Item[], target: (item: Item) => string) => Plan} */
+function batches(items, target) {
+  const batch = (/** @type {object[]} */ ops) => [{ method: "POST", path: "v2/batch", query: { encoding: "base64" }, json: { ops } }];
+  const creates = items.map((item) => ({ op: "create", key: target(item), ttl: item.ttl, ...(item.dir ? { dir: true } : { value: toBase64(item.value) }) }));
+  // A directory goes after its content and only if it is empty, so a key that is new in it stops the batch.
+  const deletes = items.map(({ key, dir, index }) => (dir ? { op: "delete", key, dir } : { op: "compareAndDelete", key, prevIndex: index })).reverse();
+  return { copy: batch(creates), remove: batch(deletes), move: batch([...creates, ...deletes]) };
+}
+
+/** @type {(items: Item[], target: (item: Item) => string, prefixes?: [from: string, to: string]) => Plan} */
+function transactions(items, target, prefixes) {
+  const [source, goal] = prefixes?.map(range) ?? [items[0].key, target(items[0])].map((key) => ({ key: key64(key) }));
+  const free = { ...unchanged(""), ...goal };
+  const noneNewer = { ...source, target: "MOD", result: "LESS", mod_revision: Math.max(...items.map((item) => item.index)) + 1 };
+  const puts = items.map((item) => ({ request_put: { key: key64(target(item)), value: toBase64(item.value), lease: item.lease } }));
+  return {
+    copy: [v3Call("kv/txn", { compare: [free], success: puts })],
+    move: [v3Call("kv/txn", { compare: [free, noneNewer, ...items.map((item) => unchanged(item.key, item.index))], success: [...puts, { request_delete_range: source }] })],
+  };
+}
+
+/** @type {(prefix: string) => {key: string, range_end: string}} for a prefix that ends with a slash, which "0" follows */
+const range = (prefix) => ({ key: key64(prefix), range_end: key64(`${prefix.slice(0, -1)}0`) });
