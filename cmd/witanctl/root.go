@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witanctl/internal/manual"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/members"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/mirror"
+	"github.com/witan-kv/witan/cmd/witanctl/internal/pubsub"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/render"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/status"
 	"github.com/witan-kv/witan/cmd/witanctl/internal/trees"
@@ -46,7 +47,7 @@ WITANCTL_CA_FILE or ETCDCTL_CA_FILE.`,
 	addGroup(root, "Trees and history", trees.Commands(app))
 	addGroup(root, "Files and backups", trees.FileCommands(app))
 
-	addGroup(root, "Coordination", coordinate.Commands(app))
+	addGroup(root, "Coordination", coordinate.Commands(app), pubsub.Commands(app))
 	addGroup(root, "Configuration", render.Commands(app))
 	addGroup(root, "Cluster", members.Commands(app), status.Commands(app), bench.Commands(app))
 	addGroup(root, "Between clusters", mirror.Commands(app))
