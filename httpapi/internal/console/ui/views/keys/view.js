@@ -1,7 +1,83 @@
-import { fill } from "../../core/dom.js";
-import { pageHeader } from "../../core/widgets.js";
+// The keys: a list on the left and the selected key on the right, or on a phone one of them.
+
+import { printable } from "../../core/bytes.js";
+import { fill, h, redraw } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { go, href } from "../../core/router.js";
+import { empty } from "../../core/widgets.js";
+import { mountValue } from "../value/panel.js";
+import { createBrowser } from "./browser.js";
+import { apiSwitch, jumpForm } from "./controls.js";
+import { apiOf, defaultApi, placeHref, placeOf } from "./place.js";
 
 /** @type {import("../../core/router.js").Mount} */
-export function mount(root) {
-  fill(root, pageHeader("Keys"));
+export function mount(root, params, signal) {
+  /** @type {import("./place.js").Place} */
+  let place;
+  /** @type {ReturnType<typeof mountValue> | undefined} */
+  let panel;
+  let panelLife = new AbortController();
+  let latest = params;
+
+  const browser = createBrowser(refreshPanel, signal);
+  const apis = h("div");
+  const back = h("a", { class: "button quiet key-back" }, icon("back"), "Back to the list");
+  const detail = h("div", { class: "key-detail" });
+  const header = h("div", { class: "page-header key-header" },
+    h("div", { class: "row" }, h("h1", {}, "Keys"), apis),
+    h("div", { class: "row" }, jumpForm(() => place, browser.list), browser.search));
+  const panes = h("div", { class: "key-panes" }, browser.element, detail);
+
+  /** @param {import("./changes.js").Change[]} [changes] */
+  function refreshPanel(changes) {
+    const { api, key } = place;
+    /** @type {(change: import("./changes.js").Change) => boolean | undefined} */
+    const concerns = ({ entry, removes }) => entry.key === key || (api === "v2" && removes && key?.startsWith(`${entry.key}/`));
+    if (!changes || changes.some(concerns)) panel?.refresh();
+  }
+
+  /** @param {import("../../core/router.js").Params} now */
+  function showKey(now) {
+    const { api, key } = place;
+    const hadFocus = panes.contains(document.activeElement);
+    const card = h("section", { class: "card", "aria-label": "Selected key" });
+    panelLife.abort();
+    panelLife = new AbortController();
+    fill(detail, back, card);
+    panes.classList.toggle("with-key", key !== undefined);
+    panel = key === undefined ? undefined : mountValue(card, { api, key, params: now }, panelLife.signal);
+    if (!panel) fill(card, empty("No key selected", "Choose one from the list to see its value and its history."));
+    // Only a phone shows the way back, in place of the list.
+    if (hadFocus) (panel && back.offsetParent ? back : browser.list).focus({ preventScroll: true });
+  }
+
+  /** @param {import("../../core/router.js").Params} now */
+  async function update(now) {
+    latest = now;
+    const api = apiOf(now);
+    if (!api) {
+      const chosen = await defaultApi();
+      if (latest === now && !signal.aborted) go(href("keys", { ...now, api: chosen }), { replace: true });
+      return;
+    }
+    /** @type {typeof place | undefined} */
+    const old = place;
+    place = placeOf(api, now);
+    if (!old) fill(root, header, panes);
+    if (old?.api !== api) {
+      const hadFocus = apis.contains(document.activeElement);
+      redraw(apis, apiSwitch("keys", api));
+      if (hadFocus) browser.list.focus();
+    }
+    back.href = placeHref({ ...place, key: undefined });
+    document.title = `${printable(place.key ?? place.dir).replace(/^\/?$/, "Keys")} · witan`;
+    browser.show(place);
+    if (old?.api === api && old.key === place.key) panel?.update(now);
+    else showKey(now);
+  }
+
+  signal.addEventListener("abort", () => panelLife.abort());
+  fill(root, h("p", { class: "empty" }, "Loading…"));
+  update(params);
+  return { update };
 }

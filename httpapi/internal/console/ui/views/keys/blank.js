@@ -1,0 +1,55 @@
+// What stands in place of a list without rows.
+
+import { credentials, keyPath, urlOf } from "../../core/api.js";
+import { curl, quote } from "../../core/curl.js";
+import { toBytes } from "../../core/bytes.js";
+import { h } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { href } from "../../core/router.js";
+import { may, readable } from "../../core/session.js";
+import { command, empty } from "../../core/widgets.js";
+import { newKey } from "../value/actions.js";
+import { ROOT } from "./paths.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
+
+/**
+ * @param {import("./place.js").Place} place
+ * @param {import("./source.js").Source} source
+ * @returns {HTMLElement | undefined}
+ */
+export function blank({ api, dir, search }, source) {
+  if (!readable(api).length) return nothingReadable(api);
+  if (!source.complete) return source.error() ? undefined : h("p", { class: "empty" }, search.q ? "Nothing found so far" : "Loading…");
+  if (source.missing) return empty("No such directory", "It appears here when a key is written below it.");
+  if (search.q) return empty("Nothing found", "The search covers this directory and all below it.");
+  return dir === ROOT[api] ? firstKey(api) : empty("No keys here");
+}
+
+/**
+ * @param {Api} api
+ * @returns {HTMLElement}
+ */
+export function nothingReadable(api) {
+  return empty(`You may not read the keys of ${api}`, credentials.has(api) ? "None of your roles allows it." : "Sign in as a user who may.");
+}
+
+/**
+ * @param {Api} api
+ * @returns {HTMLElement}
+ */
+function firstKey(api) {
+  const other = api === "v2" ? "v3" : "v2";
+  const key = `${ROOT[api]}app/greeting`;
+  const user = credentials.get(api)?.user;
+  const program = `witanctl${api === "v3" ? " v3" : ""} --endpoints ${quote(urlOf({ path: "" }).slice(0, -1))}`;
+  const login = user ? ` ${api === "v3" ? "--user" : "--username"} ${quote(user)}` : "";
+  return empty("No keys yet",
+    may(api, "write", key) && [
+      h("p", {}, "Write the first one here or from a shell. It appears at once."),
+      h("button", { type: "button", class: "primary", "data-api": api, onclick: () => newKey(api, ROOT[api]) }, icon("plus"), "New key"),
+      command(curl({ method: "PUT", path: keyPath(api, key).replace("%2F", "/"), body: toBytes(api === "v2" ? "value=hello" : "hello") })),
+      command(`${program}${login} ${api === "v2" ? "set" : "put"} ${key} hello`),
+    ],
+    readable(other).length > 0 && h("small", {}, "Each API has keys of its own. ", h("a", { href: href("keys", { api: other }) }, `Show those of ${other}`)));
+}

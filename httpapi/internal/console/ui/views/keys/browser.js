@@ -1,0 +1,150 @@
+// The left pane: one directory or one search, with its breadcrumbs, actions and status.
+
+import { printable } from "../../core/bytes.js";
+import { countdown } from "../../core/countdown.js";
+import { fill, h, redraw } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { go, href } from "../../core/router.js";
+import { may, mayBelow } from "../../core/session.js";
+import { messageOf, notice } from "../../core/widgets.js";
+import { deleteKeys, directoryActions } from "../value/actions.js";
+import { blank } from "./blank.js";
+import { breadcrumbs, searchForm } from "./controls.js";
+import { openDirectory } from "./directory.js";
+import { bindKeyboard } from "./keyboard.js";
+import { createList } from "./list.js";
+import { ROOT, childOf, nameIn, parentOf, prefixOf } from "./paths.js";
+import { dirHref, placeHref } from "./place.js";
+import { openSearch } from "./search.js";
+import { openReadable } from "./source.js";
+
+/** @typedef {import("./place.js").Place} Place */
+/** @typedef {import("./pages.js").Entry} Entry */
+
+/**
+ * @param {import("./source.js").Observer["changed"]} changed
+ * @param {AbortSignal} signal
+ */
+export function createBrowser(changed, signal) {
+  /** @type {Place} */
+  let place;
+  /** @type {import("./source.js").Source} */
+  let source;
+  let sourceLife = new AbortController();
+  let listable = false; // otherwise the rows are the places that the caller may read
+  let seeks = 0;
+
+  const list = createList(describe, signal);
+  const search = searchForm(() => place, signal);
+  const crumbs = h("nav", { class: "crumbs", "aria-label": "Directory" });
+  const [actions, problem, instead] = [h("div", { class: "row key-actions" }), h("div", { role: "status" }), h("div", { class: "key-blank" })];
+  const [summary, control] = [h("span", { class: "number" }), h("span")];
+  const hidden = h("input", { type: "checkbox", onchange: () => go(placeHref({ ...place, hidden: hidden.checked })) });
+  const hiddenLabel = h("label", { title: "Keys whose names begin with _" }, hidden, "Hidden keys");
+  const feed = h("a", { class: "button quiet", title: "The changes below this directory" }, icon("pulse"), "Feed");
+  const element = h("section", { class: "card key-browser", "aria-label": "List of keys" },
+    h("div", { class: "card-header" }, crumbs, actions), search.options, problem,
+    h("div", { class: "key-rows" }, list.element, instead),
+    h("div", { class: "row key-status" }, summary, control, hiddenLabel, feed));
+
+  /** @type {(entry: Entry) => string} */
+  const addressOf = ({ key, dir }) => (dir ? dirHref(place, key) : placeHref({ ...place, key }));
+
+  /**
+   * @param {Entry} entry
+   * @returns {import("./list.js").Row}
+   */
+  function describe(entry) {
+    const { key, dir, deadline } = entry;
+    const name = listable ? nameIn(place.api, place.dir, key) : printable(key);
+    return {
+      href: addressOf(entry),
+      selected: !dir && key === place.key,
+      content: [
+        icon(dir ? "folder" : "file"),
+        name ? h("span", { class: "clip", title: name }, name) : h("i", { class: "clip muted" }, "(the prefix itself)"),
+        dir && h("span", { class: "unseen" }, ", directory"),
+        // A deadline that passed out of view has probably been renewed. The next check tells.
+        deadline !== undefined && h("small", {}, icon("clock"), deadline > performance.now() ? countdown(deadline) : "…"),
+      ],
+    };
+  }
+
+  function draw() {
+    const error = source.error();
+    const isEmpty = source.entries.length === 0;
+    list.show(source);
+    list.element.setAttribute("aria-busy", String(!source.loaded));
+    element.classList.toggle("bare", isEmpty && source.complete === true && place.dir === ROOT[place.api] && !place.search.q);
+    redraw(problem, error !== undefined && notice("warn", messageOf(error)));
+    redraw(instead, isEmpty && blank(place, source));
+    redraw(summary, (source.loaded || place.search.q) && source.summary());
+    const button = source.control?.();
+    if (!button && control.contains(document.activeElement)) list.element.focus();
+    if (control.firstChild !== button) fill(control, button);
+  }
+
+  /**
+   * Reads as far as a key, and makes its row the active one.
+   * @param {string} key
+   * @returns {Promise<Entry | undefined>} the row, if the key has one
+   */
+  async function seek(key) {
+    const [mine, from] = [++seeks, source];
+    const superseded = () => mine !== seeks || from !== source;
+    await from.loadUntil?.(() => superseded() || from.locate(key) < from.entries.length);
+    const index = superseded() ? -1 : from.locate(key);
+    if (index >= 0) list.activate(index, true);
+    return from.entries[index]?.key === key ? from.entries[index] : undefined;
+  }
+
+  function open() {
+    sourceLife.abort();
+    const life = (sourceLife = new AbortController()).signal;
+    const { api, dir } = place;
+    listable = mayBelow(api, "read", dir);
+    const opener = !listable ? openReadable : place.search.q ? openSearch : openDirectory;
+    source = opener(place, { redraw: () => life.aborted || draw(), changed: (changes) => life.aborted || changed(changes), inView: list.inView }, life);
+    const lostFocus = crumbs.contains(document.activeElement) || instead.contains(document.activeElement);
+    fill(crumbs, breadcrumbs(place));
+    fill(actions, directoryActions(api, dir));
+    if (lostFocus) list.element.focus();
+    search.show(place);
+    search.element.hidden = feed.hidden = !listable;
+    hiddenLabel.hidden = !listable || api !== "v2";
+    hidden.checked = place.hidden;
+    feed.href = href("feed", { api, prefix: dir, hidden: place.hidden });
+    draw();
+  }
+
+  bindKeyboard(list, {
+    source: () => source,
+    open: (entry) => go(addressOf(entry)),
+    up: () => go(dirHref(place, place.search.q ? place.dir : parentOf(place.api, place.dir))),
+    remove: ({ key, dir }) => (dir ? mayBelow : may)(place.api, "write", key) && deleteKeys(place.api, key, dir),
+    seek: (text) => seek(prefixOf(place.api, place.dir).replace(/[^/]*$/, "") + text),
+  });
+  signal.addEventListener("abort", () => sourceLife.abort());
+
+  return {
+    element, list: list.element, search: search.element,
+
+    /** @param {Place} next */
+    async show(next) {
+      /** @type {Place | undefined} */
+      const old = place;
+      place = next;
+      const { api, dir, key } = next;
+      const same = JSON.stringify({ ...old, key: undefined }) === JSON.stringify({ ...next, key: undefined });
+      if (!same) open();
+      list.refresh();
+      if (key !== undefined && (!same || key !== old.key)) {
+        // A link to a key of v2 cannot know that it is a directory.
+        if ((await seek(key))?.dir && api === "v2" && place === next) go(dirHref(next, key), { replace: true });
+      } else if (old?.api === api && old.dir !== dir) {
+        const cameFrom = childOf(api, dir, old.dir);
+        if (cameFrom) seek(cameFrom.key);
+      }
+    },
+  };
+}

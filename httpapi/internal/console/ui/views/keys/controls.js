@@ -1,0 +1,108 @@
+// The controls around the list: the choice of the API, jump, search, and breadcrumbs.
+
+import { h } from "../../core/dom.js";
+import { icon } from "../../core/icons.js";
+import { go, href } from "../../core/router.js";
+import { linkGroup } from "../../core/widgets.js";
+import { ROOT, nameIn, parentOf } from "./paths.js";
+import { APIS, dirHref, placeHref, resolve } from "./place.js";
+
+/** @typedef {import("./place.js").Place} Place */
+/** @typedef {{element: HTMLElement, show: (place: Place) => void}} Control */
+
+/**
+ * @param {string} view
+ * @param {import("../../core/api.js").Api} current
+ * @returns {HTMLElement}
+ */
+export function apiSwitch(view, current) {
+  return linkGroup("API", APIS.map((api) => [api, href(view, { api }), api === current]), "segments");
+}
+
+/**
+ * @param {import("../../core/icons.js").IconName} picture
+ * @param {string} label
+ * @param {(text: string) => unknown} submit
+ * @returns {{element: HTMLFormElement, input: HTMLInputElement}} a form of one line
+ */
+export function lineForm(picture, label, submit) {
+  const input = h("input", { "aria-label": label, placeholder: label, autocomplete: "off", autocapitalize: "off", spellcheck: "false", enterkeyhint: "go" });
+  const element = h("form", { class: "line-form" }, icon(picture), input);
+  element.onsubmit = (event) => {
+    event.preventDefault();
+    submit(input.value);
+  };
+  return { element, input };
+}
+
+/**
+ * @param {() => Place} here
+ * @param {HTMLElement} list gets the focus afterwards
+ * @returns {HTMLElement}
+ */
+export function jumpForm(here, list) {
+  const { element, input } = lineForm("move", "Go to path", async (text) => {
+    const from = here();
+    const address = await resolve(from, text);
+    if (here() !== from || !element.isConnected) return; // the user has gone elsewhere meanwhile
+    input.value = "";
+    list.focus();
+    go(address);
+  });
+  return element;
+}
+
+/**
+ * @param {() => Place} here
+ * @param {AbortSignal} signal
+ * @returns {Control & {options: HTMLElement}} the options belong above the results
+ */
+export function searchForm(here, signal) {
+  const where = h("select", { "aria-label": "Search in" },
+    [["", "Keys and values"], ["key", "Keys"], ["value", "Values"], ["glob", "Whole keys, with * and ?"]].map(([value, title]) => h("option", { value }, title)));
+  const exact = h("input", { type: "checkbox" });
+  /** @type {(q: string) => void} */
+  const run = (q) => {
+    const scope = where.value === "glob" ? { in: "key", match: "glob" } : { in: where.value || undefined };
+    go(placeHref({ ...here(), key: undefined, search: q ? { q, ...scope, case: exact.checked ? "exact" : undefined } : {} }));
+  };
+  const { element, input } = lineForm("search", "Search below here", run);
+  element.setAttribute("role", "search");
+  input.setAttribute("aria-keyshortcuts", "/");
+  input.onkeydown = (event) => {
+    if (event.key === "Escape") run((input.value = ""));
+  };
+  document.addEventListener("keydown", (event) => {
+    const typing = event.target instanceof Element && event.target.closest("input, textarea, select, dialog");
+    if (event.key !== "/" || typing || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    input.focus();
+    input.select();
+  }, { signal });
+  const end = h("button", { type: "button", class: "quiet", "aria-label": "End the search", onclick: () => { input.focus(); run(""); } }, icon("close"));
+  const options = h("div", { class: "row search-options", onchange: () => run(here().search.q ?? "") }, where, h("label", {}, exact, "Match case"), end);
+  return {
+    element, options,
+    show({ search }) {
+      input.value = search.q ?? "";
+      where.value = search.match === "glob" ? "glob" : ["key", "value"].find((value) => value === search.in) ?? "";
+      exact.checked = search.case === "exact";
+      options.hidden = !search.q;
+    },
+  };
+}
+
+/**
+ * @param {Place} place
+ * @returns {HTMLElement}
+ */
+export function breadcrumbs(place) {
+  const { api } = place;
+  const dirs = [place.dir];
+  while (dirs[0] !== ROOT[api]) dirs.unshift(parentOf(api, dirs[0]));
+  return h("ol", {}, dirs.map((dir, i) => {
+    const name = i ? nameIn(api, dirs[i - 1], dir) : "All keys";
+    return h("li", {}, i > 0 && icon("chevron"),
+      h("a", { class: "clip", href: dirHref(place, dir), title: name, "aria-current": dir === place.dir ? "location" : undefined }, name));
+  }));
+}

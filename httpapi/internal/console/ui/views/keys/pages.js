@@ -1,0 +1,91 @@
+// Reads pages of a directory or of a search, in one shape for both APIs.
+
+import { fetchJSON, hasStatus, keyPath, send } from "../../core/api.js";
+import { fromBase64, percentDecode, toKey } from "../../core/bytes.js";
+import { deadlineIn } from "../../core/countdown.js";
+import { compareKeys } from "./paths.js";
+
+/** @typedef {import("../../core/api.js").Api} Api */
+/** @typedef {import("../../core/router.js").Query} Query */
+
+/**
+ * A row of a list.
+ * @typedef {object} Entry
+ * @property {string} key
+ * @property {boolean} dir
+ * @property {number} [deadline] of its TTL or lease
+ * @property {number} [checked] when the server named the deadline
+ * @property {boolean} [stale] a change has left open whether it still exists, or when it expires
+ */
+
+/**
+ * @typedef {object} Page
+ * @property {Entry[]} entries
+ * @property {number} position the index or revision that it shows
+ * @property {string} [next] the key after which the next page begins
+ * @property {boolean} [missing] v2 has no such directory
+ */
+
+/**
+ * Reads one level of a directory, or with q among the parameters searches all below it. A page shows the
+ * present, so no compaction ends a listing; its reader follows the changes instead.
+ * @param {Api} api
+ * @param {string} dir
+ * @param {Query} query after, limit, and parameters of the API
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Page>}
+ */
+export function readPage(api, dir, query, signal) {
+  return (api === "v2" ? readTree : readFlat)(dir, { ...query, after: query.after || undefined, keysOnly: true }, signal);
+}
+
+/**
+ * @param {string} dir
+ * @param {Query} query
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Page>}
+ */
+async function readTree(dir, query, signal) {
+  try {
+    const response = await send(query.q ? { path: "v2/search", query: { ...query, prefix: dir } } : { path: keyPath("v2", dir), query }, signal);
+    const { node, nodes = node?.nodes ?? [] } = await response.json();
+    const next = response.headers.get("X-Witan-After");
+    const position = Number(response.headers.get("X-Etcd-Index"));
+    return { entries: nodes.map(entryOf), position, next: next ? percentDecode(next) : undefined, missing: node && !node.dir };
+  } catch (error) {
+    const NOT_FOUND = 100, NOT_A_DIRECTORY = 104;
+    if (!hasStatus(error, 403, 404) || ![NOT_FOUND, NOT_A_DIRECTORY].includes(error.body.errorCode)) throw error;
+    return { entries: [], position: error.body.index, missing: true };
+  }
+}
+
+/**
+ * @param {string} prefix
+ * @param {Query} query
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Page>}
+ */
+async function readFlat(prefix, query, signal) {
+  const level = query.q ? {} : { delimiter: "/", leases: true };
+  const page = await fetchJSON({ path: keyPath("v3", prefix), query: { prefix: true, ...level, ...query } }, signal);
+  /** @type {Entry[]} */
+  const entries = page.kvs.map(entryOf);
+  for (const sub of page.prefixes ?? []) entries.push({ ...entryOf(sub), dir: true });
+  const after = /[?&]after=([^&]*)/.exec(page.next ?? "")?.[1];
+  return {
+    entries: entries.sort((a, b) => compareKeys(a.key, b.key)),
+    position: page.revision,
+    next: after && percentDecode(after.replaceAll("+", " ")),
+  };
+}
+
+/**
+ * @param {Record<string, any>} node of v2, or a key of v3
+ * @returns {Entry}
+ */
+export function entryOf(node) {
+  const entry = { key: node.key ?? toKey(fromBase64(node.keyBase64)), dir: node.dir === true };
+  if (node.ttl === undefined) return entry;
+  const seconds = node.lease ? node.ttl + 1 : node.ttl; // v3 rounds down, v2 up
+  return { ...entry, deadline: deadlineIn(seconds), checked: performance.now() };
+}
