@@ -39,7 +39,7 @@ export function createBrowser(changed, signal) {
   const crumbs = h("nav", { class: "crumbs", "aria-label": "Directory" });
   const [actions, problem, instead] = [h("div", { class: "row key-actions" }), h("div", { role: "status" }), h("div", { class: "key-blank" })];
   const [summary, control] = [h("span", { class: "number" }), h("span")];
-  const hidden = h("input", { type: "checkbox", onchange: () => go(placeHref({ ...place, hidden: hidden.checked })) });
+  const hidden = h("input", { type: "checkbox", onchange: () => go(placeHref({ ...place, hidden: !place.hidden })) });
   const hiddenLabel = h("label", { title: "Keys whose names begin with _" }, hidden, "Hidden keys");
   const feed = h("a", { class: "button quiet", title: "The changes below this directory" }, icon("pulse"), "Feed");
   const element = h("section", { class: "card key-browser", "aria-label": "List of keys" },

@@ -1,0 +1,180 @@
+//go:build e2e
+
+package console_test
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
+)
+
+func TestE2EKeysBrowse(t *testing.T) {
+	t.Parallel()
+	forBothAPIs(t, witantest.Start(t), func(t *testing.T, k keysAPI) {
+		p := openPage(t, k.base, k.route("keys", ""))
+		p.see("No keys yet", "New key")
+		p.shot("keys-empty-" + k.api)
+		var commands []string
+		p.eval(`[...document.querySelectorAll(".command pre")].map((e) => e.textContent)`, &commands)
+		if len(commands) != 2 {
+			t.Fatalf("the commands are %q", commands)
+		}
+		witantest.Program(t, "curl")
+		for _, command := range commands {
+			p.see("No keys yet")
+			script := "PATH=" + filepath.Dir(witantest.Binary(t, "witanctl")) + ":$PATH; " + command
+			if out, err := exec.CommandContext(t.Context(), "sh", "-c", script).CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v, %s", command, err, out)
+			}
+			p.keysListed(k.dirName("app"))
+			k.remove("app/")
+		}
+
+		k.put("app/config", `{"debug":true,"workers":8}`, "app/db/host", "db1.internal", "app/db/port", "5432", "app/motd", "Hello", "zone", "eu")
+		k.putWith("app/leader", "node-2", "ttl=900")
+		p.keysListed(k.dirName("app"), "zone")
+		p.eval(`document.querySelector(".key-list").focus()`, nil)
+		p.press("Home", "Enter")
+		p.keysListed("config", k.dirName("db"), "leader", "motd")
+		p.press("Enter")
+		p.within(".key-detail").see("workers")
+		p.waitFor(`document.querySelector('.key-list [aria-selected="true"]').textContent === "config"`)
+		p.within(".key-list").see("14m")
+		p.shot("keys-" + k.api)
+		p.press("ArrowDown", "ArrowRight")
+		p.keysListed("host", "port")
+		p.press("ArrowLeft")
+		p.keysActive(k.dirName("db"))
+		p.press("m")
+		p.keysActive("motd")
+		p.eval("history.back()", nil)
+		p.keysListed("host", "port")
+
+		p.keysJump("app/db/port")
+		p.within(".key-detail").see("5432")
+		k.put("app/db/port", "6543")
+		p.within(".key-detail").see("6543")
+		p.reload()
+		p.within(".key-detail").see("6543")
+		p.resize(390, 800)
+		p.gone("host")
+		p.click("Back to the list")
+		p.see("host")
+		p.resize(1280, 800)
+		p.keysJump("app")
+		p.keysListed("config", k.dirName("db"), "leader", "motd")
+
+		p.press("/")
+		p.typeText("DB")
+		p.press("Enter")
+		found := []string{"db/host", "db/port"}
+		if k.api == "v2" {
+			found = append([]string{"db"}, found...)
+		}
+		p.keysListed(found...)
+		p.choose("Search in", "Values")
+		p.keysListed("db/host")
+		p.click("db/host")
+		p.reload()
+		p.see("1 result", "db1.internal")
+		p.shot("keys-search-" + k.api)
+		p.click("Match case")
+		p.see("Nothing found")
+		p.open(k.route("keys", "q=*/p%3Frt&in=key&match=glob"))
+		p.keysListed("app/db/port")
+		k.remove("app/")
+		p.see("Nothing found")
+		p.click("End the search")
+		p.keysListed("zone")
+	})
+}
+
+func TestE2EKeysWithOddNames(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t)
+	forBothAPIs(t, m, func(t *testing.T, k keysAPI) {
+		// In the order of their bytes, which for the last two is not JavaScript's.
+		names := []string{"\x01\n", " a b ", "#?&=+", "%41%", keysMarkup, "\u202etxt", "\uff5e", "😀"}
+		shown := []string{`\x01\x0a`, " a b ", "#?&=+", "%41%", keysMarkup, `\u202etxt`, "\uff5e", "😀"}
+		const dir = "50% off? #1/"
+		k.put(dir+names[0], "value 0.")
+		p := openPage(t, k.base, k.route("keys", ""))
+		p.click("50% off? #1")
+		p.keysListed(shown[0])
+		for i, name := range names {
+			k.put(dir+name, "value "+string(rune('0'+i))+".")
+		}
+		p.keysListed(shown...)
+		for i, name := range shown {
+			p.within(".key-list").click(strings.TrimSpace(name))
+			p.within(".key-detail").see("value " + string(rune('0'+i)) + ".")
+		}
+		p.reload()
+		p.keysListed(shown...)
+		k.remove(dir)
+		p.keysListed()
+	})
+
+	t.Run("hidden", func(t *testing.T) {
+		k := keysAPI{t, m.URL, "v2"}
+		k.put("h/_secret", "1", "h/plain", "1")
+		p := openPage(t, k.base, k.route("keys", "key=/h")) // a link to a key that is a directory
+		p.expectStatus(403, 404)
+		p.keysListed("plain")
+		k.put("h/_other", "1", "h/sub/_below", "1")
+		p.keysListed("plain", "sub")
+		p.click("Hidden keys")
+		p.keysListed("_other", "_secret", "plain", "sub")
+		p.open(k.route("keys", "dir=/none/yet"))
+		p.see("No such directory")
+		k.put("none/yet/now", "1")
+		p.keysListed("now")
+	})
+
+	t.Run("slashes and bytes", func(t *testing.T) {
+		k := keysAPI{t, m.URL, "v3"}
+		k.put("../up", "dots", "./here", "dot", "/lead", "leading", "a", "plain", "a/", "trailing", "a//b", "doubled", "\xff/\xfe", "bytes")
+		p := openPage(t, k.base, k.route("keys", ""))
+		for _, tt := range []struct {
+			clicks []string
+			value  string
+		}{
+			{[]string{"../", "up"}, "dots"}, {[]string{"./", "here"}, "dot"}, {[]string{"/", "lead"}, "leading"}, {[]string{"a"}, "plain"},
+			{[]string{"a/", "(the prefix itself)"}, "trailing"}, {[]string{"a/", "/", "b"}, "doubled"}, {[]string{`\xff/`, `\xfe`}, "bytes"},
+		} {
+			p.keysListed("../", "./", "/", "a", "a/", `\xff/`)
+			for _, name := range tt.clicks {
+				p.within(".key-list").click(name)
+			}
+			p.within(".key-detail").see(tt.value)
+			p.click("All keys")
+		}
+	})
+}
+
+func TestE2EKeysOfANarrowRole(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t)
+	keysAPI{t, m.URL, "v2"}.put("app/color", "blue", "motd", "Hello", "secret/key", "1")
+	send(t, "PUT", m.URL+"/v2/auth/users/root", `{"user":"root","password":"secret"}`)
+	send(t, "PUT", m.URL+"/v2/auth/roles/guest", `{"role":"guest","permissions":{"kv":{"read":["/app/*","/motd"],"write":[]}}}`)
+	send(t, "PUT", m.URL+"/v2/auth/enable", "")
+	p := openPage(t, m.URL, "#/keys")
+	p.keysListed("/app", "/motd")
+	p.click("/motd")
+	p.see("Hello")
+	p.shot("keys-narrow")
+	p.click("/app")
+	p.keysListed("color")
+	p.open("#/feed")
+	p.see("No changes yet")
+	send(t, "PUT", strings.Replace(m.URL, "//", "//root:secret@", 1)+"/v2/keys/app/size", "value=42")
+	p.see("/app/size")
+	p.open("#/feed?api=v2&prefix=/secret")
+	p.see("You may not read", "Follow /app")
+	p.open("#/keys?api=v3")
+	p.see("You may not read the keys of v3")
+}
