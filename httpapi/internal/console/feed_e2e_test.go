@@ -14,9 +14,10 @@ func TestE2EFeed(t *testing.T) {
 	forBothAPIs(t, witantest.Start(t, "--event-history", "1000"), func(t *testing.T, k keysAPI) {
 		p := openPage(t, k.base, k.route("feed", ""))
 		p.see("No changes yet")
-		p.fill(map[string]string{"v2": "Directory", "v3": "Prefix"}[k.api], "app/")
+		p.fill("Prefix", "app/")
+		p.eval(`void (window.old = document.querySelector(".feed"))`, nil)
 		p.press("Enter")
-		p.waitFor(`location.hash.includes("prefix=app/") && document.querySelector(".line-form input").value !== "" && !document.activeElement.matches("input")`)
+		p.waitFor(`!old.isConnected && document.activeElement.matches("input")`)
 		p.see("No changes yet")
 		newest := func(text string) {
 			t.Helper()

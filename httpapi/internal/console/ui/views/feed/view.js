@@ -5,34 +5,50 @@ import { fill, h } from "../../core/dom.js";
 import { go, href } from "../../core/router.js";
 import { mayBelow, readable } from "../../core/session.js";
 import { empty } from "../../core/widgets.js";
-import { nothingReadable } from "../keys/blank.js";
-import { apiSwitch, lineForm } from "../keys/controls.js";
-import { ROOT, clean } from "../keys/paths.js";
+import { lineForm, showApiSwitch } from "../keys/controls.js";
+import { clean } from "../keys/paths.js";
 import { apiOf, defaultApi } from "../keys/place.js";
+import { noAccess } from "../users/account.js";
 import { feedCard } from "./feed.js";
 
 /** @typedef {import("../../core/api.js").Api} Api */
 
 /** @type {import("../../core/router.js").Mount} */
 export function mount(root, params, signal) {
-  const api = apiOf(params);
-  if (!api) {
-    fill(root, h("p", { class: "empty" }, "Loading…"));
-    defaultApi().then((chosen) => signal.aborted || go(href("feed", { ...params, api: chosen }), { replace: true }));
-    return;
+  let life = new AbortController();
+  /** @type {import("../../core/router.js").Query} */
+  let shown = {};
+  const form = lineForm("folder", "Prefix", (prefix) => go(href("feed", { ...shown, prefix })));
+  const hidden = h("input", { type: "checkbox", onchange: () => go(href("feed", { ...shown, hidden: !shown.hidden })) });
+  const hiddenLabel = h("label", {}, hidden, "Hidden keys");
+  const [apis, content] = [h("div"), h("div", {}, h("p", { class: "empty" }, "Loading…"))];
+
+  /** @param {import("../../core/router.js").Params} now */
+  function update(now) {
+    life.abort();
+    const until = (life = new AbortController()).signal;
+    const api = apiOf(now);
+    if (!api) {
+      defaultApi().then((chosen) => until.aborted || go(href("feed", { ...now, api: chosen }), { replace: true }));
+      return;
+    }
+    const allowed = readable(api).filter(({ below }) => below).map(({ key }) => key);
+    const prefix = clean(api, now.prefix ?? allowed[0] ?? "");
+    hidden.checked = api === "v2" && now.hidden === "true";
+    hiddenLabel.hidden = api !== "v2";
+    form.input.value = prefix;
+    shown = { api, prefix, hidden: hidden.checked };
+    showApiSwitch(apis, "feed", api);
+    fill(content, mayBelow(api, "read", prefix) ? feedCard(api, prefix, hidden.checked, until) : h("section", { class: "card" }, refusal(api, allowed)));
   }
-  const allowed = readable(api).filter(({ below }) => below).map(({ key }) => key);
-  const prefix = clean(api, params.prefix ?? allowed[0] ?? "");
-  const hidden = api === "v2" && params.hidden === "true";
-  const form = lineForm("folder", api === "v2" ? "Directory" : "Prefix", (text) => go(href("feed", { api, prefix: text, hidden })));
-  form.input.value = prefix;
-  if (prefix === ROOT.v3) form.input.placeholder = "Prefix, or empty for all keys";
-  const showHidden = h("input", { type: "checkbox", checked: hidden, onchange: () => go(href("feed", { api, prefix, hidden: !hidden })) });
+
   fill(root,
     h("div", { class: "page-header key-header" },
-      h("div", { class: "row" }, h("h1", {}, "Live feed"), apiSwitch("feed", api)),
-      h("div", { class: "row" }, api === "v2" && h("label", {}, showHidden, "Hidden keys"), form.element)),
-    mayBelow(api, "read", prefix) ? feedCard(api, prefix, hidden, signal) : h("section", { class: "card" }, refusal(api, allowed)));
+      h("div", { class: "row" }, h("h1", {}, "Live feed"), apis), h("div", { class: "row" }, hiddenLabel, form.element)),
+    content);
+  signal.addEventListener("abort", () => life.abort());
+  update(params);
+  return { update };
 }
 
 /**
@@ -41,7 +57,7 @@ export function mount(root, params, signal) {
  * @returns {HTMLElement}
  */
 function refusal(api, allowed) {
-  if (!readable(api).length) return nothingReadable(api);
+  if (!readable(api).length) return noAccess(api);
   return empty("You may not read all keys below this prefix",
     allowed.map((prefix) => h("a", { href: href("feed", { api, prefix }) }, `Follow ${printable(prefix)}`)));
 }

@@ -1,13 +1,14 @@
 // What stands in place of a list without rows.
 
 import { credentials, keyPath, urlOf } from "../../core/api.js";
-import { curl, quote } from "../../core/curl.js";
 import { toBytes } from "../../core/bytes.js";
+import { curl, quote } from "../../core/curl.js";
 import { h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { href } from "../../core/router.js";
 import { may, readable } from "../../core/session.js";
 import { command, empty } from "../../core/widgets.js";
+import { noAccess } from "../users/account.js";
 import { newKey } from "../value/actions.js";
 import { ROOT } from "./paths.js";
 
@@ -19,19 +20,11 @@ import { ROOT } from "./paths.js";
  * @returns {HTMLElement | undefined}
  */
 export function blank({ api, dir, search }, source) {
-  if (!readable(api).length) return nothingReadable(api);
+  if (!readable(api).length) return noAccess(api);
   if (!source.complete) return source.error() ? undefined : h("p", { class: "empty" }, search.q ? "Nothing found so far" : "Loading…");
   if (source.missing) return empty("No such directory", "It appears here when a key is written below it.");
   if (search.q) return empty("Nothing found", "The search covers this directory and all below it.");
   return dir === ROOT[api] ? firstKey(api) : empty("No keys here");
-}
-
-/**
- * @param {Api} api
- * @returns {HTMLElement}
- */
-export function nothingReadable(api) {
-  return empty(`You may not read the keys of ${api}`, credentials.has(api) ? "None of your roles allows it." : "Sign in as a user who may.");
 }
 
 /**

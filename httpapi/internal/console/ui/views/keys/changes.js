@@ -1,6 +1,6 @@
 // Follows the changes below a prefix with one long poll, in one shape for both APIs.
 
-import { ApiError, hasStatus, keyPath, send } from "../../core/api.js";
+import { ApiError, fetchJSON, hasStatus, keyPath, send } from "../../core/api.js";
 import { repeat } from "../../core/loop.js";
 import { entryOf, readPage } from "./pages.js";
 
@@ -39,7 +39,7 @@ export function follow(api, prefix, follower, signal) {
   let failed = false;
   repeat(signal, PAUSE, async (turn) => {
     // The server may be back with a restored backup, and then a poll would wait for a far future.
-    if (failed && position && await presentPosition(api, prefix, turn) < position) position = undefined;
+    if (failed && position && (await readPage(api, prefix, { limit: 1, quorum: api === "v2" }, turn)).position < position) position = undefined;
     position ??= await follower.restart(turn);
     if (failed) follower.report();
     failed = false;
@@ -56,10 +56,11 @@ export function follow(api, prefix, follower, signal) {
  * @param {Api} api
  * @param {string} prefix
  * @param {AbortSignal} signal
- * @returns {Promise<number>} the cluster's index or revision
+ * @returns {Promise<number>} the index or revision now
  */
 export async function presentPosition(api, prefix, signal) {
-  return (await readPage(api, prefix, { limit: 1, quorum: api === "v2" }, signal)).position;
+  if (api === "v2") return (await fetchJSON({ path: "v2/events", query: { prefix } }, signal)).index;
+  return (await readPage(api, prefix, { limit: 1 }, signal)).position;
 }
 
 /**

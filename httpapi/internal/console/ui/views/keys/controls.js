@@ -1,6 +1,6 @@
 // The controls around the list: the choice of the API, jump, search, and breadcrumbs.
 
-import { h } from "../../core/dom.js";
+import { h, redraw } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { linkGroup } from "../../core/widgets.js";
@@ -11,12 +11,14 @@ import { APIS, dirHref, placeHref, resolve } from "./place.js";
 /** @typedef {{element: HTMLElement, show: (place: Place) => void}} Control */
 
 /**
+ * @param {HTMLElement} holder keeps the focus, if it has it
  * @param {string} view
  * @param {import("../../core/api.js").Api} current
- * @returns {HTMLElement}
  */
-export function apiSwitch(view, current) {
-  return linkGroup("API", APIS.map((api) => [api, href(view, { api }), api === current]), "segments");
+export function showApiSwitch(holder, view, current) {
+  const hadFocus = holder.contains(document.activeElement);
+  redraw(holder, linkGroup("API", APIS.map((api) => [api, href(view, { api }), api === current]), "segments"));
+  if (hadFocus) holder.querySelectorAll("a")[APIS.indexOf(current)].focus();
 }
 
 /**

@@ -1,13 +1,13 @@
 // The keys: a list on the left and the selected key on the right, or on a phone one of them.
 
 import { printable } from "../../core/bytes.js";
-import { fill, h, redraw } from "../../core/dom.js";
+import { fill, h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
 import { go, href } from "../../core/router.js";
 import { empty } from "../../core/widgets.js";
 import { mountValue } from "../value/panel.js";
 import { createBrowser } from "./browser.js";
-import { apiSwitch, jumpForm } from "./controls.js";
+import { jumpForm, showApiSwitch } from "./controls.js";
 import { apiOf, defaultApi, placeHref, placeOf } from "./place.js";
 
 /** @type {import("../../core/router.js").Mount} */
@@ -64,11 +64,7 @@ export function mount(root, params, signal) {
     const old = place;
     place = placeOf(api, now);
     if (!old) fill(root, header, panes);
-    if (old?.api !== api) {
-      const hadFocus = apis.contains(document.activeElement);
-      redraw(apis, apiSwitch("keys", api));
-      if (hadFocus) browser.list.focus();
-    }
+    showApiSwitch(apis, "keys", api);
     back.href = placeHref({ ...place, key: undefined });
     document.title = `${printable(place.key ?? place.dir).replace(/^\/?$/, "Keys")} · witan`;
     browser.show(place);
