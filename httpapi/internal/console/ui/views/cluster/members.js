@@ -94,7 +94,7 @@ function removeMember(id) {
       effectOnQuorum(member, latest.quorum),
       id === latest.self && notice("warn", "This member answers the page. Without a gateway, go on at another member afterwards."),
     ],
-    action: "Remove member",
+    action: "Remove",
     danger: true,
     aside: curlButton(() => call),
     submit: async () => {

@@ -14,10 +14,12 @@ const KINDS = { certificate: "certificate", intermediate: "intermediate CA", ca:
 
 /**
  * @param {Report} report
+ * @param {boolean} stale whether later polls have failed
  * @returns {HTMLElement}
  */
-export function summary(report) {
-  const figures = { Health: health(report), Size: size(report), "Last backup": backup(report), Certificates: expiry(report) };
+export function summary(report, stale) {
+  /** @type {Record<string, Figure>} */
+  const figures = { Health: stale ? ["Unknown", "No report comes"] : health(report), Size: size(report), "Last backup": backup(report), Certificates: expiry(report) };
   return h("dl", { class: "figures" }, Object.entries(figures).map(([name, [value, detail, tone]]) =>
     h("div", { class: `card ${tone || ""}` }, h("dt", {}, name), h("dd", {}, h("strong", {}, value), h("small", {}, detail)))));
 }
@@ -60,7 +62,7 @@ function size({ members }) {
 function backup({ members, time }) {
   const [newest] = members.flatMap((m) => (m.figures?.backup ? { ...m.figures.backup, by: nameOf(m) } : []))
     .sort((a, b) => (b.last ?? "").localeCompare(a.last ?? ""));
-  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["Not scheduled", "No member has --backup-dir"];
+  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["None", "None is scheduled"];
   const detail = `Every ${span(newest.intervalSeconds)}, by ${newest.by}`;
   if (!newest.last) return ["None yet", detail, "warn"];
   const age = -secondsTo(newest.last, time);
@@ -74,7 +76,7 @@ function backup({ members, time }) {
 function expiry(report) {
   const [first] = certificates(report);
   if (!first) return ["None", "TLS is off"];
-  return [first.left, `${first.use} of ${first.users.join(", ")}`, first.tone];
+  return [first.left, `${first.use} of ${first.users.length > 1 ? formatCount(first.users.length, "member") : first.users[0]}`, first.tone];
 }
 
 /**

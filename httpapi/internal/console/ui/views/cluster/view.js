@@ -35,17 +35,15 @@ export function mount(root, _params, signal) {
   const drawLeaders = () => shown && redraw(picture, leaderPicture(shown, picture.clientWidth));
   addEventListener("resize", drawLeaders, { signal });
   followReports(({ report, error }) => {
-    if (error) {
-      redraw(status, failure(error, Boolean(shown)));
-    } else if (report) {
-      shown = report;
-      samples.add(report);
-      body.hidden = false;
-      fill(status);
-      redraw(top, summary(report), membersCard(report), graphs(samples.points));
-      redraw(bottom, findingsCard(report), certificatesCard(report));
-      drawLeaders();
-    }
+    redraw(status, Boolean(error) && failure(error, Boolean(report)));
+    if (!report) return;
+    shown = report;
+    samples.add(report);
+    body.hidden = false;
+    const urgent = report.findings.some((f) => f.severity !== "note"); // then they come first
+    redraw(top, summary(report, Boolean(error)), h("div", { hidden: !urgent }, urgent && findingsCard(report)), membersCard(report), graphs(samples.points));
+    redraw(bottom, !urgent && findingsCard(report), certificatesCard(report));
+    drawLeaders();
   }, { asUser: true, signal });
 }
 
