@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/doctor"
 )
 
@@ -52,7 +53,9 @@ func TestClusterReport(t *testing.T) {
 	c := clustertest.Start(t, clustertest.Options{Members: 3})
 	config := httpapi.Config{BcryptCost: bcrypt.MinCost, AuthGuest: "none"}
 	address := serve(t, c.Nodes[0], config)
-	serve(t, c.Nodes[1], config)
+	config.Observer = observe.New(observe.Config{})
+	config.Observer.Register(c.Nodes[1].Metrics())
+	second := serve(t, c.Nodes[1], config)
 	for _, put := range [][2]string{
 		{"/v2/keys/services/web/a?value=%7Bbroken"}, {"/v2/keys/services/secret/b?value=%7Bbroken"},
 		{"/v2/auth/roles/web", `{"role":"web","permissions":{"kv":{"read":["/services/web/*"]}}}`},
@@ -101,4 +104,7 @@ func TestClusterReport(t *testing.T) {
 	go func() { _ = http.Serve(port, older) }()
 	takePort(1)
 	awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=reachable", "m1 cannot be reached: it has not answered", "m2 runs an older release")
+
+	// A survey may still run while its member closes.
+	awaitReport(t, second, "", "quorum=false")
 }

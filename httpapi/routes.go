@@ -124,6 +124,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 // access, so that they are not counted, limited or audited as those of a client.
 func (s *Server) local(guard *access.Guard) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer s.recoverPanic(w, r)
 		rt := route.Of(r)
 		h := s.router.Load().handlers[rt.Pattern]
 		if h == nil {

@@ -1,5 +1,5 @@
 // Package peer carries raft messages between members, over upgraded HTTP connections on the peer
-// port. That port also serves /members, /version, /join and /store.
+// port. That port also serves /members, /version, /join, /store and /report.
 //
 // It replaces Dragonboat's TCP transport, which crashes on a malformed 20-byte packet and whose
 // handshakes block its accept loop. Here each connection has its own goroutine and deadlines. No

@@ -28,7 +28,13 @@ func (s *Server) collect() []byte {
 }
 
 // record returns the answer of h to r. Of the headers it keeps Date, by which clocks are compared.
-func record(h http.Handler, r *http.Request) doctor.Answer {
+// A handler may abort with a panic, which here no http.Server catches.
+func record(h http.Handler, r *http.Request) (answer doctor.Answer) {
+	defer func() {
+		if recover() != nil {
+			answer = doctor.Answer{Status: http.StatusInternalServerError}
+		}
+	}()
 	w := &recorder{header: http.Header{}}
 	h.ServeHTTP(w, r)
 	date := http.Header{"Date": {time.Now().UTC().Format(http.TimeFormat)}}

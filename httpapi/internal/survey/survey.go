@@ -27,6 +27,8 @@ import (
 const (
 	// patience is how long a member may take to answer. One without a quorum needs the second of /readyz.
 	patience = 1700 * time.Millisecond
+	// ownPatience is that for the member itself. If it is only slow, it must not report itself lost.
+	ownPatience = 5 * time.Second
 	// freshFor is how long a report is served again. It bounds the load that callers can cause.
 	freshFor = time.Second
 )
@@ -142,6 +144,8 @@ func (s *Server) fetch(ctx context.Context, id string) (answers doctor.Answers, 
 
 func (s *Server) fetchText(ctx context.Context, id string) ([]byte, error) {
 	if id == s.self {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ownPatience)
+		defer cancel()
 		return s.own.get(ctx)
 	}
 	p, ok := s.backend.(peers)
