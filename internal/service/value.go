@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -25,9 +24,6 @@ const (
 
 // ErrTooLong is the error for a value of more than MaxValueBytes.
 var ErrTooLong = fmt.Errorf("the value is longer than %d bytes", MaxValueBytes)
-
-// ErrUnknownField is the error for a JSON object of another format, or with a misspelled field.
-var ErrUnknownField = errors.New("unknown field")
 
 // Parse returns the instance that a key with the last element id and a value stands for. Only a
 // value that is too long or that starts with "{" can be refused. Tags and Meta are not nil.
@@ -76,7 +72,7 @@ func (in *Instance) decode(object string) error {
 		case "meta":
 			into, want = &in.Meta, "an object of strings"
 		default:
-			return fmt.Errorf("%w %.40q; the fields are address, weight, tags and meta", ErrUnknownField, name)
+			return fmt.Errorf("unknown field %.40q; the fields are address, weight, tags and meta", name)
 		}
 		if json.Unmarshal(fields[name], into) != nil {
 			invalid = fmt.Errorf("%q must be %s", name, want)

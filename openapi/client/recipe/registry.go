@@ -61,9 +61,7 @@ func (r Registry) Register(ctx context.Context, address string) error {
 // RegisterWith is Register with attributes. When somebody else changes them, as [Registry.SetWeight]
 // does, the change stays. It returns the last ones, so that the next registration can keep them.
 func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes) (Attributes, error) {
-	// The key follows from the address, so a restarted instance is not listed
-	// twice. A leading "_" would hide it, and ".." is no name.
-	id := strings.TrimLeft(url.PathEscape(address), "_.")
+	id := instanceID(address)
 	if id == "" {
 		return a, errors.New("an address is needed, such as 10.0.0.5:8080")
 	}
@@ -78,6 +76,10 @@ func (r Registry) RegisterWith(ctx context.Context, address string, a Attributes
 	}
 	return g.attributes, err
 }
+
+// instanceID returns the last element of the key of an address. It follows from the address, so a
+// restarted instance is not listed twice. A leading "_" would hide it, and ".." is no name.
+func instanceID(address string) string { return strings.TrimLeft(url.PathEscape(address), "_.") }
 
 // SetWeight changes the weight of the instances that have an address or ID, or returns
 // [ErrNotListed]. They stay listed meanwhile, and keep their other attributes and their TTL.
@@ -136,7 +138,7 @@ func (r Registry) Watch(ctx context.Context) iter.Seq2[[]string, error] {
 }
 
 // Instances returns the instances that have all the tags, draining ones too, sorted by address.
-// Invalid entries are left out. A JSON object of another format counts as an address.
+// A value that is not in the format counts as an address without a host.
 func (r Registry) Instances(ctx context.Context, tags ...string) ([]Instance, error) {
 	l, err := list(ctx, r.Client, r.Dir)
 	return instancesOf(l, tags), err
@@ -152,17 +154,23 @@ func (r Registry) WatchInstances(ctx context.Context, tags ...string) iter.Seq2[
 func instancesOf(l listing, tags []string) []Instance {
 	instances := []Instance{}
 	for _, n := range l.nodes {
-		in, err := service.Parse(path.Base(n.Key), n.Value)
-		if errors.Is(err, service.ErrUnknownField) { // programs register their own JSON, and expect it back
-			in, err = service.Parse(path.Base(n.Key), "")
-			in.Address, in.Host, in.Port = n.Value, "", 0
-		}
-		if err == nil && in.HasTags(tags...) {
+		if in := instanceOf(n); in.HasTags(tags...) {
 			instances = append(instances, Instance{in.ID, in.Address, in.Host, in.Port, in.Weight, in.Tags, in.Meta})
 		}
 	}
 	slices.SortFunc(instances, func(a, b Instance) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.ID, b.ID)) })
 	return instances
+}
+
+// instanceOf parses a key. Register takes any text as an address, also a program's own JSON, and
+// that program expects it back unchanged.
+func instanceOf(n *client.Node) service.Instance {
+	id := path.Base(n.Key)
+	in, err := service.Parse(id, n.Value)
+	if err != nil || in.Address != n.Value && id == instanceID(n.Value) {
+		return service.Instance{ID: id, Address: n.Value, Weight: service.DefaultWeight, Tags: []string{}, Meta: map[string]string{}}
+	}
+	return in
 }
 
 func addressesOf(l listing) []string {

@@ -43,7 +43,7 @@ func testAttributes(f fixture) {
 
 	// An invalid one is replaced.
 	must(f.client.Set(f.ctx, key, `{"weight":700}`, nil))
-	witantest.Eventually(f, "the instance is listed again", func() bool { return len(must(r.Addresses(f.ctx))) == 1 })
+	witantest.Eventually(f, "the instance is listed again", func() bool { return fmt.Sprint(must(r.Addresses(f.ctx))) == "[a:1]" })
 
 	leave()
 	f.wantEqual(*(<-last).Weight, 7)
@@ -55,7 +55,9 @@ func TestAddressesOfEntries(t *testing.T) {
 	for i, value := range []string{"c:1", `{"address":"b:1"}`, "", `{"host":"d"}`, `{"weight":0}`, `{"address":`} {
 		l.nodes = append(l.nodes, &client.Node{Key: fmt.Sprint("/web/a:", i), Value: value})
 	}
-	if got, want := fmt.Sprint(addressesOf(l)), `[a:2 b:1 c:1 {"host":"d"}]`; got != want {
+	const own = `{"address":"e:1","tags":["x"]}` // passed to Register as the address
+	l.nodes = append(l.nodes, &client.Node{Key: "/web/" + instanceID(own), Value: own})
+	if got, want := fmt.Sprint(addressesOf(l)), `[a:2 b:1 c:1 {"address": `+own+` {"host":"d"}]`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
