@@ -185,6 +185,10 @@ bench: build bin/bench bin/witan-$(RELEASE) ## compare performance with etcd 3.4
 bench-v3: build bin/bench bin/etcd-3.7 ## compare the v3 API with etcd 3.7, in about ten minutes
 	bin/bench --v3 $(ARGS)
 
+.PHONY: bench-dns
+bench-dns: build bin/bench ## measure DNS with 1,000 services, in under a minute
+	bin/bench --dns $(ARGS)
+
 .PHONY: sizing
 sizing: build bin/bench ## measure stores of up to ten million keys, and clusters of up to seven members
 	bin/bench --sizing $(ARGS)

@@ -125,9 +125,14 @@ func (cs clients) prepare(cycle []requestTemplate, valueSize int, pickerOf func(
 
 // run sends on all connections until the given time and returns the latencies.
 func (cs clients) run(ctx context.Context, until time.Time) (*histogram, error) {
+	return cs.timed(ctx, func(c *client) error { return c.run(until) })
+}
+
+// timed is each, and returns the latencies that f has recorded.
+func (cs clients) timed(ctx context.Context, f func(*client) error) (*histogram, error) {
 	err := cs.each(ctx, func(c *client) error {
 		c.latency = histogram{}
-		return c.run(until)
+		return f(c)
 	})
 	var all histogram
 	for _, c := range cs {

@@ -22,6 +22,7 @@ type options struct {
 	groups, rounds   int
 	warmUp, duration time.Duration
 	sizing, v3, auth bool
+	dns              bool
 	sizes            []int  // numbers of keys, for sizing
 	profiles         string // directory; "" = none
 	dir              string
@@ -39,7 +40,8 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.Func("servers", "a comma-separated `list` of etcd, other and witan (default all; other only with --against)", words(&o.servers))
 	fs.Func("workloads", "a comma-separated `list` of "+strings.Join(namesOf(workloads()), ", ")+
 		"; with --v3, of "+strings.Join(namesOf(v3Workloads()), ", ")+
-		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+" (default all)", words(&o.workloads))
+		"; with --auth, of "+strings.Join(namesOf(authWorkloads()), ", ")+
+		"; with --dns, of "+strings.Join(namesOf(dnsWorkloads()), ", ")+" (default all)", words(&o.workloads))
 	const own = " (default each workload's own)"
 	fs.IntVar(&o.replace.members, "members", 0, "members of a cluster"+own)
 	fs.IntVar(&o.replace.connections, "connections", 0, "connections that send requests"+own)
@@ -56,6 +58,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.DurationVar(&o.warmUp, "warm-up", 200*time.Millisecond, "load before each round that is not counted")
 	fs.BoolVar(&o.v3, "v3", false, "measure the v3 API over gRPC, beside etcd 3.7")
 	fs.BoolVar(&o.auth, "auth", false, "measure what v3's auth costs, in place of the workloads of --v3")
+	fs.BoolVar(&o.dns, "dns", false, "measure DNS at one member of witan; --keys is the number of services")
 	fs.BoolVar(&o.sizing, "sizing", false, "measure witan alone by its numbers of keys and members, in place of the workloads")
 	fs.Func("sizes", "a comma-separated `list` of the numbers of keys for --sizing (default 100000,1000000,10000000)", numbers(&o.sizes))
 	fs.StringVar(&o.profiles, "profiles", "", "a `directory` for CPU profiles of each round of a load; --binary must be built with -tags torture")
@@ -78,7 +81,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	o.etcd = cmp.Or(o.etcd, "etcd")
 	switch {
 	case o.servers != nil:
-	case o.sizing:
+	case o.sizing || o.dns:
 		o.servers = []string{witanName}
 	case o.against != "":
 		o.servers = []string{etcdName, otherName, witanName}
@@ -118,6 +121,7 @@ func (o options) validate() error {
 	}
 	check(!o.sizing || !o.v3 && slices.Equal(o.servers, []string{witanName}) && o.replace == parameters{} && len(o.workloads) == len(workloads()),
 		"--sizing has its own servers, workloads and parameters")
+	check(!o.dns || !o.v3 && !o.sizing && slices.Equal(o.servers, []string{witanName}) && o.replace.members <= 1, "--dns measures one member of witan")
 	between("--groups", o.groups, 1, 64)
 	between("--rounds", o.rounds, 1, 1000)
 	check(o.replace.jobs >= 0 && o.replace.volume >= 0 && o.replace.updates >= 0 && o.warmUp >= 0,
@@ -129,6 +133,8 @@ func (o options) validate() error {
 // all returns the workloads of the API that is measured.
 func (o options) all() []workload {
 	switch {
+	case o.dns:
+		return dnsWorkloads()
 	case o.auth:
 		return authWorkloads()
 	case o.v3:
@@ -156,6 +162,8 @@ func (o options) section() string {
 	switch {
 	case o.sizing:
 		return "sizing"
+	case o.dns:
+		return "dns"
 	case o.auth:
 		return "auth"
 	case o.v3:

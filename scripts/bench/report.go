@@ -32,6 +32,8 @@ func (r report) tables() []*table {
 	switch {
 	case r.options.sizing:
 		return r.sizingTables()
+	case r.options.dns:
+		return r.dnsTables()
 	case r.options.auth:
 		return []*table{r.authTable()}
 	}

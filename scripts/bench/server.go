@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
 
@@ -26,13 +27,14 @@ type product struct {
 	name   string
 	binary string
 	v3     bool // it is called by gRPC
+	dns    bool // it serves DNS too
 }
 
 // productsOf finds the binaries of --servers.
 func productsOf(o options) ([]product, error) {
 	var list []product
 	for _, name := range o.servers {
-		p := product{name: name, v3: o.v3}
+		p := product{name: name, v3: o.v3, dns: o.dns}
 		var err error
 		switch name {
 		case etcdName:
@@ -61,6 +63,10 @@ type cluster struct {
 	product product
 	groups  int
 	dir     string
+	busy    bool // it gets requests all the time, so settle does not wait
+
+	dns        string // the address of DNS, if the product has it
+	releaseDNS func()
 }
 
 // newCluster prepares a cluster with its data below dir, but does not start it.
@@ -79,11 +85,18 @@ func newCluster(p product, members, groups int, dir string) (*cluster, error) {
 	case p.name == etcdName:
 		config.Kind, config.Extra = procs.Etcd, []string{"--logger", "capnslog"} // etcd's default
 	}
-	c, err := procs.New(config)
-	if err != nil {
+	c := &cluster{product: p, groups: groups, dir: dir, releaseDNS: func() {}}
+	if p.dns {
+		if c.dns, c.releaseDNS, err = freeport.Reserve("127.0.0.1"); err != nil {
+			return nil, errors.Join(err, os.RemoveAll(dir))
+		}
+		config.Extra = []string{"--listen-dns", c.dns}
+	}
+	if c.Cluster, err = procs.New(config); err != nil {
+		c.releaseDNS()
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &cluster{Cluster: c, product: p, groups: groups, dir: dir}, nil
+	return c, nil
 }
 
 // addrs returns the client addresses of the members.
@@ -125,7 +138,7 @@ const (
 // settle waits until the cluster is quiet, but no longer than settleLimit. Flushes and compactions
 // go on after a load. They are part of its cost, and must not disturb the next server's turn.
 func (c *cluster) settle(ctx context.Context) error {
-	for end := time.Now().Add(settleLimit); time.Now().Before(end); {
+	for end := time.Now().Add(settleLimit); !c.busy && time.Now().Before(end); {
 		share, err := c.cpuShare(ctx, quietTime)
 		if err != nil || share < quietShare*float64(len(c.Members)) {
 			return err
@@ -150,5 +163,6 @@ func (c *cluster) cpuShare(ctx context.Context, d time.Duration) (float64, error
 // remove kills the members and deletes their data. It may be called more than once.
 func (c *cluster) remove() error {
 	c.Close()
+	c.releaseDNS()
 	return os.RemoveAll(c.dir)
 }
