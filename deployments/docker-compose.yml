@@ -1,6 +1,6 @@
 # Three members with three key groups, for docker-compose 1.29 and docker compose.
 # `docker-compose up` builds and starts them; docs/containers.md shows what else to do.
-# DEMO_PORT1 to DEMO_PORT5 choose other ports on the host, GO_IMAGE another image to compile in.
+# DEMO_PORT1 to DEMO_PORT5 and DEMO_DNS_PORT choose other ports on the host, GO_IMAGE another image to compile in.
 
 x-member: &member
   build:
@@ -26,6 +26,7 @@ x-extra: &extra
 
 x-settings: &settings
   WITAN_GROUPS: "3"
+  WITAN_LISTEN_DNS: 0.0.0.0:8600
   WITAN_LISTEN_PEER_URLS: http://0.0.0.0:2380
   WITAN_INITIAL_CLUSTER: witan1=http://witan1:2380,witan2=http://witan2:2380,witan3=http://witan3:2380
   # The same settings serve for the first start, a restart, and a start after the volume was lost.
@@ -47,7 +48,10 @@ services:
       WITAN_NAME: witan1
       WITAN_INITIAL_ADVERTISE_PEER_URLS: http://witan1:2380
       WITAN_ADVERTISE_CLIENT_URLS: http://127.0.0.1:${DEMO_PORT1:-2379},http://witan1:2379
-    ports: ["127.0.0.1:${DEMO_PORT1:-2379}:2379"]
+    ports:
+      - "127.0.0.1:${DEMO_PORT1:-2379}:2379"
+      - "127.0.0.1:${DEMO_DNS_PORT:-8600}:8600/udp"
+      - "127.0.0.1:${DEMO_DNS_PORT:-8600}:8600/tcp"
     volumes: ["witan1:/var/lib/witan"]
 
   witan2:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts deployments/docker-compose.yml and gives a tour (`make demo`), or removes
 # it (`make demo-down`). With another COMPOSE_PROJECT_NAME and DEMO_PORT1,
-# DEMO_PORT2 and DEMO_PORT3, a second demo runs beside the first.
+# DEMO_PORT2, DEMO_PORT3 and DEMO_DNS_PORT, a second demo runs beside the first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -10,6 +10,7 @@ image=$COMPOSE_PROJECT_NAME:latest
 url1=http://127.0.0.1:${DEMO_PORT1:-2379}
 url2=http://127.0.0.1:${DEMO_PORT2:-22379}
 url3=http://127.0.0.1:${DEMO_PORT3:-32379}
+dig="dig @127.0.0.1 -p ${DEMO_DNS_PORT:-8600} +short web.service.witan"
 all=$url1,$url2,$url3
 key=/v2/keys/demo/message
 
@@ -58,8 +59,25 @@ start() {
   for n in 1 2 3 4 5; do docker tag "$image" "$COMPOSE_PROJECT_NAME:witan$n"; done
   step "Start three members with three key groups"
   show "$compose up -d" ||
-    fail "if a port is in use, run 'make demo-down' and choose others: make demo DEMO_PORT1=4001 DEMO_PORT2=4002 DEMO_PORT3=4003"
+    fail "if a port is in use, run 'make demo-down' and choose others: make demo DEMO_PORT1=4001 DEMO_PORT2=4002 DEMO_PORT3=4003 DEMO_DNS_PORT=4053"
   await_health "$all"
+}
+
+# find_service registers a service, and looks it up if dig is installed.
+find_service() {
+  local deadline=$((SECONDS + 60))
+  step "Register a service on witan2, and find it in the DNS of witan1"
+  show "curl -fsS $url2/v2/keys/services/web/1 -XPUT -d value=10.0.0.5:8080 -o /dev/null"
+  if ! type -P dig >/dev/null; then
+    echo "with dig (Debian: bind9-dnsutils), try: $dig"
+    return
+  fi
+  until [ "$($dig)" = 10.0.0.5 ]; do
+    ((SECONDS < deadline)) || fail "no answer to: $dig"
+    sleep 0.2
+  done
+  show "$dig"
+  show "$dig SRV +tcp"
 }
 
 tour() {
@@ -74,6 +92,8 @@ tour() {
   poll=$!
   show "curl -fsS $url1$key -XPUT -d value=wake-up -o /dev/null"
   wait $poll
+
+  find_service
 
   step "Each group elects its own leader"
   show "bin/witanctl --endpoints $all status" || true # it fails during an election, which need not end the tour
@@ -100,6 +120,7 @@ tour() {
   cat <<EOF
   read the API     $url1/docs/
   list all keys    bin/witanctl --endpoints $url1 ls --recursive
+  ask DNS          $dig
   follow changes   bin/witanctl --endpoints $url2 watch --forever --recursive /
   look from inside $compose exec witan1 witanctl status
   read the logs    $compose logs -f

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/miekg/dns"
+
 	"github.com/witan-kv/witan/internal/freeport"
 )
 
@@ -27,6 +29,7 @@ type demo struct {
 	program []string // docker compose or docker-compose
 	urls    []string // of the three members
 	extra   []string // of the two that can be added
+	dns     string   // address of witan1's
 	ids     []string
 	writes  writes
 }
@@ -80,6 +83,9 @@ func newDemo(t *testing.T) *demo {
 		d.urls = append(d.urls, "http://"+address)
 		d.env = append(d.env, fmt.Sprintf("DEMO_PORT%d=%s", i+1, port))
 	}
+	d.dns = freeport.Address(t)
+	_, port, _ := strings.Cut(d.dns, ":")
+	d.env = append(d.env, "DEMO_DNS_PORT="+port)
 	d.urls, d.extra = d.urls[:3], d.urls[3:]
 	t.Cleanup(func() { run(t, append(d.env, "make", "demo-down")...) })
 	t.Cleanup(func() {
@@ -124,6 +130,16 @@ func (d *demo) tour(t *testing.T) {
 	var stats struct{ Groups []struct{} }
 	if await(t, d.urls[0]+"/v2/stats/groups", &stats); len(stats.Groups) != 3 {
 		t.Errorf("%d key groups, want 3", len(stats.Groups))
+	}
+	for _, network := range []string{"udp", "tcp"} {
+		eventually(t, func() error {
+			client := dns.Client{Net: network}
+			m, _, err := client.Exchange(new(dns.Msg).SetQuestion("web.service.witan.", dns.TypeA), d.dns)
+			if err != nil || !strings.Contains(m.String(), "10.0.0.5") {
+				return errors.Join(err, fmt.Errorf("DNS by %s lacks the service of the tour: %v", network, m))
+			}
+			return nil
+		})
 	}
 	d.verify(t)
 }
