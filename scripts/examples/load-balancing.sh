@@ -1,0 +1,144 @@
+#!/usr/bin/env bash
+# Load balancing (docs/guides/load-balancing.md): HAProxy follows witan's DNS, and
+# nginx a template, while back ends join, change their weight, drain and leave.
+# shellcheck disable=SC2034 # the commands use these variables
+source "$(dirname "$0")/lib.sh"
+need haproxy haproxy nginx nginx dig bind9-dnsutils curl curl busybox busybox
+
+port=$(free_port 8080) dns=$(free_port 8600)
+web1=$net.11:$port web2=$net.12:$port web3=$net.13:$port
+haproxy=$net.21:$port nginx=$net.22:$port
+window=60 # requests over which shares are counted; a multiple of every sum of weights below
+
+# load ADDRESS sends requests one after the other, each on a new connection. It prints
+# a line for each, with the back end that answered or with what went wrong.
+load() {
+  while :; do
+    curl -sS --max-time 60 -H 'Connection: close' --fail "http://$1/?[1-20]" || true
+    sleep 0.05
+  done
+}
+
+# shares BALANCER prints who answered its last requests, as "web1=30 web2=30".
+shares() { tail -n $window "$1-load.log" | sort | uniq -c | awk '{ printf "%s%s=%s", (NR > 1 ? " " : ""), $2, $1 }'; }
+
+# expect_shares SHARES waits until both balancers divide the requests like that.
+expect_shares() {
+  local balancer
+  for balancer in haproxy nginx; do
+    await "$balancer to send $1" "shares $balancer | tee /dev/stderr | grep -qxF '$1'"
+    printf 'ok: of the last %d requests, %-7s sent %s\n' $window $balancer "$1"
+  done
+}
+
+# status ADDRESS prints the status of one request.
+status() { curl -s --max-time 60 -o /dev/null -w '%{http_code}\n' "http://$1/"; }
+
+step "Start witan with DNS, and register two web servers"
+start_witan 1 --listen-dns "{ip}:$dns"
+backend web1 "$web1"
+backend web2 "$web2"
+start register1 'witanctl register web $web1 --ttl 2m'
+start register2 'witanctl register web $web2 --ttl 2m'
+await "both in DNS" '[ "$(dig @$net.1 -p $dns +short web.service.witan SRV | grep -c addr.witan)" = 2 ]'
+run 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV'
+
+step "HAProxy asks DNS; witanctl writes the configuration of nginx, and reloads it"
+# Neither balancer tries a request again, so that one sent to the wrong place would show.
+cat >haproxy.cfg <<END
+global
+  maxconn 100
+resolvers witan
+  nameserver witan1 $net.1:$dns
+  accepted_payload_size 4096
+  timeout resolve 500ms
+  hold nx 1s
+  hold timeout 1h
+  hold other 1h
+  hold refused 1h
+listen web
+  bind $haproxy
+  mode http
+  balance roundrobin
+  retries 0
+  timeout connect 1m
+  timeout client 1m
+  timeout server 1m
+  server-template web 10 _web._tcp.service.witan resolvers witan init-addr none
+END
+cat >nginx.tmpl <<END
+daemon off;
+pid nginx.pid;
+events {}
+http {
+  access_log off;
+  client_body_temp_path temp; proxy_temp_path temp; fastcgi_temp_path temp; uwsgi_temp_path temp; scgi_temp_path temp;
+  {{- \$serving := false}}
+  upstream web {
+    server $net.4:1 down; # nginx refuses an empty upstream
+    {{- range service "web"}}{{if .Weight}}{{\$serving = true}}
+    server {{.HostPort}} weight={{.Weight}};
+    {{- end}}{{end}}
+  }
+  server {
+    listen $nginx;
+    proxy_next_upstream off;
+    location / { {{if \$serving}}proxy_pass http://web;{{else}}return 503;{{end}} }
+  }
+}
+END
+run 'grep server-template haproxy.cfg'
+start haproxy 'haproxy -db -f haproxy.cfg'
+run 'witanctl template nginx.tmpl nginx.conf --keys /services/web --once'
+run 'grep weight nginx.conf'
+start nginx 'nginx -e stderr -p $tmp -c nginx.conf'
+for address in "$haproxy" "$nginx"; do await "an answer from $address" 'curl -fsS http://$address/'; done
+start template 'witanctl template nginx.tmpl nginx.conf --keys /services/web --reload "nginx -e stderr -p $tmp -c nginx.conf -s reload"'
+
+step "Send requests through both, from now on without a break"
+spawn haproxy-load "load $haproxy"
+spawn nginx-load "load $nginx"
+expect_shares 'web1=30 web2=30'
+
+step "A third server joins; curl can register it too"
+backend web3 "$web3"
+run 'curl -fsS $url/v2/keys/services/web/$web3 -XPUT -d value=$web3 -d ttl=600'
+expect_shares 'web1=20 web2=20 web3=20'
+
+step "It is a larger machine, and gets three times the weight"
+run 'witanctl weight web $web3 3'
+expect_shares 'web1=12 web2=12 web3=36'
+
+step "The first is drained, and stops once it gets no more requests"
+run 'witanctl weight web $web1 0'
+expect_shares 'web2=15 web3=45'
+run 'dig @$net.1 -p $dns +short _web._tcp.service.witan SRV'
+expect '^2 0 '
+stop register1
+stop web1
+before=$(wc -l <haproxy-load.log) nginx_before=$(wc -l <nginx-load.log)
+await "more requests" '(($(wc -l <haproxy-load.log) > before + 100 && $(wc -l <nginx-load.log) > nginx_before + 100))'
+expect_shares 'web2=15 web3=45'
+
+step "Count the failures"
+crash haproxy-load >/dev/null
+crash nginx-load >/dev/null
+for balancer in haproxy nginx; do
+  assert "none of $(wc -l <$balancer-load.log) requests through $balancer failed" '! grep -vx "web[123]" $balancer-load.log'
+done
+
+step "The pool becomes empty: both answer 503, and send nothing to the servers that have left"
+stop register2
+run 'curl -fsS $url/v2/keys/services/web/$web3 -XDELETE'
+for address in "$haproxy" "$nginx"; do
+  await "503 from $address" '[ "$(status $address)" = 503 ]'
+  run 'curl -sSI http://$address/ | grep HTTP'
+  expect ' 503 '
+done
+
+step "A server comes back, and so does the service"
+start register2 'witanctl register web $web2 --ttl 2m'
+for address in "$haproxy" "$nginx"; do
+  retry 'curl -fsS http://$address/'
+  expect '^web2$'
+done
