@@ -11,7 +11,7 @@ import (
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	monitor := "http://" + witantest.FreeAddr(t)
-	m := witantest.Start(t, "--listen-metrics-urls", monitor, "--backup-dir", t.TempDir(), "--listen-dns", "127.0.0.1:0")
+	m := witantest.Start(t, "--listen-metrics-urls", monitor, "--backup-dir", t.TempDir())
 	g := witantest.StartGateway(t, m, "--auto-tls") // for the metrics of TLS
 
 	begin(t, "PUT", g.URL+"/v2/keys/a?value=1&ttl=3600", "")

@@ -33,7 +33,7 @@ var layers = []struct{ pkg, imports, reason string }{
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
 	{"httpapi/internal/services", "access failure reply route clientconn budget httpserver observe " +
 		"cluster auth store watch refusal v2code internal/service", "it only reads keys"},
-	{"httpapi/internal/nameserver", "services access route internal/service", "it sees the keys only as services"},
+	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
 	{"httpapi/internal/v3api", "access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},

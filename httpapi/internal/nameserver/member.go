@@ -31,7 +31,8 @@ func NewMemberSource(keys services.Source, guard *access.Guard, user string) Sou
 // Next implements Source.
 func (m *memberSource) Next(ctx context.Context) (service.Listing, error) {
 	err := m.await(ctx)
-	if m.from = 0; err != nil {
+	m.from = 0
+	if err != nil {
 		return service.Listing{}, err
 	}
 	if m.guard.V2KeysLocked() {

@@ -109,6 +109,6 @@ func sample[T any](all []T, n int) []T {
 	some := make([]T, min(n, len(all)))
 	copied := copy(some, all[rand.IntN(len(all)):]) //nolint:gosec // it only spreads load
 	copy(some[copied:], all)
-	rand.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
+	rand.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] }) //nolint:gosec // the same
 	return some
 }

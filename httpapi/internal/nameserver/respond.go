@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"encoding/binary"
+	"runtime/debug"
 	"strings"
 
 	"github.com/miekg/dns"
@@ -19,6 +20,7 @@ const (
 
 // respond returns the response to a packet, in buf if that is large enough, or nil if it gets none.
 func (s *Server) respond(packet, buf []byte, tcp bool) []byte {
+	defer s.recoverPanic()
 	// Two servers that answered responses would keep each other busy for ever.
 	if len(packet) < headerBytes || packet[2]&0x80 != 0 {
 		s.results.dropped.Inc()
@@ -48,6 +50,18 @@ func (s *Server) respond(packet, buf []byte, tcp bool) []byte {
 	}
 	s.results.of(m).Inc()
 	return response
+}
+
+// recoverPanic keeps a packet from ending the process. It must be deferred.
+func (s *Server) recoverPanic() {
+	cause := recover()
+	if cause == nil {
+		return
+	}
+	s.results.dropped.Inc()
+	if n, log := s.panics.Add(""); log {
+		s.log.Error().Interface("panic", cause).Uint("count", n).Bytes("stack", debug.Stack()).Msg("a DNS query caused a panic")
+	}
 }
 
 // parse returns a packet's query and its OPT record, which may be nil. Of a malformed packet it

@@ -290,6 +290,14 @@ func TestBadPackets(t *testing.T) {
 	}
 }
 
+func TestPanicCostsOneResponse(t *testing.T) {
+	s := newServer("witan", zerolog.Nop())
+	s.state.Store(nil)
+	if m, _ := ask(t, s, pack(t, question("witan.", dns.TypeA)), false); m != nil {
+		t.Error(m)
+	}
+}
+
 // FuzzRespond checks that every query gets a well-formed response within the limit, and nothing else gets any.
 func FuzzRespond(f *testing.F) {
 	for _, c := range badPackets(f) {

@@ -20,6 +20,8 @@ import (
 	"github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/loglimit"
 )
 
 // Server is a DNS server on one port, for UDP and TCP. It is safe for concurrent use.
@@ -29,6 +31,7 @@ type Server struct {
 	log     zerolog.Logger
 	state   atomic.Pointer[state]
 	results results
+	panics  loglimit.Counter
 
 	udp   *net.UDPConn
 	tcp   net.Listener

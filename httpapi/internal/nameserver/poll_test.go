@@ -1,0 +1,44 @@
+package nameserver
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// roundTripper is an http.RoundTripper.
+type roundTripper func(*http.Request) *http.Response
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
+
+func TestPollWaitsOnlyAfterAListing(t *testing.T) {
+	const listing, waiting = `{"index":7,"view":"v"}`, "timeout=30s&view=v&wait=true&waitIndex=8"
+	steps := []struct {
+		query           string
+		status          int
+		body            string
+		failed, refused bool
+	}{
+		{"", http.StatusOK, listing, false, false},
+		{waiting, http.StatusServiceUnavailable, "", true, false},
+		{"", http.StatusNotFound, "", true, false},
+		{"", http.StatusOK, listing, false, false},
+		{waiting, http.StatusOK, listing[:9], true, false},
+		{"", http.StatusUnauthorized, "", true, true},
+	}
+	var i int
+	source := NewPollSource(roundTripper(func(r *http.Request) *http.Response {
+		// Without Via, a member would show what the gateway's certificate may read.
+		if r.URL.RawQuery != steps[i].query || r.Header.Get("Via") == "" || r.Header.Get("Authorization") != "" {
+			t.Errorf("step %d: %v with %v", i, r.URL, r.Header)
+		}
+		return &http.Response{StatusCode: steps[i].status, Body: io.NopCloser(strings.NewReader(steps[i].body))}
+	}), "", "")
+	for i = range steps {
+		if _, err := source.Next(t.Context()); (err != nil) != steps[i].failed || errors.Is(err, errRefused) != steps[i].refused {
+			t.Errorf("step %d: %v", i, err)
+		}
+	}
+}
