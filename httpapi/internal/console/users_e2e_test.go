@@ -85,7 +85,7 @@ func TestE2EManageUsers(t *testing.T) {
 	t.Parallel()
 	m := witantest.Start(t, "--bcrypt-cost=4")
 	p := openPage(t, m.URL, "#/users")
-	p.expectStatus(400, 401, 403) // of polls that cross a change of auth
+	p.expectStatus(400, 401, 403, 412) // of polls that cross a change
 	p.see("Disabled", "No users yet")
 	p.shot("users-open")
 

@@ -4,6 +4,7 @@ import { printable } from "../../core/bytes.js";
 import { countdown, deadlineIn } from "../../core/countdown.js";
 import { h } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
+import { icon } from "../../core/icons.js";
 import { href, keyHref } from "../../core/router.js";
 import { badge, notice, table } from "../../core/widgets.js";
 
@@ -110,5 +111,5 @@ function short(text) {
  * @returns {HTMLElement}
  */
 function timeLeft(ttl) {
-  return h("small", { class: "number" }, ttl === undefined ? "no TTL" : countdown(deadlineIn(ttl)));
+  return h("small", { class: "number" }, ttl === undefined ? "no TTL" : [icon("clock"), countdown(deadlineIn(ttl))]);
 }

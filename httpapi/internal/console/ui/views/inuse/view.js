@@ -1,6 +1,6 @@
 // The view "In use": services, locks, elections and queues. It polls, because a renewed TTL wakes no watcher.
 
-import { fetchJSON } from "../../core/api.js";
+import { fetchJSON, urlOf } from "../../core/api.js";
 import { quote } from "../../core/curl.js";
 import { fill, h, redraw } from "../../core/dom.js";
 import { formatCount } from "../../core/format.js";
@@ -95,7 +95,7 @@ function live(signal, draw, none) {
  * @returns {string} the command for this server and user
  */
 function witanctl(words) {
-  const server = new URL("..", document.baseURI).href.slice(0, -1);
+  const server = urlOf({ path: "" }).slice(0, -1);
   const { user, method } = callers.v2;
   return ["witanctl", !/^http:\/\/(127\.0\.0\.1|localhost):2379$/.test(server) && `--endpoints ${quote(server)}`,
     method === "password" && `-u ${quote(user)}`, words].filter(Boolean).join(" ");

@@ -27,9 +27,9 @@ export function patternOf(range) {
 /** @type {import("./model.js").Dialect} */
 export const v3 = {
   async load(ask, known) {
-    // Each user and role takes a call, so they are read only after a change.
+    // Each user and role takes a call, so they are read only after a change. The first change leaves the revision at 1.
     const { authRevision: revision } = await ask(call("status"));
-    if (known && known.revision === revision) return known;
+    if (known && known.revision === revision && revision !== "1") return known;
     /** @type {import("./model.js").Table} */
     const table = { users: [], roles: [], revision };
     for (const name of (await ask(call("user/list"))).users ?? []) {
