@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -26,6 +27,13 @@ func TestConsole(t *testing.T) {
 	}
 	m, slow := newMember(t), admission.Limits{Rate: 1}
 	on, off := serve(t, m, httpapi.Config{Admission: slow, Audit: trail}), serve(t, m, httpapi.Config{NoConsole: true})
+	nowhere := gateway.Open(gateway.Config{})
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = nowhere.Serve(l) }()
+	defer func() { _ = nowhere.Close(t.Context()) }()
 	for _, server := range []struct {
 		name, address string
 		serves        bool
@@ -35,6 +43,7 @@ func TestConsole(t *testing.T) {
 		{"member without", off, false, "docs/"},
 		{"starting member", run(t, httpapi.NewStartingServer(httpapi.Config{})), true, "ui/"},
 		{"gateway to a member without", serveGatewayWith(t, gateway.Config{Admission: slow}, "http://"+off), true, "ui/"},
+		{"gateway that knows no member", l.Addr().String(), true, "ui/"},
 		{"gateway without", serveGatewayWith(t, gateway.Config{NoConsole: true}, "http://"+serve(t, m, httpapi.Config{})), false, "docs/"},
 	} {
 		t.Run(server.name, func(t *testing.T) {
@@ -67,8 +76,8 @@ func expectConsole(t *testing.T, address string) {
 		t.Errorf("/ui: %s, %v", resp.Status, resp.Header)
 	}
 	for range 10 { // more than the rate allows
-		resp, _ := request(t, address, "GET", "/ui/favicon.svg", "")
-		if h := resp.Header; resp.StatusCode != http.StatusOK || h.Get("Content-Type") != "image/svg+xml" || h.Get("X-Content-Type-Options") != "nosniff" ||
+		resp, _ := request(t, address, "GET", "/ui/core/dom.js", "")
+		if h := resp.Header; resp.StatusCode != http.StatusOK || h.Get("Content-Type") != "text/javascript; charset=utf-8" || h.Get("X-Content-Type-Options") != "nosniff" ||
 			h.Get("Referrer-Policy") != "no-referrer" || !strings.HasPrefix(h.Get("Content-Security-Policy"), "default-src 'none'; script-src 'self';") {
 			t.Fatalf("a file: %s, %v", resp.Status, h)
 		}

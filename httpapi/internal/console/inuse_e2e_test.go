@@ -110,4 +110,7 @@ func TestE2EInUse(t *testing.T) {
 	p.fill("Name of the lock", "nightly")
 	p.press("Enter")
 	p.see("nightly 1 waiting", "Holder 77", "Waiting 1 11")
+
+	p.open("#/in-use?api=v2&lock=/../locks/migration/") // a link cannot lead out of the keys
+	p.row("Another lock").see("Holder deploy-3")
 }

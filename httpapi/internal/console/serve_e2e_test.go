@@ -70,6 +70,22 @@ func TestE2EEveryView(t *testing.T) {
 	})
 }
 
+// TestE2EConsoleOff gives the flag to the real program, as a member and as a gateway.
+func TestE2EConsoleOff(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t, "--console=false")
+	with := witantest.StartGateway(t, m)
+	send(t, "GET", with.URL+"/ui/", "")
+	with.Restart("--console=false")
+	with.AwaitHealthy()
+	for _, server := range []string{m.URL, with.URL} {
+		resp, err := (&http.Client{Timeout: patience}).Get(server + "/ui/")
+		if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusNotFound {
+			t.Errorf("%s/ui/: %v, %v", server, resp, err)
+		}
+	}
+}
+
 // TestE2EKeyboard signs in, adds a role and changes the theme without a mouse.
 func TestE2EKeyboard(t *testing.T) {
 	t.Parallel()

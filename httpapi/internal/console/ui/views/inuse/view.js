@@ -8,6 +8,7 @@ import { repeat, sleep } from "../../core/loop.js";
 import { go, href } from "../../core/router.js";
 import { APIS, callers, mayBelow, readable } from "../../core/session.js";
 import { card, command, empty, errorNotice, notice, pageHeader } from "../../core/widgets.js";
+import { clean } from "../keys/paths.js";
 import { noAccess } from "../users/account.js";
 import { lockList, queueList, serviceList } from "./lists.js";
 import { MOST_KEYS, MOST_QUEUES, readFlatLock, readLocks, readQueues, readableIn } from "./read.js";
@@ -55,7 +56,7 @@ function otherLock(params, signal) {
     event.preventDefault();
     go(href("in-use", { api: where.value, lock: name.value || undefined }));
   };
-  const lock = api === "v2" ? params.lock?.replace(/^(?!\/)/, "/locks/") : params.lock;
+  const lock = params.lock && clean(api, api === "v2" ? params.lock.replace(/^(?!\/)/, "/locks/") : params.lock);
   return card("Another lock or election", form, !lock
     ? h("p", { class: "card-body muted" }, "Those of v3 have no fixed place. Name one to follow it.")
     : mayBelow(api, "read", api === "v2" ? lock : `${lock}/`)
