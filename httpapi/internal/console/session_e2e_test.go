@@ -56,6 +56,19 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.click("Sign out")
 	p.see("a guest")
 	p.gone("alice")
+
+	// While only v3 has auth, its root stands in for v2's.
+	p.signInAs("root", rootSecret)
+	p.click("Disable auth")
+	p.submitDialog("Disable auth")
+	p.see("Only v3 has auth enabled, so the keys of v2 are refused", "alice")
+	p.click("In use")
+	p.see("The keys of v2 are refused")
+	p.within("main").click("Users")
+	p.click("Enable auth")
+	p.submitDialog("Enable auth") // root keeps its password
+	p.see("Enabled", "a guest")
+	send(t, "GET", root+"/v2/keys/secret/plan", "")
 }
 
 // TestE2EClientCertificate lets a tunnel show the certificate, because headless Chromium has no dialog to choose one.
