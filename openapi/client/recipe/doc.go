@@ -1,7 +1,7 @@
 // Package recipe builds coordination on the v2 API: [Lock], [Semaphore],
-// [Election], [Queue], [Barrier], [CyclicBarrier] and [Registry]. Each keeps its
-// keys in one directory and, but for [Queue.MaxTries], also works with etcd.
-// Calls retry temporary failures until their context ends.
+// [Election], [Queue], [Barrier], [CyclicBarrier], [Registry] and [Topic]. Each
+// keeps its keys in one directory. All but Topic and [Queue.MaxTries] also work
+// with etcd. Calls retry temporary failures until their context ends.
 //
 // # Paused holders
 //

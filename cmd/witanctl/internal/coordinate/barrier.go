@@ -20,14 +20,14 @@ import (
 type participant struct {
 	app      *cli.App
 	command  child.Command
-	ttl      ttlFlag
+	ttl      cli.TTL
 	wait     time.Duration
 	name     string
 	expected []string
 }
 
 func barrierCommand(app *cli.App) *cobra.Command {
-	p := &participant{app: app, ttl: ttlFlag{recipe.DefaultTTL}}
+	p := &participant{app: app, ttl: cli.TTL{Duration: recipe.DefaultTTL}}
 	cmd := &cobra.Command{
 		Use:   "barrier NAME COUNT [-- COMMAND [ARG...]]",
 		Short: "Wait until a number of participants have arrived",
@@ -60,7 +60,7 @@ func (p *participant) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	b := recipe.CyclicBarrier{Client: c, Dir: directory("/barriers", args[0]), Count: int(count), TTL: p.ttl.Duration, Name: p.ownName()}
+	b := recipe.CyclicBarrier{Client: c, Dir: cli.Directory("/barriers", args[0]), Count: int(count), TTL: p.ttl.Duration, Name: p.ownName()}
 	for _, name := range p.expected {
 		b.Expected = append(b.Expected, strings.TrimSpace(name))
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"iter"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,14 +23,6 @@ func Commands(app *cli.App) []*cobra.Command {
 	return []*cobra.Command{lockCommand(app), electCommand(app), barrierCommand(app), queueCommand(app), registerCommand(app), discoverCommand(app), weightCommand(app)}
 }
 
-// directory returns where the keys of a name are: below parent, unless the name begins with a slash.
-func directory(parent, name string) string {
-	if strings.HasPrefix(name, "/") {
-		parent = ""
-	}
-	return parent + client.CleanKey(name)
-}
-
 // nameAnd accepts a name and between least and most further arguments.
 func nameAnd(least, most int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
@@ -46,21 +36,6 @@ func nameAnd(least, most int) cobra.PositionalArgs {
 		}
 		return nil
 	}
-}
-
-// ttlFlag is a duration that may also be given in seconds, like the --ttl of set.
-type ttlFlag struct{ time.Duration }
-
-func (*ttlFlag) Type() string { return "duration" }
-
-func (f *ttlFlag) Set(text string) (err error) {
-	if _, err := strconv.Atoi(text); err == nil {
-		text += "s"
-	}
-	if f.Duration, err = time.ParseDuration(text); err != nil || f.Duration < time.Second {
-		return errors.New("give at least one second, such as 15, 15s or 2m")
-	}
-	return nil
 }
 
 // countFlag is a number of at least 1.

@@ -17,7 +17,7 @@ import (
 )
 
 func newRegistry(c *client.Client, name string) recipe.Registry {
-	return recipe.Registry{Client: c, Dir: directory(service.Dir, name)}
+	return recipe.Registry{Client: c, Dir: cli.Directory(service.Dir, name)}
 }
 
 // discovery is one run of discover.

@@ -31,7 +31,7 @@ type heldLease interface {
 type holder struct {
 	app     *cli.App
 	command child.Command
-	ttl     ttlFlag
+	ttl     cli.TTL
 	wait    time.Duration
 }
 
@@ -78,20 +78,8 @@ func (h *holder) run(ctx context.Context, lease heldLease, stdin io.Reader, env 
 		return lost(err)
 	}
 	defer context.AfterFunc(lease.Context(), func() { p.Stop(grace) })()
-	finish(ctx, h.app, &h.command, p)
+	h.command.Await(ctx, h.app, p)
 	return lost(cmp.Or(lease.Err(), p.Wait()))
-}
-
-// finish returns when the command and what it has left behind are gone. It stops them when ctx ends.
-func finish(ctx context.Context, app *cli.App, command *child.Command, p *child.Process) {
-	if ctx.Err() != nil {
-		p.Stop(command.KillTimeout)
-		return
-	}
-	defer context.AfterFunc(ctx, func() { p.Stop(command.KillTimeout) })()
-	if p.Finish(command.KillTimeout) > 0 && ctx.Err() == nil {
-		app.Warnf("Stopped the background processes that %s left behind; start one with setsid to keep it.", command.Argv[0])
-	}
 }
 
 // release releases the lease, and warns if that fails.

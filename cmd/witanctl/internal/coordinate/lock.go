@@ -34,7 +34,7 @@ There are never more holders than the lowest limit among them.`,
 		Args: nameAnd(0, 0),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			host, _ := os.Hostname()
-			return h.lock(cmd, directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()), int(limit))
+			return h.lock(cmd, cli.Directory("/locks", args[0]), fmt.Sprintf("%s, pid %d", host, os.Getpid()), int(limit))
 		},
 	}
 	h.bind(cmd, recipe.DefaultTTL)
@@ -80,7 +80,7 @@ and then behave like lock. Without one, print the value of the leader.`,
   witanctl elect scheduler --watch`,
 		Args: nameAnd(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, hasValue := directory("/elections", args[0]), len(args)-len(h.command.Argv) == 2
+			dir, hasValue := cli.Directory("/elections", args[0]), len(args)-len(h.command.Argv) == 2
 			switch {
 			case hasValue && watch:
 				return cli.Usagef("--watch only observes; leave out the value")

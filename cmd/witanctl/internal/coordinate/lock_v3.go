@@ -136,7 +136,7 @@ func (h *holder) hold(ctx context.Context, s *v3Lease) error {
 }
 
 func v3ElectCommand(app *cli.App) *cobra.Command {
-	h := &holder{app: app, ttl: ttlFlag{v3ElectTTL}}
+	h := &holder{app: app, ttl: cli.TTL{Duration: v3ElectTTL}}
 	var listen bool
 	cmd := &cobra.Command{
 		Use:   "elect NAME {PROPOSAL | --listen}",

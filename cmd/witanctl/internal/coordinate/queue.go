@@ -26,7 +26,7 @@ acknowledged is handed out again, so each is done at least once.`,
 }
 
 func newQueue(c *client.Client, name string) recipe.Queue {
-	return recipe.Queue{Client: c, Dir: directory("/queues", name)}
+	return recipe.Queue{Client: c, Dir: cli.Directory("/queues", name)}
 }
 
 func pushCommand(app *cli.App) *cobra.Command {

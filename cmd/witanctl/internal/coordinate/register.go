@@ -58,7 +58,7 @@ func (f *attributeFlags) attributes(address string) (recipe.Attributes, error) {
 }
 
 func registerCommand(app *cli.App) *cobra.Command {
-	in, ttl := &instance{app: app}, ttlFlag{recipe.DefaultTTL}
+	in, ttl := &instance{app: app}, cli.TTL{Duration: recipe.DefaultTTL}
 	var given attributeFlags
 	cmd := &cobra.Command{
 		Use:   "register NAME ADDRESS [-- COMMAND [ARG...]]",
@@ -115,7 +115,7 @@ func (in *instance) run(ctx context.Context) error {
 	if err = in.keepListed(alive); err != nil {
 		p.Stop(in.command.KillTimeout)
 	}
-	finish(ctx, in.app, &in.command, p)
+	in.command.Await(ctx, in.app, p)
 	return cmp.Or(err, p.Wait())
 }
 
