@@ -66,7 +66,9 @@ function merge(shown, wanted) {
     } else if (old instanceof Element && node instanceof Element && old.cloneNode().isEqualNode(node.cloneNode())) {
       merge(old, node);
     } else if (!old.isEqualNode(node)) {
+      const focused = old === document.activeElement; // such as a tab that has become the current one
       old.replaceWith(node);
+      if (focused && node instanceof HTMLElement && node.tagName === "A") node.focus({ preventScroll: true });
     }
   });
   while (shown.childNodes.length > nodes.length) shown.lastChild?.remove();

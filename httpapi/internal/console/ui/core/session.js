@@ -146,6 +146,9 @@ export function readable(api) {
   return sets[api].read.starts();
 }
 
+/** @type {(api: Api) => boolean} whether the user may write any key */
+export const writesAny = (api) => sets[api].write.starts().length > 0;
+
 /**
  * @param {Api} api
  * @returns {boolean} whether its keys are refused to everybody, because only the other API has auth enabled

@@ -2,7 +2,7 @@
 
 import { h } from "../../core/dom.js";
 import { icon } from "../../core/icons.js";
-import { may, mayBelow } from "../../core/session.js";
+import { may, mayBelow, writesAny } from "../../core/session.js";
 import { messageOf, toast } from "../../core/widgets.js";
 import { newKey } from "./create.js";
 import { relocate } from "./relocate.js";
@@ -31,7 +31,7 @@ export function keyActions(api, key, isDir) {
     return h("button", { class: "quiet", "aria-label": name, title: name, "data-key": `${api} ${key}`, onclick }, icon(picture), !isDir && label);
   };
   return [
-    ...(writes ? [button("Copy", "copy", () => relocate("Copy", api, key, isDir))] : []),
+    ...(writesAny(api) ? [button("Copy", "copy", () => relocate("Copy", api, key, isDir))] : []),
     ...(writes ? [
       button("Move", "move", () => relocate("Move", api, key, isDir)),
       button("Delete", "trash", () => deleteKeys(api, key, isDir)),

@@ -30,9 +30,10 @@ export function historyView({ api, key, link, replace }, signal) {
   let params = {};
   /** @type {AsyncGenerator<Version> | undefined} goes on after versions */
   let older;
-  let listed = PAGE, stale = true, busy = false, compared = "";
+  let listed = PAGE, stale = true, busy = false, compared = "", retry = 0;
+  const element = h("div", { class: "stack" }, failure, list, bar, changes);
   return {
-    element: h("div", { class: "stack" }, failure, list, bar, changes),
+    element,
     show(next, changed) {
       params = next;
       stale ||= changed;
@@ -44,6 +45,7 @@ export function historyView({ api, key, link, replace }, signal) {
   async function load() {
     if (busy) return;
     busy = true;
+    clearTimeout(retry);
     try {
       do {
         if (stale) await loadNewer();
@@ -60,7 +62,7 @@ export function historyView({ api, key, link, replace }, signal) {
     } catch (error) {
       [versions, stale] = [[], true]; // a generator ends with its error
       if (!signal.aborted) fill(failure, errorNotice(error, load));
-      setTimeout(() => signal.aborted || load(), 3000);
+      retry = setTimeout(() => element.isConnected && load(), 3000);
     }
     busy = false;
   }
@@ -101,7 +103,7 @@ export function historyView({ api, key, link, replace }, signal) {
     const choices = versions.filter((v) => v !== to);
     redraw(bar, to && [
       h("label", { class: "row" }, h("h3", {}, `${unit} ${to.index}`), choices.length > 0 && [h("span", { class: "muted" }, "compared with"),
-        h("select", { "data-pair": `${from?.index} ${to.index}`, onchange: (event) => go(link({ to: String(to.index), from: event.target.value || undefined })) },
+        h("select", { "data-index": to.index, onchange: (event) => go(link({ to: String(to.index), from: event.target.value || undefined })) },
           !versions[versions.indexOf(to) + 1] && h("option", { value: "" }, "nothing"),
           choices.map((v) => h("option", { value: v.index, selected: v === from }, `${v.index} · ${v.action}`)))]),
       h("div", { class: "row", "data-index": to.index },

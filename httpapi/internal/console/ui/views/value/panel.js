@@ -96,7 +96,7 @@ export function mountValue(root, { api, key, params }, signal) {
   /** Shows the tab that the URL names. */
   function draw() {
     const draft = drafts.get(id), inHistory = params.tab === "history", exists = entry && !entry.dir;
-    if (draft) editing ??= editor(api, key, draft, endEditing);
+    editing = draft && (editing ?? editor(api, key, draft, endEditing));
     if (loaded) editing?.follow(entry);
     const editable = exists && may(api, "write", key) && toText(entry?.value ?? new Uint8Array()) !== undefined;
     redraw(actions, exists && !draft && [
@@ -139,7 +139,6 @@ export function mountValue(root, { api, key, params }, signal) {
   /** @returns {Promise<void>} */
   async function endEditing() {
     drafts.delete(id);
-    editing = undefined;
     await load(signal).catch(draw); // the loop tries again, and shows the error
     actions.querySelector("button")?.focus();
   }
