@@ -47,7 +47,7 @@ func TestE2EHistory(t *testing.T) {
 		// Any two versions, and their address.
 		p.pickVersion(27)
 		var option string
-		p.eval(`document.querySelector(".value-panel select").options[3].text`, &option)
+		p.eval(`document.querySelector(".value-panel select").options[4].text`, &option)
 		panel.choose("compared with", option)
 		changes.see("value 22.", "first life "+valueMarkup)
 		p.reload()
@@ -111,5 +111,22 @@ func TestE2EHistoryTellsWhoAndWhen(t *testing.T) {
 			t.Errorf("a guest who may only read is offered %q", action)
 		}
 	}
+
+	// Signing in and out mounts the view again, and a draft stays.
+	signIn := func() {
+		p.click("Sign in")
+		p.fill("User", "deploy")
+		p.fill("Password", "pw")
+		p.confirm("Sign in")
+	}
+	signIn()
+	panel.see("Restore")
 	p.shot("value-history")
+	panel.click("Edit")
+	panel.fill("Value", "typed")
+	p.click("Sign out")
+	signIn()
+	panel.click("Review and save")
+	p.confirm("Save")
+	valueStore{t, m.URL, "v2"}.holds(key, "typed")
 }

@@ -176,15 +176,13 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 		s.holds("/t/big/19", noKey)
 		p.confirm("Cancel")
 
-		// In v2 this value fits no batch, so it moves in two steps.
-		large := strings.Repeat("y", 9000)
-		s.put("/t/large", large)
-		p.open(s.route("/t/large"))
+		s.put("/t/one", "yyy")
+		p.open(s.route("/t/one"))
 		relocate("Move key", "/t/ab")
 		refused("exists already")
 		relocate("Move key", "/t/moved")
 		p.within(".value-panel").see("/t/moved", "yyy")
-		s.holds("/t/large", noKey)
+		s.holds("/t/one", noKey)
 		p.click("Delete key")
 		dialog.see("1 key will be deleted")
 		s.put("/t/moved", "newer")
@@ -197,22 +195,29 @@ func TestE2EValueCopyMoveDelete(t *testing.T) {
 
 func TestE2EValueMovesBetweenGroups(t *testing.T) {
 	t.Parallel()
-	s := valueStore{t, witantest.Start(t, "--groups=4").URL, "v2"}
+	s := valueStore{t, witantest.Start(t, "--groups=2").URL, "v2"}
 	s.put("/a/key", "first")
 	p := openPage(t, s.url, s.dirRoute("/a"))
 	p.expectStatus(http.StatusBadRequest, http.StatusNotFound, http.StatusPreconditionFailed)
 	p.click("Move directory")
-	p.fill("To", "/b")
+	var other string // a directory in the other group
+	p.eval(`(async () => {
+		for (let i = 0; ; i++) {
+			const ops = [{op: "check", key: "/a", prevExist: true}, {op: "check", key: "/b" + i, prevExist: false}];
+			if (!(await fetch("../v2/batch", {method: "POST", body: JSON.stringify({ops})})).ok) return "/b" + i;
+		}
+	})()`, &other)
+	p.fill("To", other)
 	// The change comes after the keys were read. The batch is refused for its groups, the copy succeeds, and the removal must not.
 	p.beforeWrite(s.putScript("/a/key", "second"))
 	p.click("Move")
 	p.see("The copy is made, but the original changed meanwhile")
 	s.holds("/a/key", "second")
-	s.holds("/b/key", "first")
-	send(t, http.MethodDelete, s.url+"/v2/keys/b?recursive=true", "")
+	s.holds(other+"/key", "first")
+	send(t, http.MethodDelete, s.url+"/v2/keys"+other+"?recursive=true", "")
 	p.confirm("Move")
 	s.holds("/a/key", noKey)
-	s.holds("/b/key", "second")
+	s.holds(other+"/key", "second")
 }
 
 func TestE2EValueCurl(t *testing.T) {

@@ -54,6 +54,14 @@ func TestE2EValueIsShown(t *testing.T) {
 			t.Error("bytes that are not UTF-8 can be edited as text")
 		}
 		p.waitFor(`document.querySelector(".value-box").textContent.length < 50000`)
+
+		// In v2 it fits no batch, so it moves in two steps.
+		p.expectStatus(http.StatusRequestEntityTooLarge)
+		panel.click("Move key")
+		p.fill("To", "/app/moved")
+		p.confirm("Move")
+		s.holds("/app/moved", string(large))
+		s.holds("/app/logo.png", noKey)
 	})
 }
 
@@ -125,7 +133,7 @@ func TestE2EValueEdit(t *testing.T) {
 		panel.fill("Value", strings.Repeat("long ", 1000))
 		panel.click("Review and save")
 		p.within("dialog").click("Save")
-		p.within("dialog [role=alert]").see("large")
+		p.within("dialog [role=alert]").see(map[string]string{"v2": "--max-value-bytes", "v3": "too large"}[s.api])
 		p.confirm("Cancel")
 		if got := panel.value("Value"); len(got) != 5000 {
 			t.Errorf("the editor holds %.50q", got)

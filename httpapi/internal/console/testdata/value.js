@@ -53,7 +53,7 @@
     ['{"2":1e400,"1":-0.10,"1":12345678901234567890}', '{\n  "2": 1e400,\n  "1": -0.10,\n  "1": 12345678901234567890\n}'],
     [' [{ },[\n],"a \\" \\u0041,{\\\\"]', '[\n  {},\n  [],\n  "a \\" \\u0041,{\\\\"\n]'],
     ["{'a':1}", undefined], ["[1,]", undefined], ["42", undefined],
-  ]) check(["JSON", text], m.formatJSON(text), want);
+  ]) check(["JSON", text], m.isJSON(text) ? m.formatJSON(text) : undefined, want);
   check("deep JSON", m.formatJSON("[".repeat(50_000) + "]".repeat(50_000)).length < 1e7, true);
   check("a long string in JSON", m.formatJSON(`["${"\\n".repeat(700_000)}"]`).length, 1_400_008);
 

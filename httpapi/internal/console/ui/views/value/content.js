@@ -28,14 +28,14 @@ export function contentView({ api, key, link, replace }) {
     may(api, "write", key) && fileButton("Upload", (value) => replace("Replace", value)),
     curlButton(() => readCall(api, key, undefined)));
   return {
-    element: h("div", { class: "stack" }, h("div", { class: "row spread" }, choice, tools), box, facts),
+    element: h("div", { class: "stack" }, facts, h("div", { class: "row spread" }, choice, tools), box),
     show(entry, wanted) {
       const { value } = entry;
       if (!shown.format || !sameValue(value, shown.value)) shown = { value, formats: formatsOf(value) };
       const format = shown.formats.find((f) => f.toLowerCase() === wanted) ?? shown.formats[0];
       if (format !== shown.format) {
-        const { scrollTop = 0 } = box.firstElementChild ?? {};
-        fill(box, viewer(value, "Value", format)).firstElementChild?.scrollTo(0, shown.format ? 0 : scrollTop);
+        const top = shown.format ? 0 : box.firstElementChild?.scrollTop ?? 0; // a new value keeps the reader's place
+        fill(box, viewer(value, "Value", format)).firstElementChild?.scrollTo(0, top);
       }
       shown.format = format;
       copy.hidden = !shown.formats.includes("Text");

@@ -30,10 +30,10 @@ export async function newKey(api, dir) {
     title: "New key",
     action: "Create",
     content: [
-      field("Key", input, "\\xff stands for a byte."),
+      field("Key", input, "Any byte can be written as \\xff."),
       api === "v2" && h("label", {}, isDir, "A directory"),
       value,
-      field("Time to live", ttl, "Seconds, or such as 1h 30m."),
+      field("Time to live", ttl, "In seconds, or as 1h 30m."),
     ],
     aside: curlButton(calls),
     async submit() {

@@ -107,7 +107,7 @@ export function mountValue(root, { api, key, params }, signal) {
       [draft ? "Value (editing)" : "Value", panel.link({ tab: undefined, from: undefined, to: undefined }), !inHistory],
       ["History", panel.link({ tab: "history" }), inHistory],
     ]));
-    if (inHistory) {
+    if (inHistory && loaded) {
       history.show(params, changed);
       changed = false;
     } else if (!draft && entry && exists) {
@@ -115,7 +115,7 @@ export function mountValue(root, { api, key, params }, signal) {
     } else {
       redraw(absent, loaded ? absence() : h("p", { class: "muted" }, "Loading…"));
     }
-    const wanted = inHistory ? history.element : editing?.element ?? (exists ? content.element : absent);
+    const wanted = inHistory ? (loaded ? history.element : absent) : editing?.element ?? (exists ? content.element : absent);
     if (body.firstChild !== wanted) fill(body, wanted);
   }
 

@@ -8,7 +8,7 @@ import { formatDuration } from "../../core/format.js";
 import { notice, toast } from "../../core/widgets.js";
 import { diffView } from "./diffview.js";
 import { putCalls, read, sameValue, swap } from "./store.js";
-import { viewer } from "./viewer.js";
+import { formatsOf, viewer } from "./viewer.js";
 
 /** @typedef {import("./store.js").Entry} Entry */
 /**
@@ -34,7 +34,8 @@ export async function review(change, now) {
     danger: conflict,
     action: conflict ? (now ? "Overwrite" : "Create again") : verb,
     content: [
-      conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Yours is not saved yet."),
+      conflict && notice("warn", now ? "Someone else has changed this key." : "This key was deleted or has expired.", " Your version is not saved yet."),
+      now && formatsOf(now.value)[0] === "JSON" && formatsOf(value)[0] !== "JSON" && notice("warn", "The value is a JSON object or array, and the new one is not."),
       conflict && h("div", { class: "grid" }, now ? version("On the server", now.value) : base && version("Before it went", base.value), version("Yours", value)),
       conflict && now && h("h3", {}, "What overwriting changes"),
       (!conflict || now) && diffView(now?.value, value),

@@ -10,14 +10,17 @@ const DEEPEST_INDENT = 40; // or the result would grow with the square of the de
 /** Matches the strings, numbers, words and signs of valid JSON. */
 export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\{\s*\}|\[\s*\]|\S/g;
 
-/** @type {(text: string) => string | undefined} an object or array with only its white space changed; undefined for other text */
-export function formatJSON(text) {
-  if (!/^\s*[[{]/.test(text)) return undefined;
+/** @type {(text: string) => boolean} whether it is an object or an array */
+export function isJSON(text) {
   try {
-    JSON.parse(text.replace(/^\ufeff/, "")); // only to check it: the result has rounded numbers and no duplicates
+    return /^\s*[[{]/.test(text) && !!JSON.parse(text.replace(/^\ufeff/, ""));
   } catch {
-    return undefined;
+    return false;
   }
+}
+
+/** @type {(text: string) => string} changes only the white space of valid JSON. JSON.parse would round numbers and drop duplicates */
+export function formatJSON(text) {
   let depth = 0, out = "";
   const newline = () => `\n${"  ".repeat(Math.min(depth, DEEPEST_INDENT))}`;
   for (const token of text.match(JSON_TOKEN) ?? []) {

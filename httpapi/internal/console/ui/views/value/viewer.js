@@ -2,7 +2,7 @@
 
 import { printable, toText } from "../../core/bytes.js";
 import { fill, h } from "../../core/dom.js";
-import { JSON_TOKEN, formatJSON, hexLines } from "./text.js";
+import { JSON_TOKEN, formatJSON, hexLines, isJSON } from "./text.js";
 
 /** @typedef {"Text" | "JSON" | "Hex"} Format */
 
@@ -24,13 +24,13 @@ export function formatsOf(value) {
   const text = toText(value);
   if (text === undefined) return ["Hex"];
   if (text.includes("\0")) return ["Hex", "Text"];
-  return formatJSON(text) ? ["JSON", "Text", "Hex"] : ["Text", "Hex"];
+  return isJSON(text) ? ["JSON", "Text", "Hex"] : ["Text", "Hex"];
 }
 
 /** @type {(value: Uint8Array, label: string, format?: Format) => HTMLElement} */
 export function viewer(value, label, format = formatsOf(value)[0]) {
   const text = toText(value)?.replace(/^\ufeff/, "").replaceAll("\r\n", "\n") ?? "";
-  const whole = format === "JSON" ? formatJSON(text) ?? text : text;
+  const whole = format === "JSON" ? formatJSON(text) : text;
   const size = format === "Hex" ? value.length * 4 : whole.length;
   const pre = h("pre", { class: `value-${format.toLowerCase()}` });
   const more = h("button", { type: "button", onclick: draw });
