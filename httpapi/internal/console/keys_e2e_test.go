@@ -43,7 +43,10 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.within(".key-detail").see("workers")
 		p.waitFor(`document.querySelector('.key-list [aria-selected="true"]').textContent === "config"`)
 		p.within(".key-list").see("14m")
-		p.shot("keys-" + k.api)
+		p.press("Delete")
+		p.within("dialog").see("app/config")
+		p.press("Escape")
+		p.keysActive("config")
 		p.press("ArrowDown", "ArrowRight")
 		p.keysListed("host", "port")
 		p.press("ArrowLeft")
@@ -53,6 +56,10 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.eval("history.back()", nil)
 		p.keysListed("host", "port")
 
+		p.keysJump("app/config")
+		p.within(".key-detail").see("workers")
+		p.keysActive("config")
+		p.shot("keys-" + k.api)
 		p.keysJump("app/db/port")
 		p.within(".key-detail").see("5432")
 		k.put("app/db/port", "6543")
@@ -63,6 +70,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.gone("host")
 		p.click("Back to the list")
 		p.see("host")
+		p.shot("keys-list-" + k.api)
 		p.resize(1280, 800)
 		p.keysJump("app")
 		p.keysListed("config", k.dirName("db"), "leader", "motd")
@@ -85,8 +93,11 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.see("Nothing found")
 		p.open(k.route("keys", "q=*/p%3Frt&in=key&match=glob"))
 		p.keysListed("app/db/port")
+		p.click("app/db/port")
+		p.within(".key-detail").see("6543")
+		p.expectStatus(404) // of the key that is shown
 		k.remove("app/")
-		p.see("Nothing found")
+		p.see("Nothing found", "deleted")
 		p.click("End the search")
 		p.keysListed("zone")
 	})
@@ -114,6 +125,7 @@ func TestE2EKeysWithOddNames(t *testing.T) {
 		}
 		p.reload()
 		p.keysListed(shown...)
+		p.expectStatus(404) // of the key that is shown
 		k.remove(dir)
 		p.keysListed()
 	})
@@ -176,5 +188,5 @@ func TestE2EKeysOfANarrowRole(t *testing.T) {
 	p.open("#/feed?api=v2&prefix=/secret")
 	p.see("You may not read", "Follow /app")
 	p.open("#/keys?api=v3")
-	p.see("You may not read the keys of v3")
+	p.see("The keys of v3 are refused")
 }

@@ -129,8 +129,8 @@ func TestE2EKeysOfALargeDirectory(t *testing.T) {
 		p.keysJump("large/k054321")
 		p.keysActive("k054321")
 
-		// The first page of this search finds nothing in v3, and that of the next has too much.
-		p.open(k.route("keys", "dir=large/&q=k099999"))
+		// The first page of this search finds nothing.
+		p.open(k.route("keys", "dir=large/&match=glob&q=****k099999"))
 		p.keysListed("k099999")
 		p.open(k.route("keys", "dir=large/&q=k0"))
 		for n := 1; n <= 2; n++ {

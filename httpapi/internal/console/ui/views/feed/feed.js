@@ -62,7 +62,9 @@ export function feedCard(api, prefix, hidden, signal) {
   }
 
   /** @type {(change: import("../keys/changes.js").Change) => boolean} */
-  const isShown = ({ entry }) => api === "v3" || hidden || !entry.key.includes("/_", prefixOf(api, prefix).length - 1);
+  const isShown = ({ entry }) => (api === "v3"
+    ? entry.key.startsWith(prefix) // a browser takes the prefix "." for the empty one
+    : hidden || !entry.key.includes("/_", prefixOf(api, prefix).length - 1));
 
   follow(api, prefix, {
     values: true,

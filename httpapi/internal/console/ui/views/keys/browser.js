@@ -43,7 +43,7 @@ export function createBrowser(changed, signal) {
   const hiddenLabel = h("label", { title: "Keys whose names begin with _" }, hidden, "Hidden keys");
   const feed = h("a", { class: "button quiet", title: "The changes below this directory" }, icon("pulse"), "Feed");
   const element = h("section", { class: "card key-browser", "aria-label": "List of keys" },
-    h("div", { class: "card-header" }, crumbs, actions), search.options, problem,
+    h("div", { class: "card-header" }, crumbs), actions, search.options, problem,
     h("div", { class: "key-rows" }, list.element, instead),
     h("div", { class: "row key-status" }, summary, control, hiddenLabel, feed));
 
@@ -105,9 +105,9 @@ export function createBrowser(changed, signal) {
     listable = mayBelow(api, "read", dir);
     const opener = !listable ? openReadable : place.search.q ? openSearch : openDirectory;
     source = opener(place, { redraw: () => life.aborted || draw(), changed: (changes) => life.aborted || changed(changes), inView: list.inView }, life);
-    const lostFocus = crumbs.contains(document.activeElement) || instead.contains(document.activeElement);
+    const lostFocus = [crumbs, actions, instead].some((part) => part.contains(document.activeElement));
     fill(crumbs, breadcrumbs(place));
-    fill(actions, directoryActions(api, dir));
+    fill(actions, !place.search.q && directoryActions(api, dir));
     if (lostFocus) list.element.focus();
     search.show(place);
     search.element.hidden = feed.hidden = !listable;

@@ -67,7 +67,10 @@ async function readTree(dir, query, signal) {
  */
 async function readFlat(prefix, query, signal) {
   const level = query.q ? {} : { delimiter: "/", leases: true };
-  const page = await fetchJSON({ path: keyPath("v3", prefix), query: { prefix: true, ...level, ...query } }, signal);
+  /** @type {(more?: Query) => Promise<any>} */
+  const read = (more) => fetchJSON({ path: keyPath("v3", prefix), query: { prefix: true, ...level, ...query, ...more } }, signal);
+  // Without a quorum the member's own copy is shown, as in v2. The banner tells of the lost quorum.
+  const page = await read().catch((error) => (hasStatus(error, 503, 504) ? read({ serializable: true }) : Promise.reject(error)));
   /** @type {Entry[]} */
   const entries = page.kvs.map(entryOf);
   for (const sub of page.prefixes ?? []) entries.push({ ...entryOf(sub), dir: true });

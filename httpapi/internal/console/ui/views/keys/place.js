@@ -46,7 +46,7 @@ export async function defaultApi() {
 
 /**
  * @param {Api} api
- * @returns {Promise<boolean>} also true if the server does not say
+ * @returns {Promise<boolean>} after an error, true for v2
  */
 async function hasKeys(api) {
   return readPage(api, ROOT[api], { limit: 1, serializable: api === "v3" }).then((page) => page.entries.length > 0, () => api === "v2");
