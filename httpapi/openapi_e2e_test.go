@@ -60,7 +60,7 @@ func TestE2EDocsPage(t *testing.T) {
 	})
 	site := httptest.NewServer(mux)
 	t.Cleanup(site.Close)
-	startBrowser(t, chromium, site.URL+"/witan/")
+	startBrowser(t, chromium, site.URL+"/witan/docs")
 	witantest.Eventually(t, "the page reports", func() bool { return report.String() != "" })
 	const want = `/message Hello world stays
 /jobs/N job1 stays
