@@ -28,10 +28,10 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.signInAs("alice", aliceSecret)
 	p.see("10.0.0.5:80", "mail")
 	p.gone("10.0.0.6", "pay", "Locks", "Elections")
-	for _, view := range [][2]string{{"Keys", "app"}, {"Live feed", "No changes yet"}, {"Cluster", "m0"}} {
-		p.within("#sidebar nav").click(view[0])
-		p.within("main").see(view[0], view[1])
-		p.gone("secret", "Add member", "Download")
+	for _, view := range [][2]string{{"#/keys?api=v2", "app"}, {"#/feed?api=v2", "No changes yet"}, {"#/cluster", "m0"}} {
+		p.open(view[0])
+		p.within("main").see(view[1])
+		p.gone("secret", "Add member", "Backup")
 	}
 	p.click("Users")
 	p.see("alice by password", "/app/* read and write", "/services/web/* read")
