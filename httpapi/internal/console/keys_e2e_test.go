@@ -34,7 +34,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		}
 
 		k.put("app/config", `{"debug":true,"workers":8}`, "app/db/host", "db1.internal", "app/db/port", "5432", "app/motd", "Hello", "zone", "eu")
-		k.putWith("app/leader", "node-2", "ttl=900")
+		k.putWith("app/leader", "node-2", "ttl=36000")
 		p.keysListed(k.dirName("app"), "zone")
 		p.eval(`document.querySelector(".key-list").focus()`, nil)
 		p.press("Home", "Enter")
@@ -42,7 +42,7 @@ func TestE2EKeysBrowse(t *testing.T) {
 		p.press("Enter")
 		p.within(".key-detail").see("workers")
 		p.waitFor(`document.querySelector('.key-list [aria-selected="true"]').textContent === "config"`)
-		p.within(".key-list").see("14m")
+		p.within(".key-list").see("9h")
 		p.press("Delete")
 		p.within("dialog").see("app/config")
 		p.press("Escape")
@@ -189,4 +189,31 @@ func TestE2EKeysOfANarrowRole(t *testing.T) {
 	p.see("You may not read", "Follow /app")
 	p.open("#/keys?api=v3")
 	p.see("The keys of v3 are refused")
+}
+
+func TestE2EKeysOfANarrowV3Role(t *testing.T) {
+	t.Parallel()
+	m := witantest.Start(t)
+	keysAPI{t, m.URL, "v3"}.put("app/color", "blue", "apple", "red", "secret", "1")
+	for _, call := range [][2]string{
+		{"user/add", `{"name":"root","password":"secret"}`},
+		{"user/add", `{"name":"reader","password":"secret"}`},
+		{"role/add", `{"name":"root"}`},
+		{"role/add", `{"name":"app"}`},
+		{"role/grant", `{"name":"app","perm":{"key":"YXBw","range_end":"YXBx"}}`}, // the prefix "app", without a slash
+		{"user/grant", `{"user":"root","role":"root"}`},
+		{"user/grant", `{"user":"reader","role":"app"}`},
+		{"enable", "{}"},
+	} {
+		send(t, "POST", m.URL+"/v3/auth/"+call[0], call[1])
+	}
+	p := openPage(t, m.URL, "#/keys?api=v3")
+	p.see("Sign in to see keys")
+	p.signInAs("reader", "secret")
+	p.keysListed("app/", "apple")
+	p.click("apple")
+	p.within(".key-detail").see("red")
+	p.keysListed("app/", "apple")
+	p.click("All keys")
+	p.see("1 place that you may read")
 }

@@ -63,14 +63,14 @@ func TestE2EKeysStayCurrent(t *testing.T) {
 		k.put("ttl/stays", "")
 		p.open(k.route("keys", "dir=ttl/"))
 		p.keysListed("stays")
-		renew := func() { send(t, "PUT", k.url("ttl/renewed")+"?refresh=true&ttl=600", "") }
-		if answer := k.putWith("ttl/renewed", "", "ttl=600"); k.api == "v3" {
+		renew := func() { send(t, "PUT", k.url("ttl/renewed")+"?refresh=true&ttl=36000", "") }
+		if answer := k.putWith("ttl/renewed", "", "ttl=36000"); k.api == "v3" {
 			_, lease, _ := strings.Cut(answer, `"lease":`)
 			lease, _, _ = strings.Cut(lease, ",")
 			renew = func() { send(t, "POST", k.base+"/v3/lease/keepalive", `{"ID":`+lease+`}`) }
 		}
 		const left = `document.querySelector(".key-list .countdown")`
-		p.waitFor(left + `.textContent.startsWith("9m")`)
+		p.waitFor(left + `.textContent.startsWith("9h")`)
 		p.eval("window.first = Number("+left+".dataset.deadline)", nil)
 		witantest.Eventually(t, "the renewal is shown", func() (later bool) {
 			renew()
