@@ -39,7 +39,7 @@ export async function defaultApi() {
   if (lastApi && readable(lastApi).length) return lastApi;
   const open = APIS.filter((api) => readable(api).length);
   for (const api of open.length > 1 ? open : []) {
-    if (await hasKeys(api)) return api;
+    if (!mayBelow(api, "read", ROOT[api]) || (await hasKeys(api))) return api;
   }
   return open[0] ?? "v2";
 }
