@@ -340,6 +340,8 @@ func TestEveryRouteIsTested(t *testing.T) {
 		"/openapi.json":     "TestDocumentIsServed",
 		"/v2/members/*":     "cluster.txt, by a member's id",
 		"/v2/cluster":       "TestClusterReport",
+		"/v2/services":      "TestServices",
+		"/v2/services/*":    "TestServices",
 		"/v2/backup":        "TestBackup",
 		"/v2/history/*":     "TestPermissionsOnKeys",
 		"/metrics":          "TestAccessTable",

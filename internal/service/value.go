@@ -51,8 +51,8 @@ func Parse(id, value string) (Instance, error) {
 	return in, nil
 }
 
-// decode sets the fields that a JSON object has. It refuses unknown ones: if "adress" were ignored,
-// traffic would go to the ID.
+// decode sets the fields that a JSON object has. It refuses unknown ones: if a misspelled
+// "address" were ignored, traffic would go to the ID.
 func (in *Instance) decode(object string) error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(object), &fields); err != nil {

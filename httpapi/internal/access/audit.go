@@ -53,8 +53,6 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 			a.SetKey(store.ParseKey(key))
 		} else if key, ok := route.V3Key(r.URL.Path); ok {
 			a.SetRange([]byte(key), nil)
-		} else if key, ok := route.V3Key(r.URL.Path); ok {
-			a.SetRange([]byte(key), nil)
 		}
 		defer g.config.Audit.Record(&a.entry)
 		next.ServeHTTP(a, r.WithContext(context.WithValue(r.Context(), auditKey{}, a)))

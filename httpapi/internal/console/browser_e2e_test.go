@@ -57,7 +57,7 @@ func startChromium(program string) {
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("lang", "en-US"),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*"))
 	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
-	chromium.ctx, _ = chromedp.NewContext(allocator)
+	chromium.ctx, _ = chromedp.NewContext(allocator) //nolint:fatcontext // it runs once
 	chromium.stop, chromium.err = stop, chromedp.Do(chromium.ctx)
 }
 

@@ -28,7 +28,7 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.signInAs("alice", aliceSecret)
 	p.see("10.0.0.5:80", "mail")
 	p.gone("10.0.0.6", "pay", "Locks", "Elections")
-	for _, view := range [][2]string{{"#/keys?api=v2", "app"}, {"#/feed?api=v2", "No changes yet"}, {"#/cluster", "m0"}} {
+	for _, view := range [][2]string{{"#/keys", "app"}, {"#/feed?api=v2", "No changes yet"}, {"#/cluster", "m0"}} {
 		p.open(view[0])
 		p.within("main").see(view[1])
 		p.gone("secret", "Add member", "Backup")

@@ -31,9 +31,9 @@ func TestCallersShareOneRun(t *testing.T) {
 			callers.Go(func() { expect(1) })
 		}
 		callers.Wait()
-		time.Sleep(time.Second - 1)
+		time.Sleep(time.Second - time.Nanosecond)
 		expect(1)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		expect(2)
 	})
 }
