@@ -58,7 +58,13 @@ func TestE2ENarrowRole(t *testing.T) {
 	p.fill("Password", "changed")
 	p.submitDialog("Sign in")
 	p.see("alice by password")
+	p.open("#/keys?api=v2&key=/app/color")
+	p.click("Edit")
+	p.fill("Value", "draft")
 	p.click("Sign out")
+	p.see("Sign in")
+	p.gone("Review and save") // the next person at this tab must not see the draft
+	p.open("#/users?api=v2")
 	p.see("a guest")
 	p.gone("alice")
 

@@ -62,7 +62,7 @@ function size({ members }) {
 function backup({ members, time }) {
   const [newest] = members.flatMap((m) => (m.figures?.backup ? { ...m.figures.backup, by: nameOf(m) } : []))
     .sort((a, b) => (b.last ?? "").localeCompare(a.last ?? ""));
-  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["None", "None is scheduled"];
+  if (!newest) return members.some((m) => m.name && !m.figures) ? ["Unknown", "Not all members report"] : ["None", "No backup is scheduled"];
   const detail = `Every ${span(newest.intervalSeconds)}, by ${newest.by}`;
   if (!newest.last) return ["None yet", detail, "warn"];
   const age = -secondsTo(newest.last, time);

@@ -95,7 +95,9 @@ export function mountValue(root, { api, key, params }, signal) {
 
   /** Shows the tab that the URL names. */
   function draw() {
-    const draft = drafts.get(id), inHistory = params.tab === "history", exists = entry && !entry.dir;
+    // A draft has the value in it. After a sign-out it waits, unseen, for somebody with a right to the key.
+    const draft = may(api, "read", key) || may(api, "write", key) ? drafts.get(id) : undefined;
+    const inHistory = params.tab === "history", exists = entry && !entry.dir;
     editing = draft && (editing ?? editor(api, key, draft, endEditing));
     if (loaded) editing?.follow(entry);
     const editable = exists && may(api, "write", key) && toText(entry?.value ?? new Uint8Array()) !== undefined;
