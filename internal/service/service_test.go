@@ -31,6 +31,7 @@ func TestParseAddresses(t *testing.T) {
 		{"%5B::1%5D:80", "{}", "[::1]:80", "::1", 80},
 		{"fe80::1%eth0", "", "fe80::1%eth0", "fe80::1%eth0", 0},
 		{"a", ` {"address":"db:1","weight":null,"tags":null}`, "db:1", "db", 1},
+		{"a", `{"address":"db:1","weight":1.0}`, "db:1", "db", 1},
 	} {
 		want := Instance{ID: c.id, Address: c.address, Host: c.host, Port: c.port, Weight: 1, Tags: []string{}, Meta: map[string]string{}}
 		if got, err := Parse(c.id, c.value); err != nil || !reflect.DeepEqual(got, want) {
@@ -46,6 +47,8 @@ func TestParseRefuses(t *testing.T) {
 		{`{"host":"db"}`, `unknown field "host"`},
 		{`{"weight":"3"}`, `"weight" must be a whole number`},
 		{`{"weight":256}`, "256 is not from 0 to 255"},
+		{`{"weight":2.5}`, `"weight" must be a whole number`},
+		{"// web\r\n{}", "text before its JSON"},
 		{`{"weight":-1}`, "-1 is not from 0 to 255"},
 		{`{"tags":"a"}`, `"tags" must be a list`},
 		{`{"tags":["a,b"]}`, `the tag "a,b"`},

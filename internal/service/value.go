@@ -3,8 +3,10 @@ package service
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -26,13 +28,16 @@ const (
 var ErrTooLong = fmt.Errorf("the value is longer than %d bytes", MaxValueBytes)
 
 // Parse returns the instance that a key with the last element id and a value stands for. Only a
-// value that is too long or that starts with "{" can be refused. Tags and Meta are not nil.
+// value that is too long or that looks like JSON can be refused. Tags and Meta are not nil.
 func Parse(id, value string) (Instance, error) {
 	if len(value) > MaxValueBytes {
 		return Instance{}, ErrTooLong
 	}
 	in := Instance{ID: id, Weight: DefaultWeight}
 	if value = strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")); !strings.HasPrefix(value, "{") {
+		if strings.Contains(value, "\n{") { // as a comment above it makes; it would pass for an address
+			return Instance{}, errors.New("the value has other text before its JSON")
+		}
 		in.Address = value
 	} else if err := in.decode(value); err != nil {
 		return Instance{}, err
@@ -66,7 +71,7 @@ func (in *Instance) decode(object string) error {
 		case "address":
 			into, want = &in.Address, "a string"
 		case "weight":
-			into, want = &in.Weight, fmt.Sprint("a whole number from 0 to ", MaxWeight)
+			into, want = (*wholeNumber)(&in.Weight), fmt.Sprint("a whole number from 0 to ", MaxWeight)
 		case "tags":
 			into, want = &in.Tags, "a list of strings"
 		case "meta":
@@ -80,6 +85,22 @@ func (in *Instance) decode(object string) error {
 	}
 	in.Address = strings.TrimSpace(in.Address)
 	return cmp.Or(invalid, in.check())
+}
+
+// wholeNumber is an int that may be written 3.0, as programs that compute weights do.
+type wholeNumber int
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *wholeNumber) UnmarshalJSON(text []byte) error {
+	f := float64(*n) // null leaves it
+	if err := json.Unmarshal(text, &f); err != nil {
+		return err
+	}
+	if f != math.Trunc(f) || math.Abs(f) > math.MaxInt32 {
+		return errors.New("not a whole number")
+	}
+	*n = wholeNumber(f)
+	return nil
 }
 
 // Value returns the value that Parse turns into the address, weight, tags and metadata of the
