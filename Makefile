@@ -78,11 +78,9 @@ build: ## build static binaries into bin/
 test: ## run the tests (PKG=./store for one package)
 	$(QUICK) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
 
-# The slowest packages start first, or one of them would run alone at the end.
-RACE := -race -gcflags=all=-dwarf=false
 .PHONY: race
 race: ## run the tests with the race detector
-	go test $(RACE) -vet=off -p 3 -timeout 25m $(if $(filter ./...,$(PKG)),./cluster ./store) $(PKG)
+	go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
 e2e: bin/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
@@ -99,17 +97,8 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	done
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
-# Some checks mostly wait for clusters, and others only compute. These use the time that those leave,
-# and compile what v3test and race need.
-.PHONY: check check-waiting check-computing
-check: fmt shellcheck console imports generated manifests ## run all checks that a change must pass
-	$(MAKE) -j2 check-waiting check-computing
-	$(MAKE) v3test race
-check-waiting:
-	$(MAKE) -j1 conformance torture e2e
-check-computing:
-	nice -n 19 $(MAKE) -j1 lint spec lint-modules
-	nice -n 19 go list $(RACE) -export -test ./... >/dev/null
+.PHONY: check
+check: fmt shellcheck lint console imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
