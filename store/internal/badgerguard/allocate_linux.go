@@ -30,8 +30,9 @@ var mapper *struct {
 	munmap func(addr, length uintptr) error
 }
 
-// installMmapHook makes every shared, writable mapping call allocateForMmap first.
-var installMmapHook = sync.OnceFunc(func() {
+// init makes every shared, writable mapping call allocateForMmap first. x/sys reads the function
+// without a lock, so it must be replaced before any goroutine can map a file.
+func init() { //nolint:gochecknoinits // any later moment races
 	mmap := mapper.mmap
 	mapper.mmap = func(addr, length uintptr, prot, flags, fd int, offset int64) (uintptr, error) {
 		if prot&unix.PROT_WRITE != 0 && flags&unix.MAP_SHARED != 0 {
@@ -41,7 +42,7 @@ var installMmapHook = sync.OnceFunc(func() {
 		}
 		return mmap(addr, length, prot, flags, fd, offset)
 	}
-})
+}
 
 // openDirs maps the resolved path of each open database to its openDir.
 var openDirs sync.Map
@@ -55,7 +56,6 @@ type openDir struct {
 
 // registerDir creates dir and enables the hook for its files until unregister is called.
 func registerDir(dir string, room func(), overflow *atomic.Int64) (unregister func(), err error) {
-	installMmapHook()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
