@@ -111,11 +111,22 @@ func sendRawToGateway(t *testing.T, address, text string) string {
 	}
 }
 
-// sortHead sorts the headers of a response and drops Date, so that responses can be compared.
-func sortHead(answer string) string {
+// varyingHeaders returns the headers that may differ between two responses for one path. A report has
+// the time and the memory in use, and net/http adds the length only to a short backup.
+func varyingHeaders(path string) []string {
+	if path == "/v2/cluster" || path == "/v2/backup" {
+		return []string{"Date", "Content-Length"}
+	}
+	return []string{"Date"}
+}
+
+// sortHead sorts the headers of a response and drops those that vary, so that responses can be compared.
+func sortHead(path, answer string) string {
 	head, body, _ := strings.Cut(answer, "\r\n\r\n")
 	lines := strings.Split(head, "\r\n")
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "Date: ") })
+	for _, name := range varyingHeaders(path) {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, name+": ") })
+	}
 	slices.Sort(lines[1:])
 	return strings.Join(lines, "\n") + "\n\n" + body
 }
@@ -159,7 +170,8 @@ func TestGatewayAnswersLikeMember(t *testing.T) {
 	frontends := memberAndGateway(t, 0)
 	for _, text := range heads {
 		want, got := sendRaw(t, frontends[0].address, text), sendRawToGateway(t, frontends[1].address, text)
-		if diff := cmp.Diff(sortHead(want), sortHead(got)); diff != "" || want == "" {
+		path := strings.Fields(text)[1]
+		if diff := cmp.Diff(sortHead(path, want), sortHead(path, got)); diff != "" || want == "" {
 			t.Errorf("%q: (-member +gateway)\n%s", text, diff)
 		}
 	}
@@ -267,11 +279,9 @@ func TestHead(t *testing.T) {
 		for _, path := range append(routes(t), "/v2/keys/a?quorum=true", "/v2/members") {
 			get, _ := request(t, d.address, "GET", path, "")
 			head, body := request(t, d.address, "HEAD", path, "")
-			for _, h := range []http.Header{get.Header, head.Header} {
-				h.Del("Date")
-				if path == "/v2/backup" { // net/http adds the length to a short backup
-					h.Del("Content-Length")
-				}
+			for _, name := range varyingHeaders(path) {
+				get.Header.Del(name)
+				head.Header.Del(name)
 			}
 			if diff := cmp.Diff(get.Header, head.Header); diff != "" || get.StatusCode != head.StatusCode || body != "" {
 				t.Errorf("%s: %s: GET %s, HEAD %s %q (-GET +HEAD)\n%s", d.name, path, get.Status, head.Status, body, diff)
