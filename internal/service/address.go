@@ -49,18 +49,6 @@ func isHost(s string) bool {
 		return ip.Zone() == "" || isName(ip.Zone())
 	}
 	s = strings.TrimSuffix(s, ".")
-	for label := range strings.SplitSeq(s, ".") {
-		if len(label) > 63 || !isName(label) {
-			return false
-		}
-	}
 	// Digits and dots alone are a port or a mistyped IP address.
-	return len(s) <= maxHostBytes && strings.Trim(s, "0123456789.") != ""
-}
-
-// isName reports whether s is one or more ASCII letters, digits, '-', '_' and '.'.
-func isName(s string) bool {
-	return s != "" && !strings.ContainsFunc(s, func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '-' && r != '_' && r != '.'
-	})
+	return len(s) <= maxHostBytes && IsDomain(s) && strings.Trim(s, "0123456789.") != ""
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/internal/loglimit"
+	"github.com/witan-kv/witan/internal/service"
 )
 
 // Server is a DNS server on one port, for UDP and TCP. It is safe for concurrent use.
@@ -60,7 +61,7 @@ func newServer(domain string, log zerolog.Logger) *Server {
 // Listen returns a Server that serves at address, and which the caller must close. Until Follow has
 // got a listing it answers SERVFAIL, so that resolvers ask another server and cache no denial.
 func Listen(ctx context.Context, address, domain string, log zerolog.Logger) (*Server, error) {
-	if !isName(strings.TrimSuffix(domain, ".")) || len(domain) > maxNameBytes/2 { // the other half is for the names in it
+	if !service.IsDomain(strings.TrimSuffix(domain, ".")) || len(domain) > maxNameBytes/2 { // the other half is for the names in it
 		return nil, fmt.Errorf("%q cannot be the domain", domain)
 	}
 	tcp, udp, err := listenBoth(ctx, address)

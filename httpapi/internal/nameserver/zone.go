@@ -18,8 +18,7 @@ const (
 )
 
 const (
-	maxLabelBytes = 63
-	maxNameBytes  = 254 // as text, with the final dot
+	maxNameBytes = 254 // as text, with the final dot
 
 	// weightScale turns the weight of an instance into that of its SRV record. HAProxy divides by
 	// 256 and rounds up, so it would see all unscaled weights as 1.
@@ -69,7 +68,7 @@ func newZone(domain string, self netip.Addr, l service.Listing) *zone {
 // addService adds the names of a service. A service without instances has none, so that a client can
 // tell it from a failure: HAProxy takes NODATA and SERVFAIL for the same.
 func (z *zone) addService(s service.Service) {
-	if !isLabel(s.Name) || s.Name[0] == '_' { // an underscore begins the names of RFC 2782
+	if !service.IsLabel(s.Name) || s.Name[0] == '_' { // an underscore begins the names of RFC 2782
 		if len(s.Instances) > 0 {
 			z.leftOut = append(z.leftOut, s.Name)
 		}
@@ -85,7 +84,7 @@ func (z *zone) addService(s service.Service) {
 		z.add(name).addInstance(t)
 		z.add(tcpName).addInstance(t)
 		for _, tag := range in.Tags {
-			if !isName(tag) {
+			if !service.IsDomain(tag) {
 				continue
 			}
 			tag = strings.ToLower(tag)
@@ -108,7 +107,7 @@ func (z *zone) targetOf(in service.Instance) (t target, ok bool) {
 	if err != nil {
 		host := strings.TrimSuffix(in.Host, ".")
 		t.name = strings.ToLower(host) + "."
-		return t, t.port != 0 && isName(host) && len(t.name) <= maxNameBytes
+		return t, t.port != 0 && service.IsDomain(host) && len(t.name) <= maxNameBytes
 	}
 	if addr.Zone() != "" { // it names an interface of one machine
 		return t, false
@@ -164,21 +163,4 @@ func (r *records) compact() {
 	})
 	r.v4, r.v6 = slices.Compact(r.v4), slices.Compact(r.v6)
 	r.targets = slices.CompactFunc(r.targets, func(a, b target) bool { return a.name == b.name && a.port == b.port })
-}
-
-// isName reports whether s is labels with dots between them.
-func isName(s string) bool {
-	for label := range strings.SplitSeq(s, ".") {
-		if !isLabel(label) {
-			return false
-		}
-	}
-	return true
-}
-
-// isLabel reports whether s is a label that resolvers pass on and that needs no escapes.
-func isLabel(s string) bool {
-	return s != "" && len(s) <= maxLabelBytes && !strings.ContainsFunc(s, func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '-' && r != '_'
-	})
 }

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/witan-kv/witan/internal/service"
 )
 
 // DNS holds the flags of docs/dns.md.
@@ -29,8 +30,6 @@ const dnsGuest = "guest"
 // maxDomainBytes leaves room in a name for a service and a tag, each of the longest label.
 const maxDomainBytes = 100
 
-var domainForm = regexp.MustCompile(`^[\w-]{1,63}(\.[\w-]{1,63})*$`)
-
 func (d *DNS) validate() error {
 	var errs []error
 	if d.Listen != "" {
@@ -39,7 +38,7 @@ func (d *DNS) validate() error {
 			errs = append(errs, fmt.Errorf("--listen-dns: %q is not HOST:PORT; write one address, such as 127.0.0.1:8600 or [::1]:8600", d.Listen))
 		}
 	}
-	if name := strings.TrimSuffix(d.Domain, "."); len(name) > maxDomainBytes || !domainForm.MatchString(name) {
+	if name := strings.TrimSuffix(d.Domain, "."); len(name) > maxDomainBytes || !service.IsDomain(name) {
 		errs = append(errs, fmt.Errorf("--dns-domain: %.120q is not a domain; write labels of up to 63 letters, digits, '-' and '_', "+
 			"with dots between them and at most %d bytes in all", d.Domain, maxDomainBytes))
 	}
