@@ -20,7 +20,7 @@ const module = "github.com/witan-kv/witan/"
 // first matching row applies.
 var layers = []struct{ pkg, imports, reason string }{
 	{"cmd/witan", "cmd/witan/... httpapi/... cluster discovery offline shell buildinfo writable pemfile tlserror", "it opens and closes the parts, and handles no request"},
-	{"cmd/witan/internal/config", "cluster s3 tlsconn shell spelling", "it reads settings and starts nothing"},
+	{"cmd/witan/internal/config", "cluster s3 tlsconn shell spelling internal/service", "it reads settings and starts nothing"},
 	{"cmd/witan/internal/backups", "cluster s3 observe durable", "it stores backups and does not know their format"},
 	{"cmd/witan/internal/fdlimit", "dirglob", "it counts files and descriptors"},
 	{"cmd/witan/internal/s3", "pemfile", "it wraps one facility outside witan"},
@@ -29,15 +29,15 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "access failure rawvalue reply route search clientconn budget httpserver longpoll observe " +
+	{"httpapi/internal/v2api", "access failure queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
-	{"httpapi/internal/services", "access failure reply route clientconn budget httpserver observe " +
+	{"httpapi/internal/services", "access failure queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch refusal v2code internal/service", "it only reads keys"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
 	{"httpapi/internal/v3api", "access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
-	{"httpapi/internal/v3rest", "v3api v3http access rawvalue reply route search clientconn budget httpserver observe flatapi", "it is a view of the services"},
+	{"httpapi/internal/v3rest", "v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
 	{"httpapi/internal/admin", "flatapi access console failure reply route apidocs audit httpserver password " +
 		"cluster auth store store/backup openapi refusal", "it knows no keys"},
@@ -47,6 +47,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/reply", "route refusal v2code", "members and gateways share it"},
 	{"httpapi/internal/token", "flatauth pemfile", "it knows neither requests nor passwords"},
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
+	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
 	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
 	{"httpapi/internal/console", "", "its page uses only the public API"},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/service"
@@ -78,11 +79,8 @@ func (req *request) set(name, value string) (err error) {
 	case "view":
 		req.view = value
 	case "timeout":
-		if _, err := strconv.ParseFloat(value, 64); err == nil {
-			value += "s"
-		}
-		req.timeout, err = time.ParseDuration(value)
-		valid, advice = req.timeout >= 0, "use a duration such as 30s or 1m30s, or a number of seconds"
+		req.timeout, err = queryvalue.Duration(value)
+		advice = "use a " + queryvalue.DurationForms
 		req.timeout = cmp.Or(req.timeout, time.Nanosecond)
 	}
 	if err != nil || !valid {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/v2code"
 	"github.com/witan-kv/witan/store"
@@ -265,13 +266,9 @@ func (f *form) duration(p param) time.Duration {
 	if !f.given[p] {
 		return 0
 	}
-	text := f.values[p]
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		text += "s"
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d < 0 {
-		f.fail(v2code.InvalidField, "invalid value for "+p.quoted()+": use a duration such as 30s or 1m30s, or a number of seconds")
+	d, err := queryvalue.Duration(f.values[p])
+	if err != nil {
+		f.fail(v2code.InvalidField, "invalid value for "+p.quoted()+": "+err.Error())
 	}
 	return max(d, time.Nanosecond)
 }

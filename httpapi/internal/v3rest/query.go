@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/queryvalue"
 	"github.com/witan-kv/witan/httpapi/internal/search"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
 )
@@ -106,12 +107,9 @@ func (q *query) duration(name string) time.Duration {
 	if !given {
 		return 0
 	}
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		text += "s"
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 {
-		q.fail("invalid value for %q: use a positive duration such as 30s or 1m30s, or a number of seconds", name)
+	d, err := queryvalue.Duration(text)
+	if err != nil || d == 0 {
+		q.fail("invalid value for %q: use a positive %s", name, queryvalue.DurationForms)
 	}
 	return d
 }

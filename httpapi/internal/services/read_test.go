@@ -1,0 +1,26 @@
+package services
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/internal/service"
+	"github.com/witan-kv/witan/store"
+)
+
+func TestListingHasALimit(t *testing.T) {
+	c := collector{share: &budget.Share{}}
+	c.Services = []service.Service{{Name: "web"}}
+	// A long key costs no parsing, and is charged like a long value.
+	n := &store.Node{Key: root.Child("web").Child(strings.Repeat("k", 1<<15))}
+	for fit := maxListingBytes / entryBytes(n, "a:1"); fit > 0; fit-- {
+		if err := c.addInstance(n, "a:1"); err != nil {
+			t.Fatalf("refused with room for %d more: %v", fit, err)
+		}
+	}
+	if err := c.addInstance(n, "a:1"); !errors.Is(err, errTooLarge) {
+		t.Errorf("past the limit: %v", err)
+	}
+}
