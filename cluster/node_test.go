@@ -39,14 +39,14 @@ func mustGet(t *testing.T, n *cluster.Node, r cluster.Read) cluster.Answer {
 	return a
 }
 
-// forGroups runs a test with one group and with four. Under -short there are two instead of four,
-// because much of the time goes into opening a database for each group.
+// forGroups runs a test with one group and with four. Under -short it runs once, with two, because
+// much of the time goes into opening a database for each group.
 func forGroups(t *testing.T, f func(t *testing.T, groups int)) {
-	several := 4
+	counts := []int{1, 4}
 	if testing.Short() {
-		several = 2
+		counts = []int{2}
 	}
-	for _, groups := range []int{1, several} {
+	for _, groups := range counts {
 		t.Run(fmt.Sprintf("groups=%d", groups), func(t *testing.T) { f(t, groups) })
 	}
 }

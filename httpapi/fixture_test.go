@@ -53,9 +53,11 @@ var testNow = time.Date(2016, 1, 1, 0, 0, 0, 500_000_000, time.UTC)
 
 func newMember(tb testing.TB) *member {
 	tb.Helper()
-	st, err := store.Open(store.Options{
-		Dir: tb.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop(),
-	})
+	o := store.Options{Dir: tb.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()}
+	if testing.Short() {
+		o.MemoryBytes = 64 << 20 // small buffers, which are quick to allocate
+	}
+	st, err := store.Open(o)
 	if err != nil {
 		tb.Fatal(err)
 	}

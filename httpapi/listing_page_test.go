@@ -71,9 +71,14 @@ func setKey(t *testing.T, b httpapi.Backend, key, value string) uint64 {
 }
 
 // onGroups runs a test through a gateway, on a member with one group and one with four.
+// Under -short it runs once, with two.
 func onGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address string)) {
 	t.Helper()
-	for _, groups := range []int{1, 4} {
+	counts := []int{1, 4}
+	if testing.Short() {
+		counts = []int{2}
+	}
+	for _, groups := range counts {
 		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
 			t.Parallel()
 			node := clustertest.Start(t, clustertest.Options{Groups: groups}).Nodes[0]

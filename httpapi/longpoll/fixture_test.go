@@ -59,7 +59,10 @@ var transports = []transport{intercepted, hijacked, bare, encrypted}
 // newFixture starts a server that ends with the test.
 func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	t.Helper()
-	st, err := store.Open(store.Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()})
+	st, err := store.Open(store.Options{
+		Dir: t.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop(),
+		MemoryBytes: 64 << 20, // small buffers, which are quick to allocate
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
