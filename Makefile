@@ -73,17 +73,22 @@ build: ## build static binaries into bin/
 
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
 # -short draws fewer random cases and skips the longest tests; make race runs it all.
+# It also runs the tests of the programs under scripts, which are left out here.
 # Tests open thousands of databases. GOGC and GODEBUG let them reuse that memory with fewer collections and page faults.
+SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest
 .PHONY: test
-test: ## run the tests (PKG=./store for one package)
+test: PKG := $(SHORT_PKG)
+test: ## run the short tests (PKG=./store for one package)
 	$(QUICK) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
 
+# The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
-race: ## run the tests with the race detector
+race: PKG := ./cluster ./store ./...
+race: ## run all tests with the race detector
 	go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
-e2e: bin/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
+e2e: bin/test/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
 	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
 
@@ -154,7 +159,7 @@ conformance-v2: build bin/conformance ## the v2 API with etcd 3.4 (KEYGROUPS="1 
 	done
 
 .PHONY: conformance-v3
-conformance-v3: build bin/conformance bin/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
+conformance-v3: build bin/conformance bin/test/etcd-3.7 ## the v3 API with etcd 3.7, over gRPC and JSON
 	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
 
 # scripts/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
@@ -216,12 +221,19 @@ clean: ## remove bin/ and the data of make run and make cluster
 
 # Programs under scripts are built each time; the go command knows what changed.
 .PHONY: bin/conformance bin/torture bin/bench
-bin/conformance bin/torture bin/bench: bin/%:
-	CGO_ENABLED=0 go build -trimpath -o $@ ./scripts/$*
+bin/conformance bin/torture: bin/%:
+	$(QUICK) go build -o $@ ./scripts/$*
 
-# The reference for the v3 API. The module scripts/v3test names its version.
+bin/bench:
+	CGO_ENABLED=0 go build -trimpath -o $@ ./scripts/bench
+
+# The reference for the v3 API, optimised for the benchmark. The module scripts/v3test names its version.
 bin/etcd-3.7: scripts/v3test/go.mod
 	CGO_ENABLED=0 go -C scripts/v3test build -trimpath -o $(CURDIR)/$@ ./etcd
+
+# The same for the checks, with the flags under which its libraries are compiled already.
+bin/test/etcd-3.7: scripts/v3test/go.mod
+	$(V3TEST) go build -o $(CURDIR)/$@ ./etcd
 
 # Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture

@@ -13,21 +13,17 @@ import (
 // The fault-injection code must be in the torture build and absent from a release.
 func TestE2EReleaseHasNoSeam(t *testing.T) {
 	marks := [][]byte{[]byte("TORTURE_LISTEN"), []byte("main.newFakeClock"), []byte("cluster.(*Node).Snapshot"), []byte("store.(*Store).Compact\x00")}
-	for _, build := range []struct {
-		tags string
-		want bool
-	}{{"", false}, {"torture", true}} {
-		path := filepath.Join(t.TempDir(), "witan")
-		if out, err := exec.Command("go", "build", "-trimpath", "-tags", build.tags, "-o", path, ".").CombinedOutput(); err != nil {
-			t.Fatalf("build: %v\n%s", err, out)
-		}
-		text, err := os.ReadFile(path)
+	if out, err := exec.Command("make", "-C", "../..", "build", "bin/witan-torture").CombinedOutput(); err != nil {
+		t.Fatalf("make: %v\n%s", err, out)
+	}
+	for name, want := range map[string]bool{"witan": false, "witan-torture": true} {
+		text, err := os.ReadFile(filepath.Join("../../bin", name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, mark := range marks {
-			if bytes.Contains(text, mark) != build.want {
-				t.Errorf("built with tags %q, found %s: %v, want %v", build.tags, mark, !build.want, build.want)
+			if bytes.Contains(text, mark) != want {
+				t.Errorf("bin/%s has %s: %v, want %v", name, mark, !want, want)
 			}
 		}
 	}

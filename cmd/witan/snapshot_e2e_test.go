@@ -34,7 +34,7 @@ func TestE2ESnapshotOfEtcd(t *testing.T) {
 		keys    int
 	}{
 		"3.4": {"etcd", *snapshotKeys},
-		"3.7": {"../../bin/etcd-3.7", *snapshotKeys / 10},
+		"3.7": {"../../bin/test/etcd-3.7", *snapshotKeys / 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

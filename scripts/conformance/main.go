@@ -74,7 +74,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	fs.Uint64Var(&o.seed, "seed", 0, "run this one random sequence and no scripts")
 	fs.IntVar(&o.requests, "requests", 2000, "requests in each random sequence")
 	fs.IntVar(&o.groups, "groups", 1, "key groups of the witan server")
-	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default: 3.4 as etcd in PATH for v2, bin/etcd-3.7 for v3)")
+	fs.StringVar(&o.etcd, "etcd", "", "the etcd `binary` (default: 3.4 as etcd in PATH for v2, bin/test/etcd-3.7 for v3)")
 	fs.StringVar(&o.witan, "witan", "bin/witan", "the witan `binary`")
 	fs.StringVar(&o.against, "against", "witan", "what to compare etcd with: witan, or etcd itself as a self-check")
 	fs.StringVar(&o.scripts, "scripts", "", "run the scripts of this `directory` instead of the built-in ones, and no seeds unless given")
@@ -92,7 +92,7 @@ func parseFlags(args []string, stderr io.Writer) (options, error) {
 	if given["scripts"] && !given["seeds"] {
 		o.seeds = 0
 	}
-	reference, known := map[string]string{"v2": "etcd", "v3": "bin/etcd-3.7"}[o.api]
+	reference, known := map[string]string{"v2": "etcd", "v3": "bin/test/etcd-3.7"}[o.api]
 	o.etcd = cmp.Or(o.etcd, reference)
 	if !known || fs.NArg() > 0 || o.groups < 1 || o.jobs < 1 || o.against != "witan" && o.against != "etcd" {
 		fs.Usage()

@@ -48,7 +48,8 @@ func (r release) build(t *testing.T) string {
 	archive := filepath.Join(dir, "source.tar")
 	run(t, "git", "-C", "../..", "archive", "--output", archive, r.commit)
 	run(t, "tar", "-xf", archive, "-C", dir)
-	run(t, "go", "-C", dir, "build", "-buildvcs=false", "-trimpath", "-o", "bin/", "./cmd/...")
+	// With the flags of make test, its libraries are compiled already.
+	run(t, "env", "CGO_ENABLED=0", "go", "-C", dir, "build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l", "-o", "bin/", "./cmd/...")
 	return filepath.Join(dir, "bin")
 }
 

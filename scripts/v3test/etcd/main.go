@@ -1,5 +1,5 @@
 // Command etcd is etcd's own server at the version that go.mod names. It is the reference that the conformance
-// checks and the benchmark compare witan with; make bin/etcd-3.7 builds it.
+// checks and the benchmark compare witan with; the Makefile builds it for each.
 package main
 
 import (
