@@ -71,21 +71,29 @@ endif
 build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
+# Tests open thousands of databases. These settings let them reuse that memory with fewer collections and page faults.
+REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
+
+# make test leaves the tests of the other programs under scripts to make race.
+SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest
+test compile: PKG := $(SHORT_PKG)
+
 # Tests mostly wait for elections and disks, so more run at once than there are cores.
 # -short draws fewer random cases and skips the longest tests; make race runs it all.
-# It also runs the tests of the programs under scripts, which are left out here.
-# Tests open thousands of databases. GOGC and GODEBUG let them reuse that memory with fewer collections and page faults.
-SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest
 .PHONY: test
-test: PKG := $(SHORT_PKG)
-test: ## run the short tests (PKG=./store for one package)
-	$(QUICK) GOGC=200 GODEBUG=madvdontneed=0 go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
+test: compile ## run the short tests (PKG=./store for one package)
+	$(QUICK) $(REUSE_MEMORY) go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
+
+# This is a step of its own, because the compiler is slower with more processes than cores.
+.PHONY: compile
+compile:
+	$(QUICK) $(REUSE_MEMORY) go list -export $(PKG) >/dev/null
 
 # The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
 race: PKG := ./cluster ./store ./...
 race: ## run all tests with the race detector
-	go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
+	$(REUSE_MEMORY) go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
 
 .PHONY: e2e
 e2e: bin/test/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
