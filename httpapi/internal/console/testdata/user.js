@@ -8,7 +8,12 @@ window.tester = (() => {
   const textOf = (element) => squeeze(element.innerText ?? element.textContent);
   const fail = (message) => { throw new Error(message); };
 
+  // The address changes at once, and the page hears of it later. Until then it shows the previous place.
+  let shownHash = location.hash;
+  addEventListener("hashchange", () => { shownHash = location.hash; });
+
   function rootOf(scope) {
+    if (shownHash !== location.hash) fail("the page has not followed its address yet");
     let root = document.body;
     for (const { selector, row } of scope ?? []) {
       const found = [...root.querySelectorAll(selector ?? "tr, li, section, article, [role=row], [role=treeitem]")].filter(visible);
