@@ -112,9 +112,9 @@ func sendRawToGateway(t *testing.T, address, text string) string {
 }
 
 // varyingHeaders returns the headers that may differ between two responses for one path. A report has
-// the time and the memory in use, and net/http adds the length only to a short backup.
+// the time and the memory in use.
 func varyingHeaders(path string) []string {
-	if path == "/v2/cluster" || path == "/v2/backup" {
+	if path == "/v2/cluster" {
 		return []string{"Date", "Content-Length"}
 	}
 	return []string{"Date"}
@@ -282,6 +282,10 @@ func TestHead(t *testing.T) {
 			for _, name := range varyingHeaders(path) {
 				get.Header.Del(name)
 				head.Header.Del(name)
+			}
+			if path == "/v2/backup" { // net/http adds the length to a short backup
+				get.Header.Del("Content-Length")
+				head.Header.Del("Content-Length")
 			}
 			if diff := cmp.Diff(get.Header, head.Header); diff != "" || get.StatusCode != head.StatusCode || body != "" {
 				t.Errorf("%s: %s: GET %s, HEAD %s %q (-GET +HEAD)\n%s", d.name, path, get.Status, head.Status, body, diff)
