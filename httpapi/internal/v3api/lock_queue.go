@@ -1,7 +1,7 @@
 package v3api
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,8 +75,23 @@ func (q queue) head(keysOnly bool) *pb.RangeRequest {
 	}
 }
 
+// waiter is one call that waits for a place. Calls with one lease share the place, and one that its client
+// has abandoned may go on at any time, on a member that hung. So every call claims the key by writing it, is
+// granted only under its own claim, and on giving up deletes the key only under its own claim.
+type waiter struct {
+	place
+	claimed int64 // the revision of its last write of the key, or 0
+	first   bool  // the place was the first at that revision
+}
+
+// modifiedAt is the condition that key was last written at revision. With 0, it is that key is absent.
+func modifiedAt(key []byte, revision int64) *pb.Compare {
+	return &pb.Compare{Key: key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: revision}}
+}
+
 // acquire puts a key for lease into the queue unless it is there, and waits until it is the first. If
-// replace is set, a key that is there gets value too. A caller that fails or gives up leaves the queue.
+// replace is set, a key that is there gets value too. A caller that fails or gives up leaves the queue,
+// unless another call may have been granted the place.
 func (q queue) acquire(ctx context.Context, lease int64, value []byte, replace bool) (place, *pb.ResponseHeader, error) {
 	if lease == 0 {
 		granted, err := q.space.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: grantedTTL})
@@ -85,41 +100,60 @@ func (q queue) acquire(ctx context.Context, lease int64, value []byte, replace b
 		}
 		lease = granted.ID
 	}
-	p := place{key: q.keyOf(lease), lease: lease}
-
-	// The write is awaited even if the caller gives up, or nobody would know of the key to remove it.
-	joined, err := q.space.Txn(context.WithoutCancel(ctx), &pb.TxnRequest{
-		Compare: []*pb.Compare{createdAt(p.key, 0)},
-		Success: []*pb.RequestOp{putOp(&pb.PutRequest{Key: p.key, Value: value, Lease: lease}), rangeOp(q.head(true))},
-		Failure: []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: p.key}), rangeOp(q.head(true))},
-	}, nil)
-	if err != nil {
-		return p, nil, err
-	}
-	header := joined.Header
-	if p.created = header.Revision; joined.Succeeded {
-		err = ctx.Err()
-	} else {
-		old := firstKey(joined.Responses[0])
-		if p.created = old.GetCreateRevision(); replace && !bytes.Equal(old.GetValue(), value) {
-			header, err = q.setValue(ctx, p, value)
+	w := waiter{place: place{key: q.keyOf(lease), lease: lease}}
+	header, err := q.claim(ctx, &w, value, replace)
+	for err == nil && !w.first {
+		var modified int64
+		header, modified, err = q.await(ctx, w.place)
+		if err = cmp.Or(err, ctx.Err()); err != nil || modified == w.claimed {
+			break
 		}
+		header, err = q.claim(ctx, &w, nil, false)
 	}
-	if err == nil && firstKey(joined.Responses[1]).GetCreateRevision() != p.created {
-		header, err = q.await(ctx, p)
-	}
-	if err != nil && !errors.Is(err, errPlaceLost) {
+	// A place that was the first already when this call took it over may be held through an earlier call.
+	mayBeHeld := w.first && w.claimed != w.created
+	if err != nil && !errors.Is(err, errPlaceLost) && w.claimed != 0 && !mayBeHeld {
 		leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 		defer cancel()
-		_, _ = q.leave(leaving, p) // the caller gets the first error
+		_, _ = q.deleteIf(leaving, modifiedAt(w.key, w.claimed)) // the caller gets the first error
 	}
-	return p, header, err
+	return w.place, header, err
 }
 
-// await waits until p is the first. It watches only the key just before p, so a release wakes one
-// waiter. It reads this member's replica, and so outlasts an election; only the last look needs a
-// quorum.
-func (q queue) await(ctx context.Context, p place) (*pb.ResponseHeader, error) {
+// claim writes the key of w, and creates it if w has no place yet. The write is conditional on what the
+// call has seen while its client still waited, so one that lands late does not replace a later claim.
+func (q queue) claim(ctx context.Context, w *waiter, value []byte, replace bool) (*pb.ResponseHeader, error) {
+	var seen *mvccpb.KeyValue
+	for ctx.Err() == nil {
+		put := &pb.PutRequest{Key: w.key, Value: value, Lease: w.lease}
+		if seen != nil && !replace {
+			put.Value = seen.Value
+		}
+		// The write is awaited even if the caller gives up, or nobody would know of the key to remove it.
+		r, err := q.space.Txn(context.WithoutCancel(ctx), &pb.TxnRequest{
+			Compare: []*pb.Compare{modifiedAt(w.key, cmp.Or(seen.GetModRevision(), w.claimed))},
+			Success: []*pb.RequestOp{putOp(put), rangeOp(q.head(true))},
+			Failure: []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: w.key})},
+		}, nil)
+		if err != nil {
+			return nil, err
+		}
+		if r.Succeeded {
+			w.claimed, w.created = r.Header.Revision, cmp.Or(seen.GetCreateRevision(), r.Header.Revision)
+			w.first = firstKey(r.Responses[1]).GetCreateRevision() == w.created
+			return r.Header, ctx.Err()
+		}
+		if seen = firstKey(r.Responses[0]); w.created != 0 && seen.GetCreateRevision() != w.created {
+			return nil, errPlaceLost
+		}
+	}
+	return nil, ctx.Err()
+}
+
+// await waits until p is the first, and returns when its key was last modified. It watches only the key
+// just before p, so a release wakes one waiter. It reads this member's replica, and so outlasts an
+// election; only the last look needs a quorum.
+func (q queue) await(ctx context.Context, p place) (_ *pb.ResponseHeader, modified int64, _ error) {
 	for local := true; ; {
 		r, err := q.space.Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{
 			rangeOp(&pb.RangeRequest{Key: p.key, KeysOnly: true, Serializable: local}),
@@ -129,20 +163,20 @@ func (q queue) await(ctx context.Context, p place) (*pb.ResponseHeader, error) {
 			}),
 		}}, nil)
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		switch before := firstKey(r.Responses[1]); {
 		case firstKey(r.Responses[0]).GetCreateRevision() != p.created:
-			return nil, errPlaceLost
+			return nil, 0, errPlaceLost
 		case before != nil:
 			err := q.awaitDelete(ctx, r.Header.Revision+1, before.Key, p.key)
 			if err != nil && !errors.Is(err, rpctypes.ErrGRPCCompacted) {
-				return nil, err
+				return nil, 0, err
 			}
 		case local:
 			local = false
 		default:
-			return r.Header, nil
+			return r.Header, firstKey(r.Responses[0]).ModRevision, nil
 		}
 	}
 }
@@ -190,10 +224,12 @@ func (q queue) setValue(ctx context.Context, p place, value []byte) (*pb.Respons
 
 // leave deletes p if it is still there.
 func (q queue) leave(ctx context.Context, p place) (*pb.ResponseHeader, error) {
-	remove := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: p.key}}
-	r, err := q.space.Txn(ctx, &pb.TxnRequest{
-		Compare: []*pb.Compare{createdAt(p.key, p.created)},
-		Success: []*pb.RequestOp{{Request: remove}},
-	}, nil)
+	return q.deleteIf(ctx, createdAt(p.key, p.created))
+}
+
+// deleteIf deletes the key of a condition if that holds.
+func (q queue) deleteIf(ctx context.Context, c *pb.Compare) (*pb.ResponseHeader, error) {
+	remove := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: c.Key}}
+	r, err := q.space.Txn(ctx, &pb.TxnRequest{Compare: []*pb.Compare{c}, Success: []*pb.RequestOp{{Request: remove}}}, nil)
 	return r.GetHeader(), err
 }

@@ -1,0 +1,88 @@
+package v3api
+
+import (
+	"context"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/flatapi"
+)
+
+// hangingSpace is a member that hangs before one transaction, until wake is closed.
+type hangingSpace struct {
+	flatapi.Space
+	before     int // transactions
+	hung, wake chan struct{}
+}
+
+func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatapi.Reserve) (*pb.TxnResponse, error) {
+	if s.before--; s.before == -1 {
+		close(s.hung)
+		<-s.wake
+	}
+	return s.Space.Txn(ctx, r, reserve)
+}
+
+func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
+	t.Parallel()
+	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+	var space flatapi.Space
+	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
+		var err error
+		space, err = node.Flat()
+		return err == nil && space.Leader() != 0
+	})
+	for name, c := range map[string]struct {
+		hangsAfter int
+		want       string // the value of a later call, which must stay; "" if there is none
+	}{
+		"hangs before it joins":       {0, "later"},
+		"hangs in the queue":          {1, "later"},
+		"gives up before it joins":    {0, ""},
+		"gives up while in the queue": {1, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			must := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			ctx, q := t.Context(), newQueue(space, []byte(name))
+			holder, _, err := q.acquire(ctx, 0, nil, false)
+			must(err)
+			lease, err := space.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 600})
+			must(err)
+
+			hanging := &hangingSpace{Space: space, before: c.hangsAfter, hung: make(chan struct{}), wake: make(chan struct{})}
+			abandoned, giveUp := context.WithCancel(ctx)
+			ended := make(chan error)
+			go func() {
+				_, _, err := newQueue(hanging, []byte(name)).acquire(abandoned, lease.ID, []byte("abandoned"), true)
+				ended <- err
+			}()
+			<-hanging.hung
+			giveUp()
+			_, err = q.leave(ctx, holder)
+			must(err)
+			if c.want != "" {
+				_, _, err = q.acquire(ctx, lease.ID, []byte(c.want), true)
+				must(err)
+			}
+			close(hanging.wake)
+			abandonedErr := <-ended
+
+			r, err := space.Range(ctx, q.head(false), nil)
+			must(err)
+			got := ""
+			if len(r.Kvs) > 0 {
+				got = string(r.Kvs[0].Value)
+			}
+			if got != c.want {
+				t.Errorf("the first of the queue is %q, want %q; the abandoned call ended with %v", got, c.want, abandonedErr)
+			}
+		})
+	}
+}
