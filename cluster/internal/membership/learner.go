@@ -102,6 +102,11 @@ func (m *Manager) Promote(ctx context.Context, id uint64) error {
 			return replica.ErrStopped
 		}
 	}
+	for _, g := range table.groups() {
+		if err := m.settle(ctx, g.Shard); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/replica"
@@ -35,6 +36,8 @@ type Manager struct {
 	Strict    bool // refuse changes that put the quorum at risk
 	Life      *lifecycle.State
 	Log       zerolog.Logger
+	// Barrier commits an entry without effect in a group with a store. See settle.
+	Barrier func(ctx context.Context, shard uint64) error
 
 	MaxLearners *int // nil means no limit
 	OffersV3    bool // this member lets the cluster rise to the version that has the v3 API
@@ -68,7 +71,21 @@ func (m *Manager) Remove(ctx context.Context, id uint64) error {
 
 // Update replaces the peer URLs of a member. Raft addresses members by id, so no group changes.
 func (m *Manager) Update(ctx context.Context, id uint64, urls PeerURLs) error {
-	_, err := m.propose(ctx, &command{Op: opUpdate, ID: id, PeerURLs: urls})
+	if _, err := m.propose(ctx, &command{Op: opUpdate, ID: id, PeerURLs: urls}); err != nil {
+		return err
+	}
+	return m.settle(ctx, catalog.MetaShard)
+}
+
+// settle makes what this member has applied of a group outlast a crash of all members. A replica
+// restarts with the voters as of its stored commit index, which may lag, and may then wait for the
+// vote of a member that is gone. But each entry is stored with the commit index of its time. So once
+// a later entry is committed, every replica that can win an election knows the change.
+func (m *Manager) settle(ctx context.Context, shard uint64) error {
+	if shard != catalog.MetaShard {
+		return m.Barrier(ctx, shard)
+	}
+	_, err := m.propose(ctx, &command{Op: opReached}) // no change has the id 0
 	return err
 }
 
@@ -120,11 +137,14 @@ func (m *Manager) awaitChange(ctx context.Context, id uint64) error {
 		if c == nil || c.ID != id {
 			return nil
 		}
-		if c.Remove && c.Member == m.Identity.MemberID && c.onlyMetaPending() {
-			return nil // a member never sees the last step of its own removal
+		var removed <-chan struct{}
+		if c.Remove && c.Member == m.Identity.MemberID {
+			removed = m.Life.Removed() // it never sees the last step, so another member confirms it
 		}
 		select {
 		case <-changed:
+		case <-removed:
+			return nil
 		case <-timer.C:
 			return &UnfinishedError{Member: c.Member, Remove: c.Remove, Groups: table.pendingGroups()}
 		case <-ctx.Done():

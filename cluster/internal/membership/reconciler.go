@@ -123,6 +123,11 @@ func (r *Reconciler) execute(ctx context.Context, s step, have *dragonboat.Membe
 	case stepRemove:
 		return r.Group.Host.SyncRequestDeleteReplica(ctx, r.Group.Shard, s.member, have.ConfigChangeID)
 	case stepReached:
+		if c.Remove { // an addition changes no quorum
+			if err := r.Manager.settle(ctx, r.Group.Shard); err != nil {
+				return err
+			}
+		}
 		_, err := r.Manager.propose(ctx, &command{Op: opReached, Change: c.ID, Shard: r.Group.Shard})
 		return err
 	}

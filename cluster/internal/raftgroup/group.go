@@ -84,6 +84,9 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 	return g, p
 }
 
+// Barrier commits an entry that changes no data, and waits until this replica has applied it.
+func (g *Group) Barrier(ctx context.Context) error { return g.proposer.Tick(ctx, 0) }
+
 // Run does the group's background work until ctx ends. The replica must have started. The group
 // clock measures time with now.
 func (g *Group) Run(ctx context.Context, now func() time.Time) {
