@@ -56,6 +56,10 @@ type txn struct {
 	deleted spanSet // the ranges of the deletions so far
 	leased  []lease // new states of leases; a TTL of 0 ends one
 
+	request  *pb.TxnRequest       // the outermost
+	compared int                  // bytes that its compares have read one by one
+	swept    map[*pb.Compare]bool // see view.sweep
+
 	trace      trace
 	events     []*mvccpb.Event
 	eventBytes int  // of the previous values that were read for events
@@ -73,6 +77,7 @@ func (tx *txn) begin(s *Store, raftIndex uint64, time int64) {
 // reset forgets the command, and keeps the buffers.
 func (tx *txn) reset() {
 	tx.unstage()
+	tx.request, tx.compared, tx.swept = nil, 0, nil
 	tx.trace, tx.events, tx.eventBytes, tx.noEvents, tx.failure = nil, nil, 0, false, nil
 }
 
@@ -136,6 +141,7 @@ func (tx *txn) dispatch(c *Command, r *Result) error {
 	case *pb.DeleteRangeRequest:
 		tx.deleteRange(op)
 	case *pb.TxnRequest:
+		tx.request = op
 		return tx.txn(op)
 	case *pb.CompactionRequest:
 		return tx.compact(op.Revision)

@@ -182,11 +182,26 @@ func (h *head) checkRevision(revision int64) error {
 	return nil
 }
 
-// holds evaluates a compare on the state before the command.
+// holds evaluates a compare on the state before the command. Once compares have read much, one sweep decides
+// all the others.
 func (tx *txn) holds(c *pb.Compare) bool {
+	if tx.compared > sweepAfter && known(c) {
+		if tx.swept == nil && tx.failure == nil {
+			var err error
+			tx.swept, err = tx.sweep(tx.request)
+			tx.check(err)
+		}
+		holds, hasKeys := tx.swept[c]
+		return holds || !hasKeys && holdsWithoutKeys(c)
+	}
 	empty, holds := true, true
 	tx.check(tx.scan(spanOf(c.Key, c.RangeEnd), tx.head.Frontier, func(e entry) error {
-		if c.Target == pb.Compare_VALUE {
+		if !known(c) { // every key gives the same result
+			empty, holds = false, satisfies(&e, c)
+			return errStop
+		}
+		if tx.compared += len(e.key) + kvOverhead; c.Target == pb.Compare_VALUE {
+			tx.compared += e.size
 			if err := tx.load(&e, tx.head.Frontier); err != nil {
 				return err
 			}
@@ -197,9 +212,13 @@ func (tx *txn) holds(c *pb.Compare) bool {
 		return nil
 	}))
 	if empty {
-		return c.Target != pb.Compare_VALUE && satisfies(&entry{}, c)
+		return holdsWithoutKeys(c)
 	}
 	return holds
+}
+
+func holdsWithoutKeys(c *pb.Compare) bool {
+	return c.Target != pb.Compare_VALUE && satisfies(&entry{}, c)
 }
 
 // satisfies compares one key. As in etcd, an unknown target compares as equal, and an unknown result holds.

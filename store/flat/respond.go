@@ -116,7 +116,7 @@ func (rp *responder) evaluate(s *Store, r *pb.TxnRequest) error {
 	if err := s.viewHistory(&rp.view); err != nil {
 		return err
 	}
-	tx := txn{view: rp.view}
+	tx := txn{view: rp.view, request: r}
 	refusal := tx.txn(r)
 	rp.pinned, rp.before, rp.revision, rp.trace = true, rp.head.Frontier, rp.head.revision(), tx.trace
 	if err := cmp.Or(tx.failure, refusal); err != nil {
