@@ -104,7 +104,10 @@ func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 
 // Check returns nil if the password is right, and otherwise ErrWrong,
 // ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
+//
+// Only the first 72 bytes count, as in etcd: an imported hash may be that of a longer password.
 func (c *Checker) Check(ctx context.Context, a Attempt) error {
+	a.Password = a.Password[:min(len(a.Password), maxPasswordBytes)]
 	if !usable(a.Password) {
 		return ErrWrong
 	}
