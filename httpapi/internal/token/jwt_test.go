@@ -107,7 +107,8 @@ func TestTokensOfOtherIssuers(t *testing.T) {
 	}{
 		{"exp", tomorrow, true}, {"aud", "etcd", true}, {"iat", tomorrow, true}, {"revision", 1e30, true},
 		{"exp", yesterday, false}, {"nbf", tomorrow, false}, {"username", "bob", false}, {"username", 7, false},
-		{"revision", table.Version - 1, false}, {"revision", -1, false}, {"revision", nil, false}, {"revision", "9", false},
+		{"revision", table.Version - 1, true}, {"revision", table.Version - 2, false}, // the last change has enabled auth
+		{"revision", -1, false}, {"revision", nil, false}, {"revision", "9", false},
 	} {
 		all := jwt.MapClaims{"username": alice, "revision": table.Version}
 		all[c.claim] = c.value

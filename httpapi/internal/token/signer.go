@@ -25,9 +25,12 @@ type claims struct {
 }
 
 // holds reports whether neither the table nor the token's own expiry has ended it.
+//
+// Enabling auth takes no revision in etcd, so the version just before it holds too. Auth was disabled
+// at that version, so no member has issued a token with it.
 func (c *claims) holds(t *flatauth.Table, now time.Time) bool {
 	u, exists := t.Users[c.user]
-	return exists && t.Enabled && c.version >= max(u.Since, t.Since) && (c.expires.IsZero() || now.Before(c.expires))
+	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && (c.expires.IsZero() || now.Before(c.expires))
 }
 
 // format is a kind of token.
