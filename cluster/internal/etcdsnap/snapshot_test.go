@@ -89,7 +89,7 @@ func TestUsers(t *testing.T) {
 	}})
 	want := &flatauth.Table{
 		Version: 17, Enabled: true,
-		Users: map[string]flatauth.User{"root": {Hash: "$2a$hash", Roles: []string{"app", "root"}}, "cert": {NoPassword: true}},
+		Users: map[string]flatauth.User{"root": {Hash: "$2a$hash", Roles: []string{"app", "root"}, Since: 17}, "cert": {NoPassword: true, Since: 17}},
 		Roles: map[string]flatauth.Role{"app": {Permissions: []flatauth.Permission{
 			{Key: []byte("a"), RangeEnd: []byte("b"), Read: true}, {Key: []byte("b"), Write: true}, {Key: []byte("c"), Read: true, Write: true},
 		}}},

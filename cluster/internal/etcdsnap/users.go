@@ -67,7 +67,10 @@ func (r *userReader) user(name, value []byte) error {
 		u.Password = nil
 	}
 	slices.Sort(u.Roles)
-	r.table.Users[string(name)] = flatauth.User{Hash: string(u.Password), Roles: slices.Compact(u.Roles), NoPassword: u.Options.GetNoPassword()}
+	r.table.Users[string(name)] = flatauth.User{
+		Hash: string(u.Password), Roles: slices.Compact(u.Roles), NoPassword: u.Options.GetNoPassword(),
+		Since: r.table.Version, // etcd refuses every token below its revision, and does not record when a password was set
+	}
 	return nil
 }
 
