@@ -75,8 +75,19 @@ func (s *Server) divertGRPC(nc net.Conn, read []byte) (all []byte, taken bool) {
 	return all, taken
 }
 
+// startPause is how long a call waits for the member to start before it is refused. It spreads the 100
+// attempts of etcd's Go client over half a minute, and delays a client with other endpoints only a little.
+const startPause = 250 * time.Millisecond
+
 // serveCall is the handler of gRPC calls.
 func (s *Server) serveCall(c *grpcserver.Call) error {
+	if s.calls.Load() == nil {
+		select {
+		case <-time.After(startPause):
+		case <-c.Context().Done():
+			return status.FromContextError(c.Context().Err()).Err()
+		}
+	}
 	if serve := s.calls.Load(); serve != nil {
 		return (*serve)(c)
 	}

@@ -95,9 +95,17 @@ func (c *Call) Outcome(err error) error {
 	}
 	if e.Kind == refusal.Unavailable || e.Kind == refusal.TooManyRequests {
 		c.SetTrailer(metadata.Pairs(RetryAfter, strconv.Itoa(int(max(e.RetryAfter/time.Second, 1)))))
+		if c.Route.Effect != route.Reads && metadata.ValueFromIncomingContext(c.ctx, rpctypes.MetadataClientAPIVersionKey) != nil {
+			return errRepeatable
+		}
 	}
 	return reply.Status(e)
 }
+
+// errRepeatable refuses a write of etcd's Go client when nothing was done. That client repeats a write
+// after Unavailable only if it has this text: up to 100 times, at its endpoints in turn. Reads and other
+// clients get the cause.
+var errRepeatable = status.Error(codes.Unavailable, "there is no connection available")
 
 // recoverPanic turns a handler's panic into an error. It must be deferred.
 func (s *Server) recoverPanic(c *Call, err *error) {
