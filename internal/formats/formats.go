@@ -100,6 +100,7 @@ type Format struct {
 const (
 	first      = "8e1d572"
 	second     = "e413b1c"
+	third      = "48faa22"
 	Unreleased = "next"
 )
 
@@ -124,13 +125,13 @@ var All = []Format{
 	{"dump", Dump, second, ClusterInitial, "keys as JSON or YAML"},
 	{"mirror state", MirrorState, second, ClusterInitial, "the progress of a copy"},
 
-	{"identity", IdentityVersioned, Unreleased, ClusterGroups, "the cluster version that a binary must support; added groups; restored users of the v3 API"},
-	{"meta group", MetaVersioned, Unreleased, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
-	{"flat command", FlatCommand, Unreleased, ClusterGroups, "the operations of the flat key space"},
-	{"checkpoint", CheckpointFlat, Unreleased, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
-	{"backup", BackupFlat, Unreleased, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
-	{"dump", DumpFlat, Unreleased, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
-	{"mirror state", MirrorStateFlat, Unreleased, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
+	{"identity", IdentityVersioned, third, ClusterGroups, "the cluster version that a binary must support; added groups; restored users of the v3 API"},
+	{"meta group", MetaVersioned, third, ClusterGroups, "the cluster version; added groups; learners; users and roles of the v3 API"},
+	{"flat command", FlatCommand, third, ClusterGroups, "the operations of the flat key space"},
+	{"checkpoint", CheckpointFlat, third, ClusterGroups, "the flat key space; its database and snapshots also have a journal of leases"},
+	{"backup", BackupFlat, third, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
+	{"dump", DumpFlat, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
+	{"mirror state", MirrorStateFlat, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

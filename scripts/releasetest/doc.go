@@ -1,8 +1,10 @@
 // Package releasetest holds witan to what its releases stored and spoke (scripts/releases.txt).
 //
-// testdata/COMMIT has data directories, a backup, dumps and a mirror's state that the binaries of
-// that release wrote, with the answers that they gave. Every build must give the same answers. These
-// files are never changed. To add those of a new release, list it and run
+// testdata/COMMIT has data directories, a backup, a snapshot, dumps and mirrors' states that the
+// binaries of that release wrote, with the answers that they gave. Every build must give the same answers.
+// These files are never changed. To add those of a new release, list it and run
 //
 //	go test ./scripts/releasetest -run TestRecord -record COMMIT
+//
+// A release is compiled from git's history, unless its programs are in $WITANTEST_BIN/COMMIT.
 package releasetest

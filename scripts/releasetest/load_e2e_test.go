@@ -20,6 +20,7 @@ import (
 // except that a write is sent again if its connection broke: no client can know its outcome.
 type load struct {
 	clients  []*witan.Client
+	flat     *flatLoad      // nil if the release has no v3 API
 	written  []atomic.Int64 // by client
 	repeated atomic.Int64
 	gate     sync.RWMutex // held by pause
@@ -27,11 +28,14 @@ type load struct {
 }
 
 // startLoad starts one client for each member, which begins with that member.
-func startLoad(t *testing.T, members []*procs.Member) *load {
+func startLoad(t *testing.T, members []*procs.Member, v3 bool) *load {
 	l := &load{written: make([]atomic.Int64, len(members))}
 	var endpoints []string
 	for _, m := range members {
 		endpoints = append(endpoints, m.Client)
+	}
+	if v3 {
+		l.flat = newFlatLoad(t, endpoints)
 	}
 	var stopped atomic.Bool
 	var running sync.WaitGroup
@@ -73,6 +77,9 @@ func (l *load) writeAndRead(c *witan.Client, key string) error {
 	if err == nil && r.Node.Value != key {
 		err = fmt.Errorf("%s is %q", key, r.Node.Value)
 	}
+	if err == nil && l.flat != nil {
+		err = l.flat.writeAndRead(key)
+	}
 	return err
 }
 
@@ -102,6 +109,9 @@ func (l *load) finish(t *testing.T) {
 		if total += len(r.Node.Nodes); int64(len(r.Node.Nodes)) != l.written[i].Load() {
 			t.Errorf("client %d has written %d keys, and finds %d", i, l.written[i].Load(), len(r.Node.Nodes))
 		}
+	}
+	if l.flat != nil {
+		l.flat.expectKeys(t, total)
 	}
 	t.Logf("%d keys were written and read back; %d writes were sent again because their connection broke", total, l.repeated.Load())
 }

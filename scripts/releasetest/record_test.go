@@ -32,7 +32,7 @@ func TestRecord(t *testing.T) {
 	for _, d := range directories {
 		m := newMember(t, witan, d.groups, d.flags...)
 		if d.name == restored.name {
-			restore(t, witan, r, m)
+			restore(t, witan, r.file("backup"), m)
 			start(t, m)
 		} else {
 			start(t, m)
@@ -44,10 +44,16 @@ func TestRecord(t *testing.T) {
 		}
 		if d.name != restored.name { // goes into Badger's value log, and is too large for a sample dump
 			succeed(t, m, "PUT", "/v2/keys/_huge", "value="+strings.Repeat("7", 1<<20))
+			if r.has("v3") {
+				succeed(t, m, "PUT", "/v3/keys/_huge", strings.Repeat("7", 1<<20))
+			}
 		}
 		save(t, r.file(d.name+".txt"), answers(t, r, d, m))
 		if d.name == killed.name {
 			succeed(t, m, "PUT", "/v2/keys/_unflushed", "value=1")
+			if r.has("v3") {
+				succeed(t, m, "PUT", "/v3/keys/_unflushed", "1")
+			}
 			must(t, m.Kill())
 		} else {
 			must(t, m.Stop())
@@ -83,4 +89,16 @@ func recordFiles(t *testing.T, r release, m *procs.Member, witanctl string) {
 		save(t, r.file(file), dump)
 	}
 	run(t, witanctl, mirrorArgs(m, r.file("mirror.json"))...)
+	if !r.has("v3") {
+		return
+	}
+	save(t, r.file("dump-v3.txt"), flatDumped(t, m))
+	for file, flags := range map[string][]string{"dump-v3.json": nil, "dump-v3.yaml": {"--yaml"}} {
+		dump, _ := run(t, witanctl, append([]string{"v3", "dump", "--endpoints", m.Client, "--user", "root:pw"}, flags...)...)
+		save(t, r.file(file), dump)
+	}
+	run(t, witanctl, "snapshot", "save", r.file("snapshot"), "--endpoints", m.Client, "--user", "root:pw")
+	for _, mirror := range flatMirrors {
+		run(t, witanctl, mirror.args(m, r.file(mirror.file))...)
+	}
 }

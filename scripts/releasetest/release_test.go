@@ -44,6 +44,11 @@ func releases(t *testing.T, promise string) (found []release) {
 // build compiles the programs of the release from git's history, and returns their directory.
 func (r release) build(t *testing.T) string {
 	t.Helper()
+	if dir := os.Getenv("WITANTEST_BIN"); dir != "" {
+		if _, err := os.Stat(filepath.Join(dir, r.commit)); err == nil {
+			return filepath.Join(dir, r.commit)
+		}
+	}
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "source.tar")
 	run(t, "git", "-C", "../..", "archive", "--output", archive, r.commit)

@@ -67,6 +67,9 @@ func fill(t *testing.T, r release, m *procs.Member) {
 		}
 		succeed(t, m, "DELETE", "/v2/auth/users/former", "")
 	}
+	if r.has("v3") {
+		fillV3(t, m)
+	}
 	succeed(t, m, "PUT", "/v2/keys/last", "value=before+the+end")
 }
 
@@ -128,15 +131,21 @@ func answers(t *testing.T, r release, d directory, m *procs.Member) string {
 	if d.name != restored.name {
 		lines += past(t, m)
 	}
+	if r.has("v3") {
+		lines += flatKeys(t, m) + flatUsers(t, m)
+		if d.name != restored.name {
+			lines += flatPast(t, m)
+		}
+	}
 	return shorten(lines)
 }
 
 var longValue = regexp.MustCompile(`"\d{1000,}"`)
 
 // shorten replaces long values by their checksums.
-func shorten(lines string) string {
-	return longValue.ReplaceAllStringFunc(lines, func(v string) string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(v))) })
-}
+func shorten(lines string) string { return longValue.ReplaceAllStringFunc(lines, checksum) }
+
+func checksum(value string) string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(value))) }
 
 // dumped returns the part of the keys that a dump holds.
 func dumped(t *testing.T, r release, m *procs.Member) string {

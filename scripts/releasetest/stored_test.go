@@ -48,14 +48,25 @@ func TestDataDirectories(t *testing.T) {
 				if d.name == killed.name {
 					succeed(t, m, "GET", "/v2/keys/_unflushed", "")
 				}
-				expectV3Locked(t, m)
+				if d.name == killed.name && r.has("v3") {
+					succeed(t, m, "GET", "/v3/keys/_unflushed", "")
+				}
 
 				// It takes writes, and opens again after this build has written to it.
 				succeed(t, m, "PUT", "/v2/keys/_new", "value=1")
+				if r.has("v3") {
+					succeed(t, m, "PUT", "/v3/keys/_new?ttl=600", "1")
+					expectRenewal(t, m, longLease)
+				} else {
+					expectV3Locked(t, m)
+				}
 				must(t, m.Kill())
 				start(t, m)
 				expect(t, r.file(d.name+".txt"), answers(t, r, d, m))
 				succeed(t, m, "DELETE", "/v2/keys/_new", "")
+				if r.has("v3") {
+					succeed(t, m, "GET", "/v3/keys/_new", "")
+				}
 				if !r.has("witanctl") {
 					succeed(t, m, "DELETE", "/v2/keys"+deepKey, "")
 				}
@@ -79,30 +90,40 @@ func expectV3Locked(t *testing.T, m *procs.Member) {
 	}
 }
 
-// restore makes the data directory of m from the release's backup.
-func restore(t *testing.T, witan string, r release, m *procs.Member) {
+// restore makes the data directory of m from a backup or a snapshot.
+func restore(t *testing.T, witan, file string, m *procs.Member) {
 	t.Helper()
-	run(t, witan, slices.Concat([]string{"restore", "--from", r.file("backup"), "--data-dir", m.DataDir, "--groups", strconv.Itoa(restored.groups)}, founder)...)
+	run(t, witan, slices.Concat([]string{"restore", "--from", file, "--data-dir", m.DataDir, "--groups", strconv.Itoa(restored.groups)}, founder)...)
 }
 
 func TestBackups(t *testing.T) {
 	eachRelease(t, "data", func(t *testing.T, r release) {
 		witan := witantest.Binary(t, "witan")
-		run(t, witan, "verify", r.file("backup"))
-		m := newMember(t, witan, restored.groups)
-		restore(t, witan, r, m)
-		start(t, m)
-		expect(t, r.file(restored.name+".txt"), answers(t, r, restored, m))
+		files := []string{"backup"}
+		if r.has("v3") {
+			files = append(files, "snapshot")
+		}
+		for _, file := range files {
+			run(t, witan, "verify", r.file(file))
+			m := newMember(t, witan, restored.groups)
+			restore(t, witan, r.file(file), m)
+			start(t, m)
+			expect(t, r.file(restored.name+".txt"), answers(t, r, restored, m))
+		}
 	})
 }
 
 func TestDumps(t *testing.T) {
 	eachRelease(t, "witanctl", func(t *testing.T, r release) {
-		for _, file := range []string{"dump.json", "dump.yaml"} {
+		for _, syntax := range []string{".json", ".yaml"} {
 			m := newMember(t, witantest.Binary(t, "witan"), 1)
 			start(t, m)
-			run(t, witantest.Binary(t, "witanctl"), "load", "--no-sync", "-C", m.Client, r.file(file))
+			run(t, witantest.Binary(t, "witanctl"), "load", "--no-sync", "-C", m.Client, r.file("dump"+syntax))
 			expect(t, r.file("dump.txt"), dumped(t, r, m))
+			if r.has("v3") {
+				run(t, witantest.Binary(t, "witanctl"), "v3", "load", "--endpoints", m.Client, r.file("dump-v3"+syntax))
+				expect(t, r.file("dump-v3.txt"), flatDumped(t, m))
+			}
 		}
 	})
 }
@@ -112,12 +133,23 @@ func TestMirrorState(t *testing.T) {
 		m := newMember(t, witantest.Binary(t, "witan"), clean.groups)
 		unpack(t, r.file(clean.name+".tar.zst"), m.DataDir)
 		start(t, m)
-		saved, err := os.ReadFile(r.file("mirror.json"))
-		must(t, err)
-		state := filepath.Join(t.TempDir(), "state")
-		save(t, state, string(saved))
+		state := func(file string) string { // a copy, because the mirror writes to it
+			saved, err := os.ReadFile(r.file(file))
+			must(t, err)
+			file = filepath.Join(t.TempDir(), file)
+			save(t, file, string(saved))
+			return file
+		}
 		succeed(t, m, "PUT", "/v2/keys/queue/later", "value=1")
-		run(t, witantest.Binary(t, "witanctl"), mirrorArgs(m, state)...) // without its state it refuses a destination with keys
+		run(t, witantest.Binary(t, "witanctl"), mirrorArgs(m, state("mirror.json"))...) // without its state it refuses a destination with keys
 		succeed(t, m, "GET", "/v2/keys/_copy/later", "")
+		if !r.has("v3") {
+			return
+		}
+		succeed(t, m, "PUT", "/v3/keys/app/later", "1")
+		for _, mirror := range flatMirrors {
+			run(t, witantest.Binary(t, "witanctl"), mirror.args(m, state(mirror.file))...)
+			succeed(t, m, "GET", "/v3/keys/"+mirror.to+"later", "")
+		}
 	})
 }

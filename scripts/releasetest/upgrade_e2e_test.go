@@ -3,13 +3,17 @@
 package releasetest
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -23,34 +27,58 @@ func TestE2ERollingUpgrade(t *testing.T) {
 		u := startUpgrade(t, r, older)
 		m0, m1, m2 := u.Members[0], u.Members[1], u.Members[2]
 
+		from := r.clusterVersion()
+		waits := func(reasons string) string {
+			if from == formats.Cluster {
+				return fmt.Sprintf("The cluster has version %d.", from)
+			}
+			return fmt.Sprintf("version %d. Version %d waits: %s.", from, formats.Cluster, reasons)
+		}
+
 		u.replace(m0, newer)
-		u.stage(m1, "version 1. Version 2 waits: m1 runs an older release, m2 runs an older release.")
+		u.stage(m1, waits("m1 runs an older release, m2 runs an older release"))
 		u.replace(m1, newer)
-		u.stage(m0, "version 1. Version 2 waits: m2 runs an older release.")
-		u.replace(m2, newer, "--max-cluster-version", "1")
+		u.stage(m0, waits("m2 runs an older release"))
+		u.replace(m2, newer, "--max-cluster-version", strconv.Itoa(from))
 		u.replace(m0, older)
-		u.stage(m1, "version 1. Version 2 waits: m0 runs an older release, m2 has --max-cluster-version.")
+		u.stage(m1, waits("m0 runs an older release, m2 has --max-cluster-version"))
 		u.replace(m2, newer)
 		u.replace(m0, newer)
-		u.stage(m2, "The cluster has version 2.")
+		u.stage(m2, fmt.Sprintf("The cluster has version %d.", formats.Cluster))
 
-		must(t, m0.Stop())
-		u.expectRefusal(m0, older, "start the version that wrote it")
-		u.start(m0, newer)
+		if from < formats.Cluster {
+			must(t, m0.Stop())
+			u.expectRefusal(m0, older, "start the version that wrote it")
+			u.start(m0, newer)
+		}
 		joiner, err := u.Add()
 		must(t, err)
 		joiner.Initial, joiner.State = u.Initial(), "existing"
 		succeed(t, m1, "POST", "/v2/members", `{"peerURLs":["`+joiner.Peer+`"]}`)
-		u.expectRefusal(joiner, older, "the binary is too old for the cluster")
+		if from < formats.Cluster {
+			u.expectRefusal(joiner, older, "the binary is too old for the cluster")
+		}
 		u.start(joiner, newer)
 		u.compare()
 
 		u.load.finish(t)
-		u.useV3()
+		if !r.has("v3") {
+			u.useV3()
+		}
 		if crashes, err := u.Crashes(); err != nil || len(crashes) > 0 {
 			t.Errorf("crashes: %q, %v", crashes, err)
 		}
 	})
+}
+
+// clusterVersion returns the newest cluster version that the release supports.
+func (r release) clusterVersion() (version int) {
+	for _, f := range formats.All {
+		if f.Release == r.commit {
+			version = f.Cluster
+		}
+	}
+	return version
 }
 
 // upgrade is a cluster under load whose members run different binaries.
@@ -73,7 +101,12 @@ func startUpgrade(t *testing.T, r release, binary string) *upgrade {
 	}
 	start(t, u.Members...)
 	fill(t, r, u.Members[0])
-	u.load = startLoad(t, u.Members)
+	if r.has("v3") {
+		var login struct{ Token string }
+		must(t, json.Unmarshal([]byte(call(t, u.Members[0], "auth/authenticate", `{"name":"root","password":"pw"}`)), &login))
+		u.SetToken(login.Token)
+	}
+	u.load = startLoad(t, u.Members, r.has("v3"))
 	return u
 }
 
@@ -110,6 +143,9 @@ func (u *upgrade) stage(victim *procs.Member, status string) {
 		succeed(t, m, "POST", "/v2/keys/queue", "value="+role)
 		succeed(t, m, "POST", "/v2/batch", `{"ops":[{"op":"set","key":"/app/by","value":"`+role+`"}]}`)
 	}
+	if u.release.has("v3") {
+		u.stageV3()
+	}
 	addAndRemoveMember(t, victim)
 	u.compare()
 	var table string
@@ -120,28 +156,63 @@ func (u *upgrade) stage(victim *procs.Member, status string) {
 	t.Logf("stage %d, after %s was killed:\n%s", u.stages, victim.Name, table)
 }
 
+// stageV3 changes users, keys and leases of the v3 API through each member. A lease that nobody renews
+// must end everywhere, and the token that the release has issued must still hold.
+func (u *upgrade) stageV3() {
+	t := u.t
+	for _, m := range u.Members {
+		succeed(t, m, "PUT", "/v3/keys/_brief/"+m.Name+"?ttl=1", "1")
+	}
+	for i, m := range u.Members {
+		next, name := u.Members[(i+1)%len(u.Members)], fmt.Sprint(m.Name, "-", u.stages)
+		call(t, m, "auth/user/add", `{"name":"`+name+`","password":"pw"}`)
+		call(t, next, "auth/user/grant", `{"user":"`+name+`","role":"app"}`)
+		lease := 100*u.stages + i
+		call(t, m, "lease/grant", fmt.Sprintf(`{"ID":%d,"TTL":900000000}`, lease))
+		if status, answer := request(t, m, name, "PUT", fmt.Sprintf("/v3/keys/app/%s?lease=%d", name, lease), name); status != http.StatusCreated {
+			t.Fatalf("the new user %s cannot write: %d %s", name, status, answer)
+		}
+		expectRenewal(t, next, lease)
+		if i == 0 {
+			call(t, next, "lease/revoke", fmt.Sprintf(`{"ID":%d}`, lease))
+		}
+	}
+	must(t, u.ReadyV3(t.Context())) // it sends the token
+	for _, m := range u.Members {
+		witantest.Eventually(t, "the brief leases have ended at "+m.Name, func() bool {
+			return strings.Contains(succeed(t, m, "GET", "/v3/keys/_brief/?prefix=true&count=true", ""), `"count":0`)
+		})
+	}
+}
+
 // compare pauses the load, and checks that all members have the same hashes, keys and users, and
 // claim the version of etcd that the release did.
 func (u *upgrade) compare() {
 	t, r := u.t, u.release
 	defer u.load.pause()()
 	witantest.Eventually(t, "all members have the same indexes and hashes", func() bool {
-		first, err := u.Members[0].Groups(t.Context())
+		first, err := u.Members[0].StoreGroups(t.Context())
 		must(t, err)
 		return !slices.ContainsFunc(u.Members[1:], func(m *procs.Member) bool {
-			groups, err := m.Groups(t.Context())
+			groups, err := m.StoreGroups(t.Context())
 			must(t, err)
 			return !slices.EqualFunc(first, groups, func(a, b procs.GroupStatus) bool { return a.Index == b.Index && a.Hash == b.Hash })
 		})
 	})
+	version, state := "2.3.8", func(m *procs.Member) string { return keys(t, r, m) + users(t, r, m) }
+	if r.has("v3") {
+		version, state = "3.7.4", func(m *procs.Member) string {
+			return keys(t, r, m) + users(t, r, m) + flatKeys(t, m) + flatUsers(t, m)
+		}
+	}
 	for _, m := range u.Members {
 		var claimed struct{ Etcdserver string }
-		if must(t, m.GetJSON(t.Context(), "/version", &claimed)); claimed.Etcdserver != "2.3.8" {
+		if must(t, m.GetJSON(t.Context(), "/version", &claimed)); claimed.Etcdserver != version {
 			t.Fatalf("at stage %d, %s claims etcd %s", u.stages, m.Name, claimed.Etcdserver)
 		}
 	}
 	for _, m := range u.Members[1:] {
-		if got, want := keys(t, r, m)+users(t, r, m), keys(t, r, u.Members[0])+users(t, r, u.Members[0]); got != want {
+		if got, want := state(m), state(u.Members[0]); got != want {
 			t.Fatalf("at stage %d, %s says\n%s\nand m0\n%s", u.stages, m.Name, shorten(got), shorten(want))
 		}
 	}
