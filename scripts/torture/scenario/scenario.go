@@ -30,7 +30,7 @@ type Scenario interface {
 // All returns every scenario with its default options, in the order of the README.
 func All() []Scenario {
 	return []Scenario{
-		newKill(), newFailover(), newTTL(), newLeases(), newLocks(), newRootWatch(), newLitmus(),
+		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newLocks(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newBitRot(),
 		newPartition(), newNemesis(), newSoak(),

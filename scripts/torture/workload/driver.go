@@ -51,8 +51,10 @@ type Driver struct {
 // NewDriver returns the driver for a run. The cluster must be booted before a client is created.
 func NewDriver(run *harness.Run) *Driver { return &Driver{Run: run} }
 
+const minRedialPause = 20 * time.Millisecond
+
 // redialPause keeps clients from spinning while no member answers.
-func (d *Driver) redialPause() time.Duration { return 20*time.Millisecond + d.Rest/2 }
+func (d *Driver) redialPause() time.Duration { return minRedialPause + d.Rest/2 }
 
 // A client's ID selects its random stream and is part of every value it writes, so each workload
 // has its own range of IDs. The main workload of a scenario counts from 0.
@@ -66,6 +68,7 @@ const (
 	FirstScenarioID    = 4000 // for clients that a scenario drives itself
 	firstLockID        = 5000
 	firstUnaffectedID  = 6000
+	firstHolderID      = 6500
 	firstV3ID          = 7000
 )
 

@@ -101,9 +101,7 @@ func (d *Driver) refresh(ctx context.Context, m *procs.Member, i int) (check.Lea
 	}
 	for harness.Sleep(ctx, time.Duration(refreshAfterMs-refreshJitterMs+rng.IntN(2*refreshJitterMs))*time.Millisecond) == nil {
 		call := d.Now()
-		a, err := c.Do(context.WithoutCancel(ctx), api.Request{
-			Method: http.MethodPut, Key: l.Key, Form: url.Values{"ttl": {"1"}, "refresh": {"true"}, "prevExist": {"true"}},
-		})
+		a, err := c.Do(context.WithoutCancel(ctx), refreshRequest(&l))
 		switch api.Outcome(a, err) {
 		case history.OK:
 			l.Call, l.Return, l.Refreshed = call, d.Now(), l.Refreshed+1

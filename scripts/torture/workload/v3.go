@@ -61,7 +61,7 @@ func (d *Driver) StartV3(ctx context.Context, rate int) {
 	}
 	l := &v3Load{driver: d, options: d.V3, claims: map[string]string{}}
 	d.v3 = l
-	l.startWatchers(ctx)
+	l.startWatchers(ctx, "", "", v3Keys, v3Leased) // the first gives the log
 	ctx, l.cancel = context.WithCancel(ctx)
 	d.Defer(l.Stop)
 	start := func(n int, user v3User, run func(context.Context, *v3Client)) {

@@ -19,15 +19,15 @@ import (
 // v3Watcher records the changes under a prefix. Every few seconds it resumes on the next member, behind
 // its last event or progress report.
 type v3Watcher struct {
-	history.V3Watch              // belongs to its goroutine until that has ended
+	history.V3Watch              // under the lock of the observations until its goroutine has ended
 	next            atomic.Int64 // the first revision that it has not passed
 }
 
-// startWatchers starts two watchers of all keys, of which the first gives the log, and two of a part.
-func (l *v3Load) startWatchers(ctx context.Context) {
+// startWatchers starts a watcher for each prefix.
+func (l *v3Load) startWatchers(ctx context.Context, prefixes ...string) {
 	ctx, l.watching.cancel = context.WithCancel(ctx)
 	l.driver.Defer(l.watching.Stop)
-	for i, prefix := range []string{"", "", v3Keys, v3Leased} {
+	for i, prefix := range prefixes {
 		w := &v3Watcher{V3Watch: history.V3Watch{Name: fmt.Sprintf("watcher %d of %q", i, prefix), Prefix: prefix, From: l.firstRevision()}}
 		w.next.Store(w.From)
 		l.watchers = append(l.watchers, w)
@@ -57,7 +57,7 @@ func (w *v3Watcher) follow(ctx context.Context, c *v3Client) {
 			if len(r.Changes) > 0 {
 				reached = r.Changes[len(r.Changes)-1].Mod
 			}
-			w.Responses = append(w.Responses, c.falsify(r)...)
+			c.load.observe(func() { w.Responses = append(w.Responses, c.falsify(r)...) })
 			w.next.Store(max(w.next.Load(), reached+1))
 			return true
 		})

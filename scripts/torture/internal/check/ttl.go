@@ -14,6 +14,11 @@ type Lease struct {
 
 	Refreshed int
 	Gone      uint64 // X-Etcd-Index of the refresh that found the key missing, or 0
+
+	// Only a holder that means to keep the lease sets these.
+	Idle    time.Duration // between the answer to the last success and the next renewal
+	Retried time.Duration // when that renewal was sent
+	Missed  time.Duration // when a renewal was answered that the lease is gone, or 0
 }
 
 // Bounds are the tolerances for expiry.
@@ -40,6 +45,9 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 			continue
 		}
 		at := got[0].At
+		if l.Missed > 0 {
+			at = min(at, l.Missed)
+		}
 		shortest, longest := time.Duration(float64(l.TTL)/(1+b.Drift)), time.Duration(float64(l.TTL)/(1-b.Drift))
 		switch {
 		case at < l.Call+shortest:
@@ -55,4 +63,21 @@ func Expiry(leases []Lease, watcher Sequence, b Bounds) []Violation {
 		delete(expired, l.Key)
 	}
 	return out
+}
+
+// Kept checks that no lease was lost whose holder kept renewing, at most half a TTL after each success. A quorum
+// must have been healthy all the time. A loss is excused, and only counted, if the machine stalled for a third of
+// the TTL while the renewal could have arrived.
+func Kept(leases []Lease, stalls history.Stalls) (out []Violation, excused int) {
+	for _, l := range leases {
+		switch stalled := stalls.Within(l.Call, min(l.Missed, l.Retried+l.TTL)); {
+		case l.Missed == 0 || l.Idle > l.TTL/2:
+		case stalled >= l.TTL/3:
+			excused++
+		default:
+			out = append(out, violation("lease-lost", nil, "%s with ttl %v was renewed at %v, and the renewal from %v on found it gone at %v; the machine stalled for %v",
+				l.Key, l.TTL, l.Call, l.Retried, l.Missed, stalled))
+		}
+	}
+	return out, excused
 }

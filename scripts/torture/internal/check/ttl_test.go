@@ -29,3 +29,33 @@ func TestExpiryByWrongClocks(t *testing.T) {
 		})
 	}
 }
+
+func TestRenewalFindsLeaseGoneEarly(t *testing.T) {
+	e := event("expire", "/a", "", 10, 0)
+	e.At = ms(3200)
+	seen := check.Sequence{Watcher: "w", Events: []history.Event{e}}
+	for missed, want := range map[int]bool{2999: true, 3000: false} {
+		lease := check.Lease{Key: "/a", TTL: ms(3000), Missed: ms(missed)}
+		expect(t, check.Expiry([]check.Lease{lease}, seen, check.Bounds{Late: ms(500)}), want)
+	}
+}
+
+func TestKept(t *testing.T) {
+	for name, c := range map[string]struct {
+		idle, missed int // ms
+		stalls       history.Stalls
+		want         bool
+	}{
+		"kept":                 {1000, 0, nil, false},
+		"lost":                 {1000, 9000, nil, true},
+		"holder was late":      {1501, 9000, nil, false},
+		"stalled":              {1000, 9000, history.Stalls{{Begin: ms(1000), End: ms(1500)}, {Begin: ms(2000), End: ms(2500)}}, false},
+		"stalled for a moment": {1000, 9000, history.Stalls{{Begin: ms(1000), End: ms(1999)}}, true},
+		"stalled afterwards":   {1000, 9000, history.Stalls{{Begin: ms(5000), End: ms(9000)}}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			found, _ := check.Kept([]check.Lease{{TTL: ms(3000), Idle: ms(c.idle), Retried: ms(c.idle), Missed: ms(c.missed)}}, c.stalls)
+			expect(t, found, c.want)
+		})
+	}
+}

@@ -73,6 +73,7 @@ type Disk struct {
 	used   int64     // pages
 	others int64     // pages taken by Occupy
 	idle   time.Time // with Faults.Rate: when all queued requests are done
+	hangs  time.Time // with Faults.Hang: until when
 }
 
 // New returns an empty disk.

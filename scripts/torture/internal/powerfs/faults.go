@@ -19,6 +19,7 @@ type Faults struct {
 	In string
 
 	SyncDelay, WriteDelay time.Duration // of each request
+	Hang                  time.Duration // of the next fsync; the fsyncs that arrive meanwhile end with it
 	Rate                  int           // maximum fsyncs and writes per second; 0 means no limit
 	ReadOnly              bool          // all modifications fail with EROFS
 }
@@ -108,9 +109,9 @@ func (n *node) changing(f func() syscall.Errno) syscall.Errno {
 }
 
 // slowDown sleeps for the delay of a request and, with Faults.Rate, until earlier requests are done.
-func (d *Disk) slowDown(delay func(*Faults) time.Duration) {
+func (d *Disk) slowDown(delay func(*Disk) time.Duration) {
 	d.mu.Lock()
-	wait := delay(&d.faults)
+	wait := delay(d)
 	if d.faults.Rate > 0 {
 		now := time.Now()
 		d.idle = later(d.idle, now).Add(time.Second / time.Duration(d.faults.Rate))
@@ -132,5 +133,11 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-func (f *Faults) syncDelay() time.Duration  { return f.SyncDelay }
-func (f *Faults) writeDelay() time.Duration { return f.WriteDelay }
+func (d *Disk) syncDelayLocked() time.Duration {
+	if d.faults.Hang > 0 {
+		d.hangs, d.faults.Hang = time.Now().Add(d.faults.Hang), 0
+	}
+	return max(d.faults.SyncDelay, time.Until(d.hangs))
+}
+
+func (d *Disk) writeDelayLocked() time.Duration { return d.faults.WriteDelay }

@@ -163,7 +163,7 @@ func TestSlowAndReadOnly(t *testing.T) {
 	_, err := f.WriteString("x")
 	must(t, err)
 	const delay = 30 * time.Millisecond
-	for _, faults := range []powerfs.Faults{{SyncDelay: delay}, {Rate: int(time.Second / delay)}} {
+	for _, faults := range []powerfs.Faults{{SyncDelay: delay}, {Rate: int(time.Second / delay)}, {Hang: delay}} {
 		d.Set(faults)
 		begin := time.Now()
 		must(t, f.Sync())
@@ -171,7 +171,8 @@ func TestSlowAndReadOnly(t *testing.T) {
 			t.Errorf("%+v: an fsync took %v", faults, took)
 		}
 	}
-	if d.Hits().Slowed != 2 {
+	must(t, f.Sync()) // the disk hangs only once
+	if d.Hits().Slowed != 3 {
 		t.Errorf("felt %+v", d.Hits())
 	}
 	d.Set(powerfs.Faults{ReadOnly: true})

@@ -242,7 +242,7 @@ func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) 
 // Write changes the visible content only. With O_SYNC or O_DSYNC, the kernel follows it with an
 // fsync.
 func (n *node) Write(_ context.Context, _ fs.FileHandle, data []byte, off int64) (uint32, syscall.Errno) {
-	n.disk.slowDown((*Faults).writeDelay)
+	n.disk.slowDown((*Disk).writeDelayLocked)
 	errno := n.changing(func() syscall.Errno {
 		if errno := n.failLocked(&n.disk.faults.Writes, &n.disk.hits.Writes); errno != 0 {
 			return errno
@@ -285,7 +285,7 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, off, size uint64, mo
 
 // Fsync makes a file's content, or a directory's names, durable.
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
-	n.disk.slowDown((*Faults).syncDelay)
+	n.disk.slowDown((*Disk).syncDelayLocked)
 	return n.changing(func() syscall.Errno {
 		if errno := n.failLocked(&n.disk.faults.Syncs, &n.disk.hits.Syncs); errno != 0 {
 			n.inode.fail()

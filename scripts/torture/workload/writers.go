@@ -1,0 +1,89 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/witan-kv/witan/scripts/internal/procs"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/api"
+	"github.com/witan-kv/witan/scripts/torture/internal/check"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
+)
+
+// Writers put keys with etcd's Go client, and repeat nothing themselves. No put may fail.
+type Writers struct {
+	driver *Driver
+	mu     sync.Mutex
+	writes []*history.Txn // without their values
+}
+
+// NewWriters returns writers that have written nothing.
+func (d *Driver) NewWriters() *Writers { return &Writers{driver: d} }
+
+// put records one put. Its timeout is so long that only the cluster makes it fail.
+func (w *Writers) put(ctx context.Context, c *clientv3.Client, key, value string) {
+	d := w.driver
+	ctx, cancel := context.WithTimeout(ctx, d.Allow(harness.ConvergeTimeout))
+	defer cancel()
+	t := &history.Txn{Puts: []history.KV{{Key: key}}, Call: d.Now(), Outcome: history.OK}
+	if _, err := c.Put(ctx, key, value); err != nil {
+		t.Outcome, t.Err = history.Unknown, err.Error()
+	}
+	t.Return = d.Now()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.writes = append(w.writes, t)
+}
+
+// Burst sends a number of large puts to m, all at once, on each API that is tested, and waits for the answers. Those
+// of v2 go to hidden keys of key group 0, and may fail: v2 tells a client when it can repeat a request.
+func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) error {
+	d := w.driver
+	value := padding(d.Rand(1<<38), 4*size)[:size]
+	var done sync.WaitGroup
+	if d.Config.V3 {
+		c, err := api.NewEtcdClient(ctx, []string{m.Client}, string(v3Worker))
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		for i := range puts {
+			done.Go(func() { w.put(ctx, c, fmt.Sprint(v3Keys, "burst/", i), value) })
+		}
+		done.Wait() // one API at a time, or the burst would be twice as large for the disk
+	}
+	for i := range puts {
+		done.Go(func() {
+			c := api.NewClient(m.Client, harness.ConvergeTimeout)
+			defer c.Close()
+			r := api.Request{Method: http.MethodPut, Key: fmt.Sprint(GroupDir(0), "/_burst/", i), Form: url.Values{"value": {value}}}
+			d.Report.Count(fmt.Sprint("v2 puts of bursts ", api.Outcome(c.Do(ctx, r))), 1)
+		})
+	}
+	done.Wait()
+	return ctx.Err()
+}
+
+// Check checks that no put failed that the cluster could have taken. All writers must have stopped.
+func (w *Writers) Check(stalls history.Stalls) {
+	d := w.driver
+	failed, excused := check.Served(w.writes, stalls)
+	d.Report.Violate(failed...)
+	d.Report.Count("puts failed while the machine stalled", excused)
+	d.SaveJSONOnFailure("puts", w.writes)
+	acknowledged := 0
+	for _, t := range w.writes {
+		if d.Report.CountOp(t.Outcome); t.Outcome == history.OK {
+			acknowledged++
+		}
+	}
+	if d.Report.Count("puts of etcd's client", acknowledged); acknowledged == 0 && len(w.writes) > 0 {
+		d.Report.MarkInconclusive("no put of etcd's client succeeded: %s", w.writes[0].Err)
+	}
+}
