@@ -6,9 +6,11 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/fdlimit"
@@ -48,6 +50,7 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 		}
 	}()
 	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 30 * time.Second}}
+	lc.Control = limitUnsent
 	ports, err := cluster.Ports(urls)
 	if err != nil {
 		return nil, err
@@ -60,6 +63,18 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 		listeners = append(listeners, port{l, p})
 	}
 	return listeners, nil
+}
+
+// maxUnsent is how much of a response may wait in the kernel without having been sent. By default that is
+// megabytes, and a blocked write resumes only when a third of them has gone. A client that reads slowly
+// would then seem to read nothing for the write timeout, and gRPC's pings would wait behind the data.
+const maxUnsent = 128 << 10
+
+// limitUnsent sets maxUnsent on a listening socket, from which its connections inherit it.
+func limitUnsent(_, _ string, socket syscall.RawConn) error {
+	return socket.Control(func(fd uintptr) {
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsent) // a kernel without it still serves
+	})
 }
 
 func closeAll(listeners []port) {

@@ -14,6 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// pieceBytes is how much of a part a client must read within the write timeout.
+const pieceBytes = 64 << 10
+
 var errNotRead = status.Error(codes.Unavailable, "the client has not read the response in time")
 
 // rangeWriter is the flatapi.RangeWriter of a call. Protocol buffers that are joined merge into one, so
@@ -42,13 +45,19 @@ func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
 	}
 	defer data.Free()
 	c.sent.Add(int64(len(prefix) + data.Len()))
-	stalled := time.AfterFunc(c.conn.server.config.Limits.WriteTimeout, func() { c.Abort(errNotRead) })
+	timeout := c.conn.server.config.Limits.WriteTimeout
+	stalled := time.AfterFunc(timeout, func() { c.Abort(errNotRead) })
 	defer stalled.Stop()
 	write := reflect.ValueOf(c.wire).MethodByName("Write")
 	options := reflect.New(write.Type().In(2).Elem())
-	err, _ = write.Call([]reflect.Value{reflect.ValueOf(prefix), reflect.ValueOf(mem.BufferSlice{data}), options})[0].Interface().(error)
-	if err != nil { // the stream or its connection has ended
-		return status.Error(codes.Canceled, err.Error())
+	for at := 0; at < data.Len() || prefix != nil; at, prefix = at+pieceBytes, nil {
+		piece := data.Slice(at, min(at+pieceBytes, data.Len()))
+		err, _ = write.Call([]reflect.Value{reflect.ValueOf(prefix), reflect.ValueOf(mem.BufferSlice{piece}), options})[0].Interface().(error)
+		piece.Free()
+		if err != nil { // the stream or its connection has ended
+			return status.Error(codes.Canceled, err.Error())
+		}
+		stalled.Reset(timeout)
 	}
 	return nil
 }
