@@ -15,7 +15,7 @@ import (
 )
 
 // JoinExisting joins a running cluster to which this member has been added, and returns the
-// member's identity. InitialCluster must list exactly the members of that cluster.
+// member's identity. InitialCluster may be stale, because members can change after the addition.
 func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 	responses := c.queryOthers(ctx, existingQueryTimeout)
 	if len(responses) == 0 {
@@ -27,11 +27,19 @@ func (c *Config) JoinExisting(ctx context.Context) (*datadir.Identity, error) {
 	}
 	// One match is enough, because the others may not have applied the addition yet.
 	first := responses[0]
-	responses = slices.DeleteFunc(responses, func(r response) bool { return c.checkMembers(r.Members) != nil })
+	oneCluster := !slices.ContainsFunc(responses, func(r response) bool { return r.Cluster != first.Cluster })
+	responses = slices.DeleteFunc(responses, func(r response) bool {
+		return c.checkMembers(r.Members) != nil && (!oneCluster || !c.awaitedBy(r.Members))
+	})
 	if len(responses) == 0 {
 		return nil, fmt.Errorf("cluster: error validating peerURLs against %s: %w", first.url, c.checkMembers(first.Members))
 	}
 	return c.requestJoin(ctx, responses, peer.JoinRequest{})
+}
+
+// awaitedBy reports whether a member with this one's peer URLs was added and has not started.
+func (c *Config) awaitedBy(members []peer.Member) bool {
+	return slices.ContainsFunc(members, func(m peer.Member) bool { return m.Name == "" && membership.SameURLs(m.PeerURLs, c.PeerURLs) })
 }
 
 // checkMembers checks that the initial cluster and the running one have the same members, compared

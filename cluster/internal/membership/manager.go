@@ -106,6 +106,11 @@ func (m *Manager) propose(ctx context.Context, cmd *command) (result, error) {
 			return result{status: done}, nil // an earlier attempt has removed it
 		case err == nil && cmd.Op == opPromote && res.status == notLearner && tries > 1:
 			return result{status: done}, nil // or promoted it
+		case err == nil && res.status == changePending && (cmd.Op == opAdd || cmd.Op == opAddLearner):
+			// Additions at the same time take turns.
+			if c := m.State.Table().Change; c != nil && m.awaitChange(ctx, c.ID) != nil {
+				return res, res.err()
+			}
 		case err == nil:
 			return res, res.err()
 		case !errors.Is(err, replica.ErrRetry):
