@@ -2,9 +2,12 @@ package cluster_test
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 
+	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // When the leaving member of two reports its own removal, the survivor is the only voter of every group.
@@ -31,4 +34,61 @@ func TestOwnRemovalHolds(t *testing.T) {
 			mustPut(t, c.Nodes[0], "/alone", "v")
 		})
 	}
+}
+
+// Two learners are added at once, and each starts with a list that lacks the other.
+func TestLearnersAddedAtOnce(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{})
+	spaceOf(t, c.Nodes[0])
+	var wg sync.WaitGroup
+	var configs []cluster.Config
+	for i := range 2 {
+		cfg, urls := *c.Config(0), []string{"http://" + freeport.Address(t)}
+		cfg.Name, cfg.DataDir, cfg.Join = fmt.Sprint("learner", i), t.TempDir(), cluster.JoinExisting
+		cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = urls, urls
+		cfg.InitialCluster = []cluster.Peer{cfg.InitialCluster[0], {Name: cfg.Name, URLs: urls}}
+		configs = append(configs, cfg)
+		wg.Go(func() {
+			if _, err := c.Nodes[0].AddLearner(t.Context(), urls); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	for _, cfg := range configs {
+		n, err := cluster.Open(withDeadline(t), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Nodes = append(c.Nodes, n)
+	}
+}
+
+// A stale member that is forced to go on alone does not end the majority, not even across a restart.
+func TestForcedMemberLeavesTheMajority(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for a warning")
+	}
+	t.Parallel()
+	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+	log := keepLog(c, 0)
+	c.Config(1).Logger = c.Config(0).Logger
+	c.Restart(0, 1, 2)
+	c.Stop(2)
+	c.Config(2).ForceNewCluster = true
+	c.Restart(2)
+	clustertest.Eventually(t, "the majority has met the forced member", func() bool {
+		for _, n := range c.Nodes[:2] {
+			select {
+			case <-n.Removed():
+				t.Fatal("a member of the majority takes itself for removed")
+			default:
+			}
+		}
+		return len(log.with(`"warn"`, "begun by a recovery", "data is intact")) > 0
+	})
+	c.Stop(1)
+	c.Restart(1)
+	mustPut(t, c.Nodes[1], "/k", "v")
 }

@@ -22,6 +22,8 @@ var (
 	// ErrOtherFounding means that the two members have the same cluster id, but that their clusters
 	// were founded separately and have different data.
 	ErrOtherFounding = errors.New("another founding of the cluster")
+	// ErrRecovered is the ErrOtherFounding of a member that was recovered or forced to go on without this one.
+	ErrRecovered = fmt.Errorf("%w, begun by a recovery of that member", ErrOtherFounding)
 	// ErrTooOld means that a member's binary does not support the cluster's version.
 	ErrTooOld = errors.New("the binary is too old for the cluster")
 	// ErrNoData means that the process at a member's address has no data, and waits for a cluster.

@@ -70,7 +70,7 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 	if err != nil {
 		return nil, err
 	}
-	claim, err := t.checkUpgrade(c, member)
+	claim, err := t.checkUpgrade(ctx, c, member, raw)
 	if err != nil {
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
@@ -79,10 +79,15 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 }
 
 // checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
-func (t *Transport) checkUpgrade(c *call, member uint64) (*Claim, error) {
+func (t *Transport) checkUpgrade(ctx context.Context, c *call, member uint64, peerURL string) (*Claim, error) {
 	defer c.resp.Body.Close()
 	if c.resp.StatusCode != http.StatusSwitchingProtocols {
 		err := refusal(c.resp)
+		if errors.Is(err, ErrExpelled) {
+			if err = t.checkExpulsion(ctx, peerURL, err); !errors.Is(err, ErrExpelled) && !errors.Is(err, ErrRecovered) {
+				return nil, err
+			}
+		}
 		if refusals[c.resp.StatusCode] != nil && t.cfg.Refused != nil {
 			t.cfg.Refused(member, err)
 		}
@@ -93,6 +98,23 @@ func (t *Transport) checkUpgrade(c *call, member uint64) (*Claim, error) {
 		return nil, err
 	}
 	return claim, t.admit(member, claim)
+}
+
+// checkExpulsion returns expelled if the member at peerURL speaks for this member's founding. A recovered
+// member refuses all its former peers as removed, even if they are a majority that still runs.
+func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled error) error {
+	if t.cfg.Founding == nil || t.cfg.Founding() == 0 {
+		return expelled
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	switch d, err := t.cfg.Dialer.Describe(ctx, peerURL); {
+	case err != nil:
+		return err
+	case d.Data != "" && d.Founding != t.cfg.Founding(): // a release that says no Data knows no foundings
+		return ErrRecovered
+	}
+	return expelled
 }
 
 // messageConn sends message batches to one member. Dragonboat calls it from

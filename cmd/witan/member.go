@@ -76,6 +76,9 @@ func (s *service) openMember(ctx context.Context) (m *member, err error) {
 		return m, err
 	}
 	s.warnOfUnprotectedPeerPort()
+	if path := config.EtcdData(s.cfg.DataDir); path != "" {
+		s.log.Warn().Str("path", path).Msg("etcd was started on this data directory; witan ignores its files and uses its own")
+	}
 	if m.seam, err = openSeam(); err != nil {
 		return m, err
 	}
@@ -163,7 +166,7 @@ func (m *member) wait(ctx context.Context) error {
 // logRemoved logs that the member was removed from the cluster. That is not a failure: the process
 // exits with status 0, so that a supervisor does not restart it.
 func (s *service) logRemoved() {
-	s.log.Warn().Msgf("etcdserver: the member has been permanently removed from the cluster; its data directory %s is of no use any more", s.cfg.DataDir)
+	s.log.Warn().Msgf("etcdserver: the member has been permanently removed from the cluster; keep its data directory %s until you have checked that the other members have your keys", s.cfg.DataDir)
 }
 
 // close stops all parts that openMember has started. The server is drained before the node closes,

@@ -11,7 +11,7 @@ import (
 )
 
 const joinAdvice = "to join that one add this member to it (etcdctl member add NAME URL) and start with --initial-cluster-state=existing " +
-	"and an empty data directory"
+	"and an empty data directory; move the old directory aside, because it may hold keys"
 
 const keptAdvice = "this data directory holds a restored backup, and is left as it is; to use the backup, stop the other members, " +
 	"move their data directories away and restore it on each with the same settings; to join them instead, move this directory away"

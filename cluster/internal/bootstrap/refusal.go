@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
@@ -17,6 +18,10 @@ import (
 // published itself.
 const foreignRecheck = time.Minute
 
+// aloneElections is for how many election timeouts a starting member waits for another of its own
+// founding, before it accepts that a recovery has removed it.
+const aloneElections = 10
+
 // RefusalHandler reacts when other members refuse the identity with which this member has started.
 type RefusalHandler struct {
 	cfg       *Config
@@ -24,6 +29,7 @@ type RefusalHandler struct {
 	directory *membership.Directory
 	life      *lifecycle.State
 	foreign   chan refusal // from Refused to Run
+	alone     time.Time    // since when checkRecovered has found no member of this founding
 }
 
 // refusal is a connection that was refused by a member of another cluster.
@@ -42,14 +48,14 @@ func (h *RefusalHandler) Refused(by uint64, err error) {
 	switch {
 	case errors.Is(err, peer.ErrExpelled):
 		h.life.MarkRemoved()
-	case errors.Is(err, peer.ErrOtherFounding):
-		// Both sides may hold keys, so neither gives way. Package healthlog reports it.
-	case errors.Is(err, peer.ErrOtherCluster):
+	case errors.Is(err, peer.ErrOtherCluster), errors.Is(err, peer.ErrRecovered):
 		// Another cluster uses the member's address, or the founders disagree. Run finds out.
 		select {
 		case h.foreign <- refusal{by, err}:
 		default:
 		}
+	case errors.Is(err, peer.ErrOtherFounding):
+		// Both sides may hold keys, so neither gives way. Package healthlog reports it.
 	default:
 		h.life.Fail(fmt.Errorf("cluster: refused where member %x should be: %w", by, err))
 	}
@@ -66,6 +72,10 @@ func (h *RefusalHandler) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		if errors.Is(r.err, peer.ErrRecovered) {
+			h.checkRecovered(ctx)
+			continue
+		}
 		err := h.inspect(ctx, r, logged)
 		pause := foreignRecheck
 		if !h.directory.Published() {
@@ -80,6 +90,21 @@ func (h *RefusalHandler) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// checkRecovered handles a member that a recovery has made go on without this one. That member may be
+// the stale one. So this one counts as removed only if it is starting and finds nobody of its own founding.
+func (h *RefusalHandler) checkRecovered(ctx context.Context) {
+	if h.life.Reached(lifecycle.Serving) {
+		return // package healthlog reports it
+	}
+	responses := h.cfg.query(ctx, urlsOf(h.directory.Others()), h.cfg.queryTimeout())
+	if h.alone.IsZero() || slices.ContainsFunc(responses, func(r response) bool { return r.Founding == h.directory.Founding() }) {
+		h.alone = time.Now()
+	}
+	if time.Since(h.alone) > aloneElections*h.cfg.ElectionTimeout {
+		h.life.MarkRemoved()
 	}
 }
 

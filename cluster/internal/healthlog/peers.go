@@ -12,6 +12,10 @@ import (
 // return, because it connects only when it has something to send.
 const peerProbeInterval = time.Second
 
+// apartAdvice is OtherFoundingAdvice for a member that serves.
+const apartAdvice = "that member was recovered, forced or founded again, and has other keys; this member's data is intact; " +
+	"stop that member and check which keys you need from it, then remove it, move its data directory aside and add it again"
+
 // FailedDials carries the ids of unreachable members from the transport to the Monitor. A follower
 // learns only of the members that it sends to; a leader sends to all.
 type FailedDials chan uint64
@@ -108,7 +112,7 @@ func (m *Monitor) checkOutage(ctx context.Context, id uint64, o *outage) bool {
 	switch kind {
 	case otherCluster: // logged with more detail where the refusal is handled
 	case otherFounding:
-		log.Error().Err(err).Str("help", OtherFoundingAdvice).Msg("a member is of another founding of the cluster; this one goes on without it")
+		log.Warn().Err(err).Str("help", apartAdvice).Msg("a member is of another founding of the cluster; this one goes on without it")
 	case refused:
 		log.Warn().Err(err).Msg("a member refuses to talk to this one")
 	default:

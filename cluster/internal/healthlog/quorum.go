@@ -29,14 +29,14 @@ const LostQuorumAdvice = "start the missing members; only if most members have l
 
 // FoundersAdvice tells the operator what to do when founders have different settings.
 const FoundersAdvice = "--initial-cluster, --initial-cluster-token and --groups must be the same on all members that found a cluster; " +
-	"correct those of the member that is wrong and start it again with an empty data directory"
+	"correct those of the member that is wrong and start it again with an empty data directory; move the old directory aside, because it may hold keys"
 
 // RestoredAdvice is what to do when too few members were restored from a backup.
 const RestoredAdvice = "stop the members without data, run witan restore on them with the same backup and settings, and start them again; " +
 	"or restore one member with an --initial-cluster of itself alone, and let the others join it"
 
 // OtherFoundingAdvice is what to do when members have the same cluster id but different data.
-const OtherFoundingAdvice = "the cluster was founded again with the same flags, and the two foundings have different keys; nothing is deleted or merged; " +
+const OtherFoundingAdvice = "the cluster was founded again with the same flags or by a recovery, and the two foundings have different keys; nothing is deleted or merged; " +
 	"stop all members, compare their data directories with witan recover DIR..., and move those of the unwanted founding away"
 
 // quorumState is the memory of checkQuorum during one leaderless period.
