@@ -28,8 +28,7 @@ func TestV3Auth(t *testing.T) {
 	open := nobody.watches("early")
 	nobody.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
 	nobody.enable().set("early", "x")
-	open.expectPart(" canceled (rpc error: code = InvalidArgument desc = etcdserver: user name is empty)")
-	expectStatus(t, "a stream from before auth was enabled", errOf(open.Recv()), userEmpty)
+	expectStatus(t, "the watches", errOf(open.Recv()), "Unavailable etcdserver: auth was enabled")
 
 	runOnOneNode(t, node, map[string]func(*testing.T, *cluster.Node){
 		"what requests need":            testV3Permissions,

@@ -102,6 +102,22 @@ func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 	return string(hash), err
 }
 
+// Rehash is Hash for a user whose stored hash is old. It returns old if that is a hash of the same password
+// at the Checker's cost, so that what depends on the password can tell that it has not changed.
+func (c *Checker) Rehash(ctx context.Context, password, old string) (string, error) {
+	if cost, err := bcrypt.Cost([]byte(old)); err == nil && cost == c.cost && usable(password) {
+		if err := acquire(ctx, c.processors); err != nil {
+			return "", err
+		}
+		same := bcrypt.CompareHashAndPassword([]byte(old), []byte(password)) == nil
+		<-c.processors
+		if same {
+			return old, nil
+		}
+	}
+	return c.Hash(ctx, password)
+}
+
 // Check returns nil if the password is right, and otherwise ErrWrong,
 // ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
 //

@@ -25,11 +25,17 @@ type V3Caller struct {
 
 	user        string // of v3
 	since       uint64 // flatauth.User.Since when the user proved to have the password
-	certificate bool   // user is a common name, so since does not count
+	hash        string // flatauth.User.Hash at that time
+	certificate bool   // user is a common name, so since and hash do not count
 
 	v2 auth.Caller // who stands in for v3's root while only v2 has auth enabled
 
 	refused error // why the credentials were not accepted
+}
+
+// hasPassword reports whether u still has the password that c has proved, even if it was set again.
+func (c *V3Caller) hasPassword(u flatauth.User) bool {
+	return u.Since == c.since || u.Hash != "" && u.Hash == c.hash
 }
 
 // bothTables are the users and roles of both APIs at one moment.
@@ -72,7 +78,7 @@ func (g *Guard) IdentifyV3(ctx context.Context) (V3Caller, V3Rights, error) {
 		c.useCertificate(ctx, t)
 	case t.v3.Enabled && !isBasic(credential):
 		c.user, c.refused = g.config.Tokens.Verify(t.v3, credential)
-		c.since = t.v3.Users[c.user].Since
+		c.since, c.hash = t.v3.Users[c.user].Since, t.v3.Users[c.user].Hash
 	default:
 		c.refused = c.usePassword(ctx, t, credential)
 		if t, err = g.currentBoth(ctx); err != nil { // checking a password can block

@@ -88,7 +88,7 @@ func (c *V3Caller) usePassword(ctx context.Context, t bothTables, credential str
 		}
 		user := t.v3.Users[name]
 		if err = c.guard.checkLogin(ctx, name, secret, user.Hash); err == nil {
-			c.user, c.since = strings.Clone(name), user.Since // name shares its memory with the password
+			c.user, c.since, c.hash = strings.Clone(name), user.Since, user.Hash // name shares its memory with the password
 		}
 		return err
 	}

@@ -71,7 +71,7 @@ func (c *V3Caller) rightsOfUser(table *flatauth.Table) V3Rights {
 		r.NoKeys = rpctypes.ErrGRPCUserEmpty
 	case c.certificate && !exists:
 		r.NoKeys = rpctypes.ErrGRPCPermissionDenied
-	case !exists || !c.certificate && user.Since != c.since:
+	case !exists || !c.certificate && !c.hasPassword(user):
 		r.NoKeys = rpctypes.ErrGRPCInvalidAuthToken
 	}
 	if r.NotRoot = r.NoKeys; r.NoKeys != nil {

@@ -74,8 +74,8 @@ func newPasswordOf(req any) passwordRequest {
 	return nil
 }
 
-// hashOf returns the hash to store for a request.
-func (s authService) hashOf(ctx context.Context, r passwordRequest) (string, error) {
+// hashOf returns the hash to store for a request. The same password keeps the hash of the user, and so its streams.
+func (s authService) hashOf(ctx context.Context, user string, r passwordRequest) (string, error) {
 	if r.GetPassword() == "" && r.GetHashedPassword() != "" {
 		const hashBytes = 60
 		hash, err := base64.StdEncoding.DecodeString(r.GetHashedPassword())
@@ -84,7 +84,11 @@ func (s authService) hashOf(ctx context.Context, r passwordRequest) (string, err
 		}
 		return string(hash), nil
 	}
-	hash, err := s.config.Passwords.Hash(ctx, r.GetPassword())
+	t, err := s.member.FlatAuth(ctx)
+	if err != nil {
+		return "", err
+	}
+	hash, err := s.config.Passwords.Rehash(ctx, r.GetPassword(), t.Users[user].Hash)
 	if errors.Is(err, password.ErrUnusable) {
 		return "", status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -102,7 +106,7 @@ func (s authService) change(ctx context.Context, req any) (*pb.ResponseHeader, e
 	}
 	cmd := commandOf(req)
 	if r := newPasswordOf(req); r != nil {
-		if cmd.Hash, err = s.hashOf(ctx, r); err != nil {
+		if cmd.Hash, err = s.hashOf(ctx, cmd.User, r); err != nil {
 			return nil, err
 		}
 	}

@@ -5,9 +5,16 @@ import (
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 )
+
+// errAuthEnabled ends a stream that was opened while auth was disabled. For etcd's Go client a canceled
+// watch is final, but after Unavailable it logs in and resumes its watches on a new stream.
+var errAuthEnabled = status.Error(codes.Unavailable, "etcdserver: auth was enabled; log in and watch again")
 
 // authorize brings s.rights up to date, and cancels the watches that they no longer allow. Events that
 // were polled before it may be sent to the others: no revocation had been answered when they were written.
@@ -23,6 +30,9 @@ func (s *watchStream) authorize() error {
 	}
 	if errors.Is(rights.NoKeys, access.ErrV3KeysLocked) {
 		return rights.NoKeys
+	}
+	if s.rights.AllKeys && errors.Is(rights.NoKeys, rpctypes.ErrGRPCUserEmpty) {
+		return errAuthEnabled
 	}
 	changed := rights.Version != s.rights.Version
 	if s.rights = rights; !changed {
