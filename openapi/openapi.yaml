@@ -1539,7 +1539,7 @@ paths:
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3WatchRequest' }, example: { create_request: { key: Zm9v } } } } }
       responses:
         '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3WatchResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
-        default: { $ref: '#/components/responses/V3StreamError' }
+        default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/lease/grant:
     post:
       tags: [v3]
@@ -1579,7 +1579,7 @@ paths:
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaseKeepAliveRequest' }, example: { ID: '1' } } } }
       responses:
         '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaseKeepAliveResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
-        default: { $ref: '#/components/responses/V3StreamError' }
+        default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/lease/timetolive:
     post:
       tags: [v3]
@@ -1679,7 +1679,7 @@ paths:
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3LeaderRequest' } } } }
       responses:
         '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3LeaderResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
-        default: { $ref: '#/components/responses/V3StreamError' }
+        default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/election/resign:
     post:
       tags: [v3]
@@ -1800,7 +1800,7 @@ paths:
       requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/V3SnapshotRequest' } } } }
       responses:
         '200': { description: A line for each response., content: { application/json: { schema: { type: object, properties: { result: { $ref: '#/components/schemas/V3SnapshotResponse' }, error: { $ref: '#/components/schemas/V3StreamError' } } } } } }
-        default: { $ref: '#/components/responses/V3StreamError' }
+        default: { $ref: '#/components/responses/V3StreamRefused' }
   /v3/maintenance/transfer-leadership:
     post:
       tags: [v3]
@@ -2762,7 +2762,7 @@ components:
       content:
         application/json:
           schema: { $ref: '#/components/schemas/V3Error' }
-    V3StreamError:
+    V3StreamRefused:
       description: An error before the first response of a stream.
       headers:
         Retry-After: { description: The seconds to wait before a retry. Nothing was done., schema: { type: integer } }
@@ -2773,6 +2773,7 @@ components:
               - $ref: '#/components/schemas/V3Error'
               - { type: object, properties: { error: { $ref: '#/components/schemas/V3StreamError' } } }
 
+  # oapi-codegen declares a type NAMEResponse for each operation NAME, so a schema of that name needs x-go-name.
   schemas:
     Probe:
       type: object
@@ -3306,6 +3307,7 @@ components:
         min_create_revision: { type: string, format: int64 }
         max_create_revision: { type: string, format: int64 }
     V3RangeResponse:
+      x-go-name: V3RangeResult
       type: object
       x-proto: etcdserverpb.RangeResponse
       properties:
@@ -3342,6 +3344,7 @@ components:
         ignore_value: { type: boolean }
         ignore_lease: { type: boolean }
     V3PutResponse:
+      x-go-name: V3PutResult
       type: object
       x-proto: etcdserverpb.PutResponse
       properties:
@@ -3355,6 +3358,7 @@ components:
         range_end: { type: string, format: byte }
         prev_kv: { type: boolean }
     V3DeleteRangeResponse:
+      x-go-name: V3DeleteRangeResult
       type: object
       x-proto: etcdserverpb.DeleteRangeResponse
       properties:
@@ -3390,6 +3394,7 @@ components:
         request_delete_range: { $ref: '#/components/schemas/V3DeleteRangeRequest' }
         request_txn: { $ref: '#/components/schemas/V3TxnRequest' }
     V3TxnResponse:
+      x-go-name: V3TxnResult
       type: object
       x-proto: etcdserverpb.TxnResponse
       properties:
@@ -3443,6 +3448,7 @@ components:
       type: object
       x-proto: etcdserverpb.WatchProgressRequest
     V3WatchResponse:
+      x-go-name: V3WatchResult
       type: object
       x-proto: etcdserverpb.WatchResponse
       properties:
@@ -3468,6 +3474,7 @@ components:
         TTL: { type: string, format: int64 }
         ID: { type: string, format: int64 }
     V3LeaseGrantResponse:
+      x-go-name: V3LeaseGrantResult
       type: object
       x-proto: etcdserverpb.LeaseGrantResponse
       properties:
@@ -3481,6 +3488,7 @@ components:
       properties:
         ID: { type: string, format: int64 }
     V3LeaseRevokeResponse:
+      x-go-name: V3LeaseRevokeResult
       type: object
       x-proto: etcdserverpb.LeaseRevokeResponse
       properties:
@@ -3491,6 +3499,7 @@ components:
       properties:
         ID: { type: string, format: int64 }
     V3LeaseKeepAliveResponse:
+      x-go-name: V3LeaseKeepAliveResult
       type: object
       x-proto: etcdserverpb.LeaseKeepAliveResponse
       properties:
@@ -3504,6 +3513,7 @@ components:
         ID: { type: string, format: int64 }
         keys: { type: boolean }
     V3LeaseTimeToLiveResponse:
+      x-go-name: V3LeaseTimeToLiveResult
       type: object
       x-proto: etcdserverpb.LeaseTimeToLiveResponse
       properties:
@@ -3516,6 +3526,7 @@ components:
       type: object
       x-proto: etcdserverpb.LeaseLeasesRequest
     V3LeaseLeasesResponse:
+      x-go-name: V3LeaseLeasesResult
       type: object
       x-proto: etcdserverpb.LeaseLeasesResponse
       properties:
@@ -3533,6 +3544,7 @@ components:
         name: { type: string, format: byte }
         lease: { type: string, format: int64 }
     V3LockResponse:
+      x-go-name: V3LockResult
       type: object
       x-proto: v3lockpb.LockResponse
       properties:
@@ -3544,6 +3556,7 @@ components:
       properties:
         key: { type: string, format: byte }
     V3UnlockResponse:
+      x-go-name: V3UnlockResult
       type: object
       x-proto: v3lockpb.UnlockResponse
       properties:
@@ -3556,6 +3569,7 @@ components:
         lease: { type: string, format: int64 }
         value: { type: string, format: byte }
     V3CampaignResponse:
+      x-go-name: V3CampaignResult
       type: object
       x-proto: v3electionpb.CampaignResponse
       properties:
@@ -3576,6 +3590,7 @@ components:
         leader: { $ref: '#/components/schemas/V3LeaderKey' }
         value: { type: string, format: byte }
     V3ProclaimResponse:
+      x-go-name: V3ProclaimResult
       type: object
       x-proto: v3electionpb.ProclaimResponse
       properties:
@@ -3586,6 +3601,7 @@ components:
       properties:
         name: { type: string, format: byte }
     V3LeaderResponse:
+      x-go-name: V3LeaderResult
       type: object
       x-proto: v3electionpb.LeaderResponse
       properties:
@@ -3597,6 +3613,7 @@ components:
       properties:
         leader: { $ref: '#/components/schemas/V3LeaderKey' }
     V3ResignResponse:
+      x-go-name: V3ResignResult
       type: object
       x-proto: v3electionpb.ResignResponse
       properties:
@@ -3607,6 +3624,7 @@ components:
       properties:
         linearizable: { type: boolean }
     V3MemberListResponse:
+      x-go-name: V3MemberListResult
       type: object
       x-proto: etcdserverpb.MemberListResponse
       properties:
@@ -3628,6 +3646,7 @@ components:
         peerURLs: { type: array, items: { type: string } }
         isLearner: { type: boolean }
     V3MemberAddResponse:
+      x-go-name: V3MemberAddResult
       type: object
       x-proto: etcdserverpb.MemberAddResponse
       properties:
@@ -3641,6 +3660,7 @@ components:
         ID: { type: string, format: uint64 }
         peerURLs: { type: array, items: { type: string } }
     V3MemberUpdateResponse:
+      x-go-name: V3MemberUpdateResult
       type: object
       x-proto: etcdserverpb.MemberUpdateResponse
       properties:
@@ -3652,6 +3672,7 @@ components:
       properties:
         ID: { type: string, format: uint64 }
     V3MemberPromoteResponse:
+      x-go-name: V3MemberPromoteResult
       type: object
       x-proto: etcdserverpb.MemberPromoteResponse
       properties:
@@ -3663,6 +3684,7 @@ components:
       properties:
         ID: { type: string, format: uint64 }
     V3MemberRemoveResponse:
+      x-go-name: V3MemberRemoveResult
       type: object
       x-proto: etcdserverpb.MemberRemoveResponse
       properties:
@@ -3672,6 +3694,7 @@ components:
       type: object
       x-proto: etcdserverpb.StatusRequest
     V3StatusResponse:
+      x-go-name: V3StatusResult
       type: object
       x-proto: etcdserverpb.StatusResponse
       properties:
@@ -3702,6 +3725,7 @@ components:
         memberID: { type: string, format: uint64 }
         alarm: { type: string, enum: [NONE, NOSPACE, CORRUPT] }
     V3AlarmResponse:
+      x-go-name: V3AlarmResult
       type: object
       x-proto: etcdserverpb.AlarmResponse
       properties:
@@ -3717,6 +3741,7 @@ components:
       type: object
       x-proto: etcdserverpb.DefragmentRequest
     V3DefragmentResponse:
+      x-go-name: V3DefragmentResult
       type: object
       x-proto: etcdserverpb.DefragmentResponse
       properties:
@@ -3725,6 +3750,7 @@ components:
       type: object
       x-proto: etcdserverpb.HashRequest
     V3HashResponse:
+      x-go-name: V3HashResult
       type: object
       x-proto: etcdserverpb.HashResponse
       properties:
@@ -3734,6 +3760,7 @@ components:
       type: object
       x-proto: etcdserverpb.SnapshotRequest
     V3SnapshotResponse:
+      x-go-name: V3SnapshotResult
       type: object
       x-proto: etcdserverpb.SnapshotResponse
       properties:
@@ -3747,6 +3774,7 @@ components:
       properties:
         revision: { type: string, format: int64 }
     V3HashKVResponse:
+      x-go-name: V3HashKVResult
       type: object
       x-proto: etcdserverpb.HashKVResponse
       properties:
@@ -3760,6 +3788,7 @@ components:
       properties:
         targetID: { type: string, format: uint64 }
     V3MoveLeaderResponse:
+      x-go-name: V3MoveLeaderResult
       type: object
       x-proto: etcdserverpb.MoveLeaderResponse
       properties:
@@ -3768,6 +3797,7 @@ components:
       type: object
       x-proto: etcdserverpb.AuthStatusRequest
     V3AuthStatusResponse:
+      x-go-name: V3AuthStatusResult
       type: object
       x-proto: etcdserverpb.AuthStatusResponse
       properties:
@@ -3778,6 +3808,7 @@ components:
       type: object
       x-proto: etcdserverpb.AuthEnableRequest
     V3AuthEnableResponse:
+      x-go-name: V3AuthEnableResult
       type: object
       x-proto: etcdserverpb.AuthEnableResponse
       properties:
@@ -3786,6 +3817,7 @@ components:
       type: object
       x-proto: etcdserverpb.AuthDisableRequest
     V3AuthDisableResponse:
+      x-go-name: V3AuthDisableResult
       type: object
       x-proto: etcdserverpb.AuthDisableResponse
       properties:
@@ -3797,6 +3829,7 @@ components:
         name: { type: string }
         password: { type: string }
     V3AuthenticateResponse:
+      x-go-name: V3AuthenticateResult
       type: object
       x-proto: etcdserverpb.AuthenticateResponse
       properties:
