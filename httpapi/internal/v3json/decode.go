@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/v3http"
+	"github.com/witan-kv/witan/internal/refusal"
 )
 
 // objectBytes is about the memory that a decoded message takes without its keys and values.
@@ -32,8 +33,10 @@ func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error
 	if len(text) > s.maxText() {
 		return tooLarge(len(text), s.maxText())
 	}
-	if len(text) > reply.Chunk && !share.Take(len(text)+objectBytes*bytes.Count(text, []byte("{"))) {
-		return budget.ErrExhausted
+	if len(text) > reply.Chunk {
+		if err := s.reserve(text, share); err != nil {
+			return err
+		}
 	}
 	if err := unmarshal(text, m); err != nil {
 		return err
@@ -44,6 +47,20 @@ func (s *Server) decode(text []byte, m proto.Message, share *budget.Share) error
 		}
 	}
 	return nil
+}
+
+// reserve takes the memory for decoding text. If waiting could not help, the refusal is final.
+func (s *Server) reserve(text []byte, share *budget.Share) error {
+	need := len(text) + objectBytes*bytes.Count(text, []byte("{"))
+	if share.Take(need) {
+		return nil
+	}
+	// The request holds its text already: twice, in a buffer that may be twice as long.
+	if limit := s.config.Memory.Limit(); int64(need+4*len(text)) > limit-limit/4 {
+		return reply.V3(refusal.Newf(refusal.TooLarge,
+			"the request needs up to %d bytes of memory, more than three quarters of --max-buffer-bytes %d; split it", need+4*len(text), limit))
+	}
+	return budget.ErrExhausted
 }
 
 // unmarshal ignores unknown fields, but refuses an unknown name of an enum's value: a misspelled
