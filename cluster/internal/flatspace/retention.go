@@ -1,6 +1,7 @@
 package flatspace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -24,30 +25,57 @@ type Retention struct {
 var defaultRetention = Retention{Age: time.Hour, Revisions: 100_000}
 
 const (
-	quotaInterval = 500 * time.Millisecond // between two checks of the quota
-	// revisionsInterval is the time between two compactions if only revisions are counted. Otherwise it
-	// is a tenth of the age, and at most longestInterval.
-	revisionsInterval = 5 * time.Second
-	longestInterval   = time.Minute
+	quotaInterval   = 500 * time.Millisecond // between two checks of the quota
+	longestInterval = time.Minute            // between two compactions for age; otherwise a tenth of the age
+	// revisionsAge is the age if only revisions are counted. etcd compacts at this interval, and a paged
+	// read needs the time.
+	revisionsAge = 5 * time.Minute
 
 	cutTimeout     = time.Second      // for a compaction that a full disk asks for; there may be no quorum
 	reportInterval = 10 * time.Second // between two lines in the log
 )
 
-func (r Retention) interval() time.Duration {
-	if r.Age == 0 {
-		return revisionsInterval
+// withDefaults returns a retention that has an age, unless it keeps all.
+func (r Retention) withDefaults() Retention {
+	if r == (Retention{}) {
+		return defaultRetention
 	}
+	r.Age = cmp.Or(r.Age, revisionsAge)
+	return r
+}
+
+func (r Retention) interval() time.Duration {
 	return min(max(r.Age/10, quotaInterval), longestInterval)
+}
+
+// timeline has the revisions that this process has seen, oldest first. Its times are monotonic, so no
+// member's wall clock makes a revision old. After a start all revisions count as new.
+type timeline []sighting
+
+type sighting struct {
+	at       time.Time
+	revision int64
+}
+
+// advance records the present revision, and returns the newest that was seen at least age ago, or 0.
+func (t *timeline) advance(now time.Time, revision int64, age time.Duration) int64 {
+	if len(*t) == 0 || (*t)[len(*t)-1].revision != revision {
+		*t = append(*t, sighting{now, revision})
+	}
+	for len(*t) > 1 && now.Sub((*t)[1].at) >= age {
+		*t = (*t)[1:]
+	}
+	if oldest := (*t)[0]; now.Sub(oldest.at) >= age {
+		return oldest.revision
+	}
+	return 0
 }
 
 // Run keeps the history within its retention and the quota while this member leads, and logs when the
 // store reaches the quota. It returns when ctx ends.
 func (s *Space) Run(ctx context.Context) {
-	retention := s.cfg.Retention
-	if retention == (Retention{}) {
-		retention = defaultRetention
-	}
+	retention := s.cfg.Retention.withDefaults()
+	var seen timeline
 	var expire, quota <-chan time.Time
 	if !retention.All {
 		expire = time.Tick(retention.interval())
@@ -60,8 +88,8 @@ func (s *Space) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case now := <-expire:
-			err = s.expireHistory(ctx, retention, now)
+		case <-expire:
+			err = s.expireHistory(ctx, retention, &seen)
 		case <-quota:
 			over = s.logQuota(over)
 			err = s.cutForQuota(ctx)
@@ -73,21 +101,10 @@ func (s *Space) Run(ctx context.Context) {
 }
 
 // expireHistory compacts the revisions that the retention does not keep.
-func (s *Space) expireHistory(ctx context.Context, r Retention, now time.Time) error {
+func (s *Space) expireHistory(ctx context.Context, r Retention, seen *timeline) error {
 	stats := s.Store.Stats()
-	oldest := max(stats.Compacted, 1)
-	target := stats.Revision - r.Revisions
-	if !s.Group.IsLeader() || target <= oldest {
-		return nil
-	}
-	if r.Age > 0 {
-		aged, err := s.Store.RevisionAt(now.Add(-r.Age))
-		if err != nil {
-			return err
-		}
-		target = min(target, aged)
-	}
-	if target <= oldest {
+	target := min(stats.Revision-r.Revisions, seen.advance(time.Now(), stats.Revision, r.Age))
+	if !s.Group.IsLeader() || target <= max(stats.Compacted, 1) {
 		return nil
 	}
 	return s.compact(ctx, target)
@@ -142,11 +159,15 @@ func (s *Space) logQuota(wasOver bool) (over bool) {
 // groupStore is the store as raftgroup uses it.
 type groupStore struct{ *Machine }
 
-// Reclaim first compacts the history, which the store cannot drop by itself. The whole cluster loses it.
+// Reclaim first compacts the history, which the store cannot drop by itself. The whole cluster loses it,
+// so a retention that keeps all forbids that.
 func (g groupStore) Reclaim(o store.ReclaimOptions) (dropped int, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), cutTimeout)
-	defer cancel()
-	cutErr := g.Space.cutHistory(ctx, o.HistoryBytes, g.Revision(), "disk")
+	var cutErr error
+	if !g.Config.Retention.All {
+		ctx, cancel := context.WithTimeout(context.Background(), cutTimeout)
+		defer cancel()
+		cutErr = g.Space.cutHistory(ctx, o.HistoryBytes, g.Revision(), "disk")
+	}
 	_, err = g.Machine.Reclaim(o)
 	return 0, errors.Join(cutErr, err)
 }
