@@ -38,3 +38,6 @@ func (n *Node) StopLastGroup() error {
 	groups := n.groups.all()
 	return n.nh.StopShard(groups[len(groups)-1].Shard)
 }
+
+// StallLog makes writes to the raft log hang until resume is called.
+func (n *Node) StallLog() (resume func()) { return n.nh.Stall() }

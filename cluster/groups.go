@@ -71,6 +71,13 @@ func (l *groupList) byShard(shard uint64) *group {
 	return l.find(func(e catalog.Entry) bool { return e.Shard == shard })
 }
 
+// runs reports whether the replica of g has started.
+func (l *groupList) runs(g *group) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return g.running
+}
+
 // all returns every group, even if its replica has not started.
 func (l *groupList) all() []*group {
 	l.mu.RLock()

@@ -121,7 +121,9 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 // setUpMembership creates the table of members, the transport, and the parts that depend on them. It
 // starts nothing.
 func (n *Node) setUpMembership() {
-	n.metaGroup = replica.New(catalog.Meta(), n.cfg.replicaConfig(n.id.MemberID, n.life))
+	shared := n.cfg.replicaConfig(n.id.MemberID, n.life)
+	shared.Post = func(member, shard uint64, parts ...[]byte) bool { return n.transport.Post(member, shard, parts...) }
+	n.metaGroup = replica.New(catalog.Meta(), shared)
 	n.meta = membership.NewState(n.id)
 	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
 	n.refusals = bootstrap.NewRefusalHandler(n.cfg.bootstrap(), n.id, n.peers, n.life)
@@ -167,6 +169,7 @@ func (n *Node) startBackground() {
 	n.wg.Go(func() { leadership.RemindNonVoters(ctx, n.replicas, n.meta, n.transport, n.cfg.ElectionTimeout/2) })
 	n.authLease.OnChange(n.keys.EndDeniedWatches)
 	n.wg.Go(func() { n.authLease.Run(ctx) })
+	n.wg.Go(func() { n.authLease.AskLeader(ctx) })
 	n.wg.Go(func() {
 		if err := n.space.Run(ctx); err != nil {
 			n.halt(err)

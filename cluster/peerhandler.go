@@ -77,7 +77,12 @@ func (h *peerHandler) CheckProposal(shard, member uint64, c *peer.Claim, command
 	if shard == catalog.MetaShard {
 		return membership.CheckCommand(command, added.Names()...)
 	}
-	return h.groups.byShard(shard).checkEntry(command, member, c.Boots) // it has a Position, so it is in the list
+	err := h.groups.byShard(shard).checkEntry(command, member, c.Boots) // it has a Position, so it is in the list
+	if err == nil && c.Posts {
+		// Its raft forwards only what was queued there while it led. That may be long ago, if its disk stalled.
+		return peer.ErrRelayed
+	}
+	return err
 }
 
 // sendStore writes a snapshot of a store for a member that is rebuilding its own.

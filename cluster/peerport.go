@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
@@ -12,12 +14,30 @@ func (n *Node) newTransport() *peer.Transport {
 	return peer.New(peer.Config{
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
-		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip,
+		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip, Receive: n.receivePost, Heartbeat: n.hearLeader,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
 		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: n.peerHandler,
 		Logger: n.cfg.Logger.With().Str("component", "peer").Logger(),
 	})
+}
+
+// receivePost passes a post to the part that it is for, or drops it if that part has not started.
+func (n *Node) receivePost(member uint64, c *peer.Claim, shard uint64, post []byte) error {
+	if shard == catalog.MetaShard && n.life.Reached(lifecycle.CatchingUp) {
+		return n.authLease.Receive(member, post)
+	}
+	g := n.groups.byShard(shard)
+	if g == nil || !n.groups.runs(g) {
+		return nil
+	}
+	return g.Receive(member, post, func(entry []byte) error { return g.checkEntry(entry, member, c.Boots) })
+}
+
+func (n *Node) hearLeader(shard, leader, term uint64) {
+	if r := n.replicaOf(shard); r != nil && n.life.Reached(lifecycle.Serving) {
+		r.HearLeader(leader, term)
+	}
 }
 
 // release returns what this member says about itself in a handshake.

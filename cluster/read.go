@@ -40,7 +40,7 @@ func (n *Node) Get(ctx context.Context, r Read) (Answer, error) {
 	g := n.keys.Route(r.Key)
 	// r.Seen may be an index of another group, which g need never reach. A linearizable read is at
 	// least as new as anything the client has seen.
-	if r.Quorum || r.Seen > g.Store.Frontier() {
+	if frontier := g.Store.Frontier(); r.Quorum || r.Seen > frontier || g.Unapplied.Below(r.Key, frontier) {
 		if err := g.ReadIndex(ctx); err != nil {
 			return Answer{}, err
 		}
@@ -76,7 +76,7 @@ func (n *Node) getRoot(ctx context.Context, r Read) (Answer, error) {
 			return Answer{}, err
 		}
 	}
-	target := max(n.keys.Frontier(), r.Seen)
+	target := max(n.keys.Acknowledged(), r.Seen)
 	if r.Quorum {
 		ctx, cancel := context.WithTimeoutCause(ctx, n.cfg.requestTimeout(), ErrTimeout)
 		defer cancel()

@@ -81,6 +81,7 @@ func (n *Node) openAddedGroup(ctx context.Context, r datadir.Replica) (*group, e
 func (n *Node) groupConfig(r datadir.Replica) raftgroup.Config {
 	return raftgroup.Config{
 		Replica:   replica.New(r.Entry, n.metaGroup.Config),
+		Auth:      n.authLease,
 		BootCount: n.id.Boots,
 		Lineage:   r.Lineage,
 		LogBytes:  raftgroup.LogBytes(n.storeCount(), n.diskSize),

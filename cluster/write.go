@@ -7,7 +7,8 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// Do replicates cmd and returns when this member has applied it. seen is the client's X-Etcd-Index,
+// Do replicates cmd and returns when this member has applied it; a member that lags may take the
+// leader's word for the renewal of a TTL. seen is the client's X-Etcd-Index,
 // or 0; the change gets a higher index (docs/internals/design.md §3).
 //
 // A *store.Error means that the command was refused, and comes with a valid Answer.Index. After a
@@ -27,13 +28,16 @@ func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, 
 		return n.refuse(refused)
 	}
 	if n.keys.Sharded() {
-		cmd.Floor = max(n.keys.Frontier(), seen)
+		cmd.Floor = max(n.keys.Acknowledged(), seen)
 	}
 	applied, err := g.Proposer.Do(ctx, &cmd)
 	if err != nil {
 		return Answer{}, err
 	}
 	result := &applied.Outcome
+	if applied.FromLeader {
+		g.Unapplied.Add(cmd.Key, result.Index, g.Store.Frontier())
+	}
 	a := Answer{Event: result.Event, Batch: result.Batch, Index: result.Index, RaftIndex: applied.RaftIndex, Term: g.Term()}
 	if result.Err != nil {
 		return a, result.Err

@@ -14,6 +14,7 @@ import (
 const (
 	frameMessages byte = 1 // a raftpb.MessageBatch
 	frameChunk    byte = 2 // a raftpb.Chunk of a snapshot
+	framePost     byte = 3 // a shard as a uvarint, and a post
 
 	frameHeader = 9
 

@@ -50,6 +50,8 @@ type Claim struct {
 	Founding uint64
 	// Release is not covered by the proofs either.
 	Release Release
+	// Posts says that it takes posts, and sends its proposals to the groups with a store as posts.
+	Posts bool
 
 	transcript transcript
 	own, other string
@@ -99,7 +101,10 @@ func (s transcript) claim(h http.Header) (*Claim, error) {
 	}
 	s.boots = boots
 	founding, _ := parseTarget(h.Get(headerFounding)) // 0 if it is missing
-	return &Claim{Boots: boots, Founding: founding, Release: releaseOf(h), transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther)}, nil
+	return &Claim{
+		Boots: boots, Founding: founding, Release: releaseOf(h), Posts: h.Get(headerPosts) != "",
+		transcript: s, own: h.Get(headerOwn), other: h.Get(headerOther),
+	}, nil
 }
 
 // newNonce returns 128 random bits in hexadecimal.
@@ -174,6 +179,9 @@ func (t *Transport) describeSelf(h http.Header) {
 		release = t.cfg.Release()
 	}
 	h.Set(headerRelease, release.encode())
+	if t.cfg.Receive != nil {
+		h.Set(headerPosts, "1")
+	}
 	if t.cfg.Founding == nil {
 		return
 	}

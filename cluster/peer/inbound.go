@@ -99,6 +99,7 @@ func (t *Transport) track(in *inbound) bool {
 		return false
 	}
 	t.evictLocked(in.from)
+	t.takesPosts[in.from] = in.claim.Posts
 	t.accepted++
 	in.number = t.accepted
 	t.open[in] = struct{}{}
@@ -176,7 +177,9 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 			t.logEnd(in, err)
 			return
 		}
-		t.recordContact(in.from)
+		if kind != framePost { // a member whose raft stands still posts too
+			t.recordContact(in.from)
+		}
 	}
 }
 
@@ -237,6 +240,8 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		if !t.chunks(chunk) {
 			return fmt.Errorf("%w: part %d", errSnapshotUnwanted, chunk.ChunkId)
 		}
+	case framePost:
+		return t.receivePost(in, payload)
 	default:
 		return fmt.Errorf("peer: unknown frame kind %d", kind)
 	}

@@ -77,6 +77,9 @@ func (t *Transport) filter(sender *caller, batch *pb.MessageBatch) error {
 			t.logRefused(sender.from, m, err)
 			continue
 		}
+		if m.Type == pb.Heartbeat && t.cfg.Heartbeat != nil {
+			t.cfg.Heartbeat(m.ShardID, m.From, m.Term)
+		}
 		if m.Type == pb.Heartbeat && m.Commit > p.Commit {
 			more = t.splitHeartbeat(m, p, more)
 		}

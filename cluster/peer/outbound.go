@@ -122,6 +122,7 @@ func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled
 type messageConn struct {
 	t       *Transport
 	to      uint64
+	posts   bool  // it carries posts, and no raft messages
 	link    *link // nil when not connected
 	buf     []byte
 	acks    ackFilter
@@ -161,16 +162,21 @@ func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 	frame := c.buf[:frameHeader+n]
 	putFrameHeader(frame, frameMessages)
 	c.t.appends.sending(c.to, &batch)
-	sent := c.send(frame)
-	if !sent {
-		sent = c.send(frame)
-	}
+	sent := c.sendOrRedial(frame)
 	c.t.appends.sent(c.to, &batch, sent)
 	c.t.traffic.sent(c.to, frame, len(batch.Requests), sent)
 	if cap(c.buf) > 1<<20 {
 		c.buf = nil // a burst is over; do not hold its memory
 	}
 	return nil
+}
+
+// sendOrRedial sends a frame, on a new connection if the present one turns out to be broken.
+func (c *messageConn) sendOrRedial(frame []byte) bool {
+	if c.send(frame) {
+		return true
+	}
+	return c.send(frame)
 }
 
 // send tries once to get a frame to the member.
@@ -213,6 +219,10 @@ func (c *messageConn) connect() bool {
 	if err != nil {
 		c.nextAt = time.Now().Add(redialPause)
 		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("cannot connect to peer")
+		return false
+	}
+	if c.posts && !conn.claim.Posts { // it has gone back to an earlier release
+		conn.Close()
 		return false
 	}
 	c.link, c.claim = newLink(conn.Conn, conn.keepalives), conn.claim

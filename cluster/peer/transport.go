@@ -46,6 +46,11 @@ type Config struct {
 	// RoundTrip receives the time from a heartbeat to its response, about once a second for each member
 	// that follows this one. It must not block, and may be nil.
 	RoundTrip func(member uint64, took time.Duration)
+	// Receive gets what another member has given to Post. It must not block. An error ends the connection.
+	// If it is nil, the member takes no posts.
+	Receive func(member uint64, c *Claim, shard uint64, post []byte) error
+	// Heartbeat is told of each valid heartbeat before raft is. It must not block, and may be nil.
+	Heartbeat func(shard, leader, term uint64)
 	// Silence is the time without messages after which Alive reports false. The minimum is 5 s.
 	Silence time.Duration
 	// Replicas is used to validate incoming messages.
@@ -84,6 +89,9 @@ type Transport struct {
 	started  bool
 	closed   bool
 
+	takesPosts map[uint64]bool // by member, as of its latest connection
+	outboxes   map[uint64]*outbox
+
 	budget    frameBudget
 	changes   configChanges
 	appends   appends
@@ -118,6 +126,9 @@ func New(cfg Config) *Transport {
 		open:     make(map[*inbound]struct{}),
 		logged:   make(map[uint64]time.Time),
 		budget:   frameBudget{left: largeFrames},
+
+		takesPosts: make(map[uint64]bool),
+		outboxes:   make(map[uint64]*outbox),
 	}
 }
 

@@ -29,13 +29,13 @@ var layers = []struct{ pkg, imports, reason string }{
 
 	{"httpapi", "httpapi/internal/... admission audit budget httpserver longpoll observe password v3compat " +
 		"cluster auth store watch refusal", "it only connects the parts to a Backend"},
-	{"httpapi/internal/v2api", "access failure queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
+	{"httpapi/internal/v2api", "permit access failure queryvalue rawvalue reply route search clientconn budget httpserver longpoll observe " +
 		"cluster auth store watch refusal v2code", "it serves keys, and knows no administration"},
 	{"httpapi/internal/services", "access failure queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch refusal v2code internal/service", "it only reads keys"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
 	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
-	{"httpapi/internal/v3api", "access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
+	{"httpapi/internal/v3api", "permit access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe flatapi", "it is a view of the services"},
 	{"httpapi/internal/v3http", "reply clientconn budget httpserver refusal", "it knows no service"},
@@ -78,7 +78,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/raftgroup", "groupclock proposal replica catalog store envelope", "it knows no keys; of store it uses the errors and ReclaimOptions"},
 	{"cluster/internal/raftgroup/counter", "raftgroup store envelope durable", "it is a state machine for tests"},
 	{"cluster/internal/groupclock", "replica envelope", "it only proposes advances"},
-	{"cluster/internal/proposal", "replica peer envelope stored", "it knows only the envelopes of commands"},
+	{"cluster/internal/proposal", "replica peer envelope permit stored", "it knows only the envelopes of commands"},
 	{"cluster/internal/replica", "raftlog catalog", "it does not know what entries mean"},
 	{"cluster/internal/groupstore", "raftlog datadir peer store catalog", "it works before any replica runs"},
 	{"cluster/internal/raftlog", "datadir peer store durable dirglob catalog", "it does not know what entries mean"},
@@ -115,6 +115,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/formats", "", "it is a list of numbers"},
 	{"internal/etcdversion", "", "it knows only version numbers"},
 	{"internal/stored", "", "it knows only JSON"},
+	{"internal/permit", "", "it is only a key of contexts"},
 	{"internal/envelope", "", "it is only a type"},
 	{"internal/shell", "", "it knows only words"},
 	{"internal/spelling", "", "it knows only words"},

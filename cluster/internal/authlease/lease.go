@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/internal/lifecycle"
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/flatauth"
 )
 
@@ -48,6 +49,8 @@ type Lease struct {
 	state   state
 	manager manager
 	life    *lifecycle.State
+	meta    *replica.Replica
+	boots   uint64 // this member's boot count
 
 	// readIndex returns when state has every change that was committed before the call.
 	readIndex func(context.Context) error
@@ -59,14 +62,15 @@ type Lease struct {
 	// held during proposals, so it comes before all other locks.
 	changeMu sync.Mutex
 
-	enforcers sync.Map // the keys are the *func() of OnChange
+	enforcers  sync.Map // the keys are the *func() of OnChange
+	extensions sync.Map // the keys are the *context.CancelFunc of calls of Current that wait
 }
 
 // New returns an expired lease on the table that m manages.
 func New(m *membership.Manager) *Lease {
 	return &Lease{
 		self: m.MetaGroup.Self, timeout: m.MetaGroup.Timeout, readIndex: m.MetaGroup.ReadIndex,
-		state: m.State, manager: m, life: m.Life, epoch: time.Now(),
+		state: m.State, manager: m, life: m.Life, meta: m.MetaGroup, boots: m.Identity.Boots, epoch: time.Now(),
 	}
 }
 
@@ -76,7 +80,30 @@ func (l *Lease) Current(ctx context.Context) (membership.AuthTables, error) {
 	if t, current := l.Local(); current {
 		return t, nil
 	}
-	return l.Renew(ctx)
+	ctx, cancel := context.WithCancel(ctx) // the leader's word may come first
+	defer cancel()
+	l.extensions.Store(&cancel, nil)
+	defer l.extensions.Delete(&cancel)
+	t, err := l.Renew(ctx)
+	if local, current := l.Local(); err != nil && current {
+		return local, nil
+	}
+	return t, err
+}
+
+// CurrentVersion returns the version of the tables of Current.
+func (l *Lease) CurrentVersion(ctx context.Context) (uint64, error) {
+	t, err := l.Current(ctx)
+	if err != nil {
+		return 0, err
+	}
+	return t.Version(), nil
+}
+
+// LocalVersion returns the version of the tables of Local.
+func (l *Lease) LocalVersion() (version uint64, current bool) {
+	t, current := l.Local()
+	return t.Version(), current
 }
 
 // Local returns the local users and roles without waiting. The caller must not grant anything from
@@ -94,9 +121,11 @@ func (l *Lease) Renew(ctx context.Context) (membership.AuthTables, error) {
 	if err := l.readIndex(ctx); err != nil {
 		return membership.AuthTables{}, err
 	}
-	l.end.Store(max(l.end.Load(), int64(begun+duration)))
+	l.extend(begun)
 	return l.state.Auth(), nil
 }
+
+func (l *Lease) extend(from time.Duration) { l.end.Store(max(l.end.Load(), int64(from+duration))) }
 
 // OnChange registers enforce, which must end the watches that a change has forbidden, and must not
 // block. A call that has begun may outlast remove.

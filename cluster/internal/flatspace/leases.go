@@ -2,6 +2,7 @@ package flatspace
 
 import (
 	"context"
+	"errors"
 	"math"
 	"math/rand/v2"
 	"time"
@@ -43,9 +44,16 @@ func (s *Space) LeaseKeepAlive(ctx context.Context, ids ...int64) ([]*pb.LeaseKe
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	result, err := s.do(ctx, flat.KeepAlive(ids))
+	renewal := flat.Command{Op: flat.KeepAlive(ids)}
+	result, err := s.propose(ctx, renewal)
+	for err == nil && errors.Is(result.Err, flat.ErrOutcomeUnknown) { // renewing twice does no harm
+		result, err = s.propose(ctx, renewal)
+	}
 	if err != nil {
-		return nil, err
+		return nil, memberError(err)
+	}
+	if len(result.TTLs) != len(ids) {
+		return nil, memberError(flat.ErrOutcomeUnknown)
 	}
 	header := s.headerAt(result.Revision)
 	responses := make([]*pb.LeaseKeepAliveResponse, len(ids))

@@ -75,6 +75,7 @@ func newSpace(m *Machine, c raftgroup.Config) *Space {
 	s.Group, s.Proposer = raftgroup.New(c, raftgroup.Machine[flat.Command, flat.Result]{
 		Store:    groupStore{m},
 		Codec:    codec,
+		Renewals: renewals{},
 		Apply:    s.apply,
 		Publish:  s.Hub.Publish,
 		Restored: s.restored,

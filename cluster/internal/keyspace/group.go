@@ -16,6 +16,8 @@ type Group struct {
 	Hub      *watch.Hub
 	Proposer *proposal.Proposer[store.Command, store.Result]
 
+	Unapplied Unapplied
+
 	merger *merger // nil with one group
 }
 
@@ -24,6 +26,7 @@ func (k *Keyspace) newGroup(c raftgroup.Config, st *store.Store, tailBytes int) 
 	g.Group, g.Proposer = raftgroup.New(c, raftgroup.Machine[store.Command, store.Result]{
 		Store:     tree{st},
 		Codec:     codec{},
+		Renewals:  renewals{},
 		Apply:     st.ApplyEntry,
 		Publish:   g.publish,
 		Restored:  g.skip,

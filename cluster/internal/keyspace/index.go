@@ -71,7 +71,7 @@ func (k *Keyspace) SettledIndex(ctx context.Context) (uint64, error) {
 // refused with ErrIndexTooHigh, because as a floor it would waste the indexes below it (docs/internals/design.md §3).
 // A single group uses no floors, and seen is ignored.
 func (k *Keyspace) WaitSeen(ctx context.Context, seen uint64) error {
-	if k.merger == nil || seen <= k.Frontier() {
+	if k.merger == nil || seen <= k.Acknowledged() {
 		return nil
 	}
 	if err := k.ReadIndex(ctx); err != nil {

@@ -22,6 +22,8 @@ const (
 	maxInFlight      = 4
 	slowRound        = 2 * time.Millisecond
 	slowCrowdedRound = 10 * time.Millisecond
+	// maxFullInFlight replaces maxInFlight while full bundles wait, so that one fsync takes 1 MiB of a burst.
+	maxFullInFlight = largeInFlight / fullBundle
 
 	// Writers that have just got their results often write again at once. So a bundle lingers until
 	// it has three quarters of the commands that were pending at the end of the last round. If it
@@ -36,10 +38,11 @@ const (
 //
 // The goroutine of the first proposal, the driver, sends the bundle. The others only wait.
 type bundle[R any] struct {
+	lane    *pipeline[R] // nil for a command that goes alone
 	created time.Time
 	ready   chan struct{} // closed when the bundle may be sent; nil if it was never queued
 
-	// Guarded by Proposer.mu. entry and proposals do not change once the bundle is sealed.
+	// Guarded by Proposer.mu. Once the bundle is sealed, proposals is fixed and entry is the driver's.
 	entry      *entryBuffer // nil after Proposer.finish
 	proposals  []*proposal[R]
 	unanswered int  // number of proposals without a result
@@ -47,11 +50,14 @@ type bundle[R any] struct {
 	sealed     time.Time
 
 	// Used by the driver only.
-	release     func() // returns the bundle's tokens to the throttle
+	release     func()         // returns the bundle's tokens to the throttle
+	unsettled   []*proposal[R] // those whose commands are in entry
+	deadline    time.Time
 	resendAfter time.Duration
 	term        uint64 // raft term at the first attempt
 	attempts    int
-	request     *dragonboat.RequestState // the attempt in progress, or nil
+	request     *dragonboat.RequestState // the attempt in progress if raft has it, or nil
+	posted      bool                     // the attempt in progress is a post
 }
 
 func newBundle[R any](now time.Time) *bundle[R] {
@@ -85,7 +91,7 @@ func (p *pipeline[R]) current(now time.Time) *bundle[R] {
 	}
 	p.endLinger()
 	b := newBundle[R](now)
-	p.open = b
+	b.lane, p.open = p, b
 	if len(p.queue) == 0 && p.mayDispatch() {
 		p.dispatch(b)
 	} else {
@@ -99,6 +105,9 @@ func (p *pipeline[R]) current(now time.Time) *bundle[R] {
 // mayDispatch reports whether another bundle may be in flight. If several are queued, the oldest
 // accepts no more commands and gains nothing by waiting.
 func (p *pipeline[R]) mayDispatch() bool {
+	if len(p.queue) > 0 && p.queue[0].entry != nil && len(p.queue[0].entry.bytes) >= fullBundle {
+		return p.inFlight < maxFullInFlight
+	}
 	return p.inFlight == 0 || p.inFlight < maxInFlight && (p.slow() || len(p.queue) > 1)
 }
 

@@ -135,3 +135,13 @@ func TestManyWritersNeedSlowerRoundsForASecondBundle(t *testing.T) {
 		}
 	}
 }
+
+func TestBurstFillsOneRound(t *testing.T) {
+	var p pipeline[int]
+	for range 2 * maxFullInFlight {
+		join(&p, 1, time.Now()).entry.bytes = make([]byte, fullBundle)
+	}
+	if p.inFlight != maxFullInFlight {
+		t.Errorf("%d full bundles are in flight, want %d", p.inFlight, maxFullInFlight)
+	}
+}

@@ -12,6 +12,7 @@ package proposal
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -19,9 +20,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster/internal/replica"
 	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/internal/permit"
 )
 
-// maxPending limits the proposals that wait for a result. Dragonboat refuses more than 2,048
+// maxPending limits the proposals that wait for a result, renewals apart. Dragonboat refuses more than 2,048
 // between two of its steps (docs/internals/libraries.md §2.3).
 const maxPending = 1024
 
@@ -29,6 +31,8 @@ const maxPending = 1024
 // for concurrent use.
 type Proposer[C, R any] struct {
 	codec     Codec[C]
+	renewals  Renewals[C, R]
+	auth      Auth
 	replica   *replica.Replica
 	bootCount uint64
 	latency   prometheus.Observer
@@ -36,18 +40,24 @@ type Proposer[C, R any] struct {
 	throttle  throttle
 
 	// The apply goroutine takes mu, so nothing may block under it. No other lock is taken under it.
-	mu      sync.Mutex
-	next    uint64                  // number of the next proposal
-	oldest  uint64                  // Invariant: no proposal below it is pending.
-	pending map[uint64]*proposal[R] // by number
-	failed  uint64                  // count of proposals that ended without a result
-	bundles pipeline[R]
+	mu       sync.Mutex
+	next     uint64                  // number of the next proposal
+	oldest   uint64                  // Invariant: no caller waits for a proposal below it.
+	pending  map[uint64]*proposal[R] // by number
+	failed   uint64                  // count of proposals that ended without a result
+	progress time.Time               // when a proposal last got its result
+	lagging  map[uint64]time.Time    // when other members were last overdue; see postOverdue
+
+	// Renewals have a pipeline of their own, so that they never queue behind other writes.
+	writing, renewing pipeline[R]
 }
 
 // Result is the outcome of an applied command.
 type Result[R any] struct {
 	Outcome   R      // what the state machine has returned
 	RaftIndex uint64 // the replica has applied its log up to here
+	// FromLeader means that the leader's replica has applied the command, and this member's may not have.
+	FromLeader bool
 }
 
 // proposal is a command whose caller waits for the result.
@@ -57,42 +67,61 @@ type proposal[R any] struct {
 	done   chan struct{} // closed when result or err is set
 	result Result[R]
 	err    error
+
+	permit    permit.Check // may be nil
+	abandoned bool         // its caller has left; guarded by Proposer.mu
 }
 
-// New returns the Proposer for a replica and its store. bootCount is the number of times this
-// member has started (envelope.ID.Boot). latency receives the lifetime of each bundle in seconds.
-func New[C, R any](r *replica.Replica, codec Codec[C], st Backlog, bootCount uint64, latency prometheus.Observer) *Proposer[C, R] {
+// Config is the argument of New.
+type Config[C, R any] struct {
+	Replica   *replica.Replica
+	Codec     Codec[C]
+	Renewals  Renewals[C, R] // nil if no command is a renewal
+	Store     Backlog
+	Auth      Auth                // needed if a command has a permit.Check
+	BootCount uint64              // the number of times this member has started (envelope.ID.Boot)
+	Latency   prometheus.Observer // receives the lifetime of each bundle in seconds
+}
+
+// New returns the Proposer for a replica and its store.
+func New[C, R any](c Config[C, R]) *Proposer[C, R] {
+	r := c.Replica
 	return &Proposer[C, R]{
-		codec:     codec,
+		codec:     c.Codec,
+		renewals:  c.Renewals,
+		auth:      c.Auth,
 		replica:   r,
-		bootCount: bootCount,
-		latency:   latency,
+		bootCount: c.BootCount,
+		latency:   c.Latency,
 		slots:     make(chan struct{}, maxPending),
-		throttle:  newThrottle(st, r.Timeout, r.Stopped),
+		throttle:  newThrottle(c.Store, r.Timeout, r.Stopped),
 		next:      1,
 		oldest:    1,
 		pending:   make(map[uint64]*proposal[R]),
+		lagging:   make(map[uint64]time.Time),
 	}
 }
 
-// Do proposes cmd and waits until this member has applied it. A refusal by the store is part of the
-// Result, not an error.
+// Do proposes cmd and waits until this member has applied it, or for a renewal until the leader has. A
+// refusal by the store is part of the Result, not an error. Each attempt asks the permit.Check of ctx.
 //
 // The replica's Timeout applies separately to the throttle for large commands, to the wait for a
-// slot, and to the proposal itself. After an error, such as replica.ErrTimeout or the cause of
-// ctx, the command may still be applied.
+// slot, and to the proposal itself. Waiting in a queue that moves does not count. After an error, such
+// as replica.ErrTimeout or the cause of ctx, the command may still be applied.
 func (p *Proposer[C, R]) Do(ctx context.Context, cmd *C) (*Result[R], error) {
 	size, alone := p.codec.Cost(*cmd)
-	release, err := p.throttle.acquire(ctx, size)
-	if err != nil {
-		return nil, err
+	lane, release := &p.renewing, func() {}
+	if p.renewals == nil || !p.renewals.Renews(*cmd) {
+		var err error
+		if release, err = p.awaitTurn(ctx, size); err != nil {
+			return nil, err
+		}
+		defer func() { <-p.slots }()
+		if lane = &p.writing; alone || size >= LargeCommand {
+			lane = nil
+		}
 	}
-	if err := p.acquireSlot(ctx); err != nil {
-		release()
-		return nil, err
-	}
-	defer func() { <-p.slots }()
-	prop, first := p.enqueue(cmd, size, alone || size >= LargeCommand)
+	prop, first := p.enqueue(cmd, size, lane, permit.Of(ctx))
 	if first {
 		prop.bundle.release = release
 		p.drive(ctx, prop.bundle)
@@ -125,6 +154,24 @@ func (p *Proposer[C, R]) Submit(e envelope.Envelope) error {
 	return err
 }
 
+// awaitTurn passes the throttle and takes a slot. It times out only if the group has stopped moving.
+func (p *Proposer[C, R]) awaitTurn(ctx context.Context, size int) (release func(), err error) {
+	for {
+		if release, err = p.throttle.acquire(ctx, size); err == nil {
+			if err = p.acquireSlot(ctx); err == nil {
+				return release, nil
+			}
+			release()
+		}
+		p.mu.Lock()
+		moves := time.Since(p.progress) < p.replica.Timeout/2
+		p.mu.Unlock()
+		if !moves || !errors.Is(err, replica.ErrTimeout) {
+			return nil, err
+		}
+	}
+}
+
 // acquireSlot waits until fewer than maxPending proposals are pending.
 func (p *Proposer[C, R]) acquireSlot(ctx context.Context) error {
 	select {
@@ -147,22 +194,22 @@ func (p *Proposer[C, R]) acquireSlot(ctx context.Context) error {
 }
 
 // enqueue numbers cmd and adds it to a bundle. If it is the first command of that bundle, the
-// caller must drive the bundle.
-func (p *Proposer[C, R]) enqueue(cmd *C, size int, alone bool) (prop *proposal[R], first bool) {
+// caller must drive the bundle. Without a lane the command goes alone.
+func (p *Proposer[C, R]) enqueue(cmd *C, size int, lane *pipeline[R], check permit.Check) (prop *proposal[R], first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	prop = &proposal[R]{seq: p.next, done: make(chan struct{})}
+	prop = &proposal[R]{seq: p.next, done: make(chan struct{}), permit: check}
 	p.next++
 	p.pending[prop.seq] = prop
-	for p.pending[p.oldest] == nil {
+	for p.pending[p.oldest] == nil || p.pending[p.oldest].abandoned {
 		p.oldest++
 	}
 	id := envelope.ID{Origin: p.replica.Self, Boot: p.bootCount, Seq: prop.seq, Settled: p.oldest - 1}
 
-	if alone {
+	if lane == nil {
 		prop.bundle = newBundle[R](time.Now()) // limited by the throttle, not by the pipeline
 	} else {
-		prop.bundle = p.bundles.current(time.Now())
+		prop.bundle = lane.current(time.Now())
 	}
 	b := prop.bundle
 	b.entry.bytes = appendCommand(p.codec, b.entry.bytes, cmd, id, size)
@@ -171,34 +218,54 @@ func (p *Proposer[C, R]) enqueue(cmd *C, size int, alone bool) (prop *proposal[R
 	return prop, len(b.proposals) == 1
 }
 
-// abandon forgets a proposal whose caller has left. Later commands declare it settled, and from
-// then on the store ignores it.
+// abandon marks a proposal whose caller has left. It is not sent again. Later commands declare it
+// settled, and from then on the store ignores it.
 func (p *Proposer[C, R]) abandon(prop *proposal[R]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.pending, prop.seq)
+	prop.abandoned = true
 }
 
 // Complete delivers results[i] to the caller of Do that waits for commands[i]. It ignores commands
 // of other members and of earlier starts. raftIndex is the last entry that was applied.
 func (p *Proposer[C, R]) Complete(commands []C, results []R, raftIndex uint64) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	for i := range commands {
 		e, _ := p.codec.Envelope(&commands[i])
 		if e.Origin != p.replica.Self || e.Boot != p.bootCount {
 			continue
 		}
-		prop := p.pending[e.Seq]
-		if prop == nil {
-			continue
-		}
-		prop.result = Result[R]{results[i], raftIndex}
-		p.answerLocked(prop)
-		if b := prop.bundle; b.unanswered == 0 {
-			p.bundles.complete(b, time.Now())
+		if prop := p.pending[e.Seq]; prop != nil {
+			p.completeLocked(prop, Result[R]{Outcome: results[i], RaftIndex: raftIndex})
 		}
 	}
+	anyLags := len(p.lagging) > 0
+	p.mu.Unlock()
+	if anyLags {
+		p.report(commands, results, raftIndex)
+	}
+}
+
+// completeLocked gives a pending proposal its result.
+func (p *Proposer[C, R]) completeLocked(prop *proposal[R], result Result[R]) {
+	prop.result = result
+	p.answerLocked(prop)
+	if b := prop.bundle; b.unanswered == 0 {
+		if p.progress = time.Now(); b.lane != nil {
+			b.lane.complete(b, p.progress)
+		}
+	}
+}
+
+// failLocked ends a proposal with err, if it is still pending.
+func (p *Proposer[C, R]) failLocked(prop *proposal[R], err error) {
+	if p.pending[prop.seq] != prop {
+		return
+	}
+	if prop.err = err; !prop.abandoned {
+		p.failed++
+	}
+	p.answerLocked(prop)
 }
 
 // answerLocked wakes the caller of Do.

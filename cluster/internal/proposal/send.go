@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/lni/dragonboat/v4"
+
 	"github.com/witan-kv/witan/cluster/internal/replica"
 )
 
@@ -14,6 +16,10 @@ import (
 // whenever it runs out. Sending again is necessary because a proposal that was forwarded to a
 // leader that fails or steps down is lost without an error (docs/internals/libraries.md §0.10).
 const firstResend = time.Second
+
+// firstRenewalResend replaces firstResend for a follower's renewals. Their second attempt asks the leader
+// for the outcome, in case this member's disk is the reason for the delay.
+const firstRenewalResend = 250 * time.Millisecond
 
 // resendBytesPerSecond lengthens that wait for a large entry. Such an entry is late more often than
 // lost, and each copy is sent and synced in full, which delays the first one further.
@@ -40,23 +46,27 @@ func (p *Proposer[C, R]) send(ctx context.Context, b *bundle[R]) error {
 	if err := p.awaitDispatch(ctx, b); err != nil {
 		return err
 	}
-	if b.attempts == 0 {
+	if b.deadline.IsZero() {
 		p.seal(b)
 		b.term, b.resendAfter = p.replica.Term(), firstWait(len(b.entry.bytes))
+		if b.lane == &p.renewing && !p.replica.IsLeader() {
+			b.resendAfter = max(firstRenewalResend, p.replica.ElectionTimeout/4)
+		}
 	}
-	deadline := b.created.Add(p.replica.Timeout)
 	for {
 		until := time.Now().Add(b.resendAfter)
-		if until.After(deadline) {
-			until = deadline
+		if until.After(b.deadline) {
+			until = b.deadline
 		}
 		err := p.attempt(ctx, b, until)
-		if !errors.Is(err, replica.ErrRetry) {
+		if err != nil && !errors.Is(err, replica.ErrRetry) {
 			return err
 		}
-		b.request = nil
+		if b.request, b.posted = nil, false; !p.prune(b) {
+			return nil
+		}
 		now := time.Now()
-		if !now.Before(deadline) {
+		if !now.Before(b.deadline) {
 			return p.timeoutError(b)
 		}
 		if !now.Before(until) {
@@ -79,13 +89,17 @@ func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error 
 	}
 }
 
-// seal keeps further commands out of b. It first lingers if many writers are expected, and yields
+// seal keeps further commands out of b, and sets its deadline. It first lingers if many writers are expected, and yields
 // the processor, so that goroutines that are about to propose can still join. Neither delays a
 // single writer.
 func (p *Proposer[C, R]) seal(b *bundle[R]) {
-	p.mu.Lock()
-	gathered, limit := p.bundles.linger(b, time.Now())
-	p.mu.Unlock()
+	var gathered <-chan struct{}
+	var limit time.Duration
+	if b.lane != nil {
+		p.mu.Lock()
+		gathered, limit = b.lane.linger(b, time.Now())
+		p.mu.Unlock()
+	}
 	if gathered != nil {
 		timer := time.NewTimer(limit)
 		select {
@@ -97,7 +111,13 @@ func (p *Proposer[C, R]) seal(b *bundle[R]) {
 	runtime.Gosched()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bundles.seal(b, time.Now())
+	if b.lane != nil {
+		b.lane.seal(b, time.Now())
+	}
+	b.unsettled, b.deadline = b.proposals, b.created.Add(p.replica.Timeout)
+	if p.progress.After(b.created) {
+		b.deadline = p.progress.Add(p.replica.Timeout)
+	}
 }
 
 // attempt proposes b, or takes over the attempt of the previous driver, and waits for the result.
@@ -105,26 +125,34 @@ func (p *Proposer[C, R]) seal(b *bundle[R]) {
 func (p *Proposer[C, R]) attempt(ctx context.Context, b *bundle[R], until time.Time) error {
 	r := p.replica
 	leader, _, changed := r.Leader()
-	var applied <-chan struct{} // closed if an earlier attempt succeeds after all
-	if b.attempts > 0 {
-		applied = b.proposals[0].done
-	}
-	if b.request == nil {
-		switch request, err := r.Submit(b.entry.bytes); {
-		case err == nil:
-			b.attempts++
-			b.request = request
+	if b.request == nil && !b.posted {
+		permitted, err := p.checkPermits(ctx, b)
+		if err != nil || !p.prune(b) {
+			return err
+		}
+		if b.posted = leader != 0 && leader != r.Self && p.post(leader, b, permitted); !b.posted {
+			b.request, err = r.Submit(b.entry.bytes)
+		}
+		switch {
 		case replica.IsDropped(err):
-			return r.Backoff(ctx, applied, changed)
+			return r.Backoff(ctx, b.unsettled[0].done, changed)
 		case replica.IsStopped(err):
 			return replica.ErrStopped
-		default:
+		case err != nil:
 			return fmt.Errorf("cluster: propose: %w", err)
 		}
+		b.attempts++
+	}
+	var applied <-chan struct{} // nil while raft's result will say so, which lets the request be reused
+	if b.posted || b.attempts > 1 {
+		applied = b.unsettled[0].done
+	}
+	var results <-chan dragonboat.RequestResult
+	if b.request != nil {
+		results = b.request.ResultC()
 	}
 	timer := time.NewTimer(time.Until(until))
 	defer timer.Stop()
-	results := b.request.ResultC()
 	for {
 		select {
 		case <-applied:
@@ -163,15 +191,13 @@ func (p *Proposer[C, R]) finish(b *bundle[R], err error) {
 	p.latency.Observe(now.Sub(b.created).Seconds())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bundles.seal(b, now)
+	for _, prop := range b.proposals {
+		p.failLocked(prop, err)
+	}
+	if b.lane != nil {
+		b.lane.seal(b, now)
+		b.lane.complete(b, now)
+	}
 	b.entry.release()
 	b.entry = nil
-	for _, prop := range b.proposals {
-		if p.pending[prop.seq] == prop {
-			prop.err = err
-			p.failed++
-			p.answerLocked(prop)
-		}
-	}
-	p.bundles.complete(b, now)
 }

@@ -12,8 +12,8 @@ const LargeCommand = 16 << 10
 
 // Sizes of the throttle, in bytes.
 const (
-	largeInFlight = 1 << 20  // limit for the large commands in flight in one group
-	tokenBytes    = 64 << 10 // one token of the throttle
+	largeInFlight = 1 << 20 // limit for the large commands in flight in one group
+	tokenBytes    = 4 << 10 // one token of the throttle
 )
 
 // Backlog is what a store has applied and not flushed yet.

@@ -22,6 +22,7 @@ import (
 // Config holds the settings of one group. All fields but Lineage are required.
 type Config struct {
 	Replica *replica.Replica
+	Auth    proposal.Auth
 
 	BootCount uint64 // number of times this member has started
 	Lineage   string // names the state that the raft log continues; "" for an empty store
@@ -62,11 +63,14 @@ type Group struct {
 type proposer interface {
 	Tick(ctx context.Context, floor uint64) error
 	Submit(envelope.Envelope) error
+	Receive(member uint64, post []byte, check func(entry []byte) error) error
 }
 
 // New returns the group of a machine whose replica has not started, and the proposer for its commands.
 func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R]) {
-	p := proposal.New[C, R](c.Replica, m.Codec, m.Store, c.BootCount, c.Latency.Proposal)
+	p := proposal.New(proposal.Config[C, R]{
+		Replica: c.Replica, Codec: m.Codec, Renewals: m.Renewals, Store: m.Store, Auth: c.Auth, BootCount: c.BootCount, Latency: c.Latency.Proposal,
+	})
 	g := &Group{
 		Replica:   c.Replica,
 		Store:     m.Store,
@@ -86,6 +90,11 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 
 // Barrier commits an entry that changes no data, and waits until this replica has applied it.
 func (g *Group) Barrier(ctx context.Context) error { return g.proposer.Tick(ctx, 0) }
+
+// Receive is proposal.Proposer.Receive. The replica must have started.
+func (g *Group) Receive(member uint64, post []byte, check func(entry []byte) error) error {
+	return g.proposer.Receive(member, post, check)
+}
 
 // Run does the group's background work until ctx ends. The replica must have started. The group
 // clock measures time with now.

@@ -13,6 +13,8 @@ import (
 type Machine[C, R any] struct {
 	Store Store // the caller closes it, after raft has stopped
 	Codec proposal.Codec[C]
+	// Renewals is nil if no command extends a lease or a TTL.
+	Renewals proposal.Renewals[C, R]
 
 	// Apply applies the commands of one log entry, and appends a result for each. A client's mistake is
 	// a result; an error halts the member.

@@ -214,3 +214,10 @@ func (l *lazyCommitLog) Close() error {
 	}
 	return err
 }
+
+// Stall blocks writes to the log until resume is called, as a slow fsync does. It is for tests.
+func (h *Host) Stall() (resume func()) {
+	l := h.log.ILogDB.(*lazyCommitLog)
+	l.mu.Lock()
+	return l.mu.Unlock
+}

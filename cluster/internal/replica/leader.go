@@ -38,8 +38,21 @@ func (r *Replica) IsLeader() bool { return r.LeaderInfo().ID == r.Self }
 func (r *Replica) setLeader(id, term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.named = id
-	r.showLeaderLocked(id, term)
+	if term >= r.leader.Term { // HearLeader may be ahead of raft
+		r.named = id
+		r.showLeaderLocked(id, term)
+	}
+}
+
+// HearLeader takes the sender of a heartbeat for the leader, if that is news. Raft learns of a new leader
+// only after an fsync, so a member whose disk stalls would go on sending to the old one.
+func (r *Replica) HearLeader(id, term uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if term > r.leader.Term || term == r.leader.Term && r.named == 0 {
+		r.named = id
+		r.showLeaderLocked(id, term)
+	}
 }
 
 // DoubtLeader hides the leader that raft names, or shows it again. A new one is always shown.

@@ -35,6 +35,9 @@ type Config struct {
 	ElectionTimeout time.Duration   // also the longest time that a working member needs to answer
 	Tick            time.Duration   // Dragonboat's unit of time
 	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
+
+	// Post is peer.Transport.Post.
+	Post func(member, shard uint64, parts ...[]byte) bool
 }
 
 // Replica is this member's replica of one raft group. It tracks the leader from New on, and

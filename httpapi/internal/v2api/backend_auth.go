@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/permit"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -87,7 +88,9 @@ func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (c
 	if err != nil {
 		return cluster.Answer{}, err
 	}
-	cmd.User = c.User
+	if cmd.User = c.User; c.User != "" || !grant.IsRoot() {
+		ctx = whileGranted(ctx, c, grant, cmd.Key, cmd.Batch)
+	}
 	if grant.IsRoot() {
 		return b.Backend.Do(ctx, cmd, seen)
 	}
@@ -101,6 +104,22 @@ func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (c
 		a.Batch[i] = redact(grant, e)
 	}
 	return a, err
+}
+
+// whileGranted returns a context whose write is dropped if it still waits when c loses a permission
+// on its key, or on a key of its batch.
+func whileGranted(ctx context.Context, c *access.Caller, before access.Grant, key store.Key, batch []store.Command) context.Context {
+	return permit.With(ctx, func() error {
+		now := c.LocalGrant()
+		lost := func(k store.Key) bool {
+			had, has := before.Writes(k), now.Writes(k)
+			return had.Node && !has.Node || had.Below && !has.Below
+		}
+		if len(batch) == 0 && lost(key) || slices.ContainsFunc(batch, func(op store.Command) bool { return lost(op.Key) }) {
+			return denied()
+		}
+		return nil
+	})
 }
 
 // checkCommand is checkWrite for a command or for all operations of a batch.

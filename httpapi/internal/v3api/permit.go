@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/permit"
 )
 
 // This file decides who may make a call (docs/internals/v3-contract.md §9). The class in the method's row of
@@ -52,6 +53,26 @@ func (s *Services) permit(ctx context.Context, r *access.V3Rights, rt *route.Rou
 		return err
 	}
 	return s.permitKeys(ctx, r, req)
+}
+
+func changesKeys(req any) bool {
+	switch req.(type) {
+	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest, *pb.LeaseRevokeRequest:
+		return true
+	}
+	return false
+}
+
+// whilePermitted returns a context whose write is dropped if it still waits when the caller loses the
+// permission. version is that of the rights which have permitted req.
+func (s *Services) whilePermitted(ctx context.Context, caller access.V3Caller, version [2]uint64, rt *route.Route, req any) context.Context {
+	return permit.With(ctx, func() error {
+		now, _ := caller.LocalRights()
+		if now.Version == version {
+			return nil
+		}
+		return s.permit(ctx, new(now), rt, req)
+	})
 }
 
 // permitKeys is permit for a user who may not use all keys.

@@ -1,0 +1,151 @@
+package proposal
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/witan-kv/witan/cluster/peer"
+)
+
+// A follower posts its entries to the leader, who proposes them like its own. So no entry waits for
+// the follower's disk, and all entries reach the log in the order in which the leader got them. The
+// group clock relies on that order: an entry that overtook waiting advances would lose their time.
+
+// The kinds of posts. The numbers are part of the peer protocol.
+const (
+	postEntry   = 1 // auth version + 1 or 0, entry
+	postOverdue = 2 // the same, for renewals whose proposer has waited in vain for its own replica
+	postOutcome = 3 // boot count, number of the command, raft index, outcome
+)
+
+// Renewals tells a Proposer which commands extend a lease or a TTL. They pass other writes, and the
+// leader reports their outcomes to a proposer whose replica lags.
+type Renewals[C, R any] interface {
+	Renews(cmd C) bool
+	// Encode returns nil for an outcome that the proposer should await from its own replica.
+	Encode(outcome R) []byte
+	Decode(b []byte) (R, error)
+}
+
+// Auth gives the version of a member's users and roles. See authlease.Lease.
+type Auth interface {
+	LocalVersion() (version uint64, current bool)
+	CurrentVersion(context.Context) (uint64, error)
+}
+
+// post sends the entry of b to the leader. It returns false if that member takes no posts.
+func (p *Proposer[C, R]) post(leader uint64, b *bundle[R], permitted uint64) bool {
+	kind := byte(postEntry)
+	if b.lane == &p.renewing && b.attempts > 0 {
+		kind = postOverdue
+	}
+	r := p.replica
+	return r.Post(leader, r.Shard, binary.AppendUvarint([]byte{kind}, permitted), b.entry.bytes)
+}
+
+var errPost = errors.New("cluster: a member has posted a malformed message")
+
+// Receive handles a post of another member's Proposer without blocking. check is CheckEntry for that
+// member.
+func (p *Proposer[C, R]) Receive(member uint64, post []byte, check func(entry []byte) error) error {
+	if len(post) > 0 && post[0] == postOutcome {
+		return p.receiveOutcome(post[1:])
+	}
+	if len(post) == 0 || post[0] != postEntry && post[0] != postOverdue {
+		return errPost
+	}
+	permitted, n := binary.Uvarint(post[1:])
+	if n <= 0 || 1+n == len(post) {
+		return errPost
+	}
+	entry := post[1+n:]
+	if err := check(entry); errors.Is(err, peer.ErrRelayed) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if post[0] == postOverdue {
+		p.mu.Lock()
+		p.lagging[member] = time.Now()
+		p.mu.Unlock()
+	}
+	p.admit(entry, permitted)
+	return nil
+}
+
+// admit proposes another member's entry, unless the users and roles have changed since that member
+// permitted it. The member sends again what is dropped here.
+func (p *Proposer[C, R]) admit(entry []byte, permitted uint64) {
+	if permitted == 0 {
+		_, _ = p.replica.Submit(entry)
+		return
+	}
+	submit := func(version uint64) {
+		if version < permitted {
+			_, _ = p.replica.Submit(entry)
+		}
+	}
+	if version, current := p.auth.LocalVersion(); current {
+		submit(version)
+		return
+	}
+	go func() {
+		if version, err := p.auth.CurrentVersion(context.Background()); err == nil {
+			submit(version)
+		}
+	}()
+}
+
+// report posts the outcomes of renewals to the members that have lately been overdue.
+func (p *Proposer[C, R]) report(commands []C, results []R, raftIndex uint64) {
+	r := p.replica
+	for i := range commands {
+		e, _ := p.codec.Envelope(&commands[i])
+		if p.renewals == nil || !p.renewals.Renews(commands[i]) || !p.lags(e.Origin) {
+			continue
+		}
+		if outcome := p.renewals.Encode(results[i]); outcome != nil {
+			head := []byte{postOutcome}
+			for _, n := range [...]uint64{e.Boot, e.Seq, raftIndex} {
+				head = binary.AppendUvarint(head, n)
+			}
+			r.Post(e.Origin, r.Shard, head, outcome)
+		}
+	}
+}
+
+func (p *Proposer[C, R]) lags(member uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for id, since := range p.lagging {
+		if time.Since(since) > p.replica.Timeout {
+			delete(p.lagging, id)
+		}
+	}
+	_, lags := p.lagging[member]
+	return lags
+}
+
+// receiveOutcome answers the caller of a renewal that the leader has applied.
+func (p *Proposer[C, R]) receiveOutcome(b []byte) error {
+	var boot, seq, raftIndex uint64
+	for _, field := range [...]*uint64{&boot, &seq, &raftIndex} {
+		var n int
+		if *field, n = binary.Uvarint(b); n <= 0 || p.renewals == nil {
+			return errPost
+		}
+		b = b[n:]
+	}
+	outcome, err := p.renewals.Decode(b)
+	if err != nil {
+		return errors.Join(errPost, err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if prop := p.pending[seq]; prop != nil && boot == p.bootCount && prop.bundle.lane == &p.renewing {
+		p.completeLocked(prop, Result[R]{Outcome: outcome, RaftIndex: raftIndex, FromLeader: true})
+	}
+	return nil
+}

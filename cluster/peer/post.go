@@ -1,0 +1,92 @@
+package peer
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+)
+
+// A post is a message for a group on another member that does not pass through Dragonboat, whose one
+// worker stands still during every fsync. Like a raft message it may be lost or arrive twice. Members
+// say in the handshake that they take posts, so a member of an earlier release gets none.
+
+const (
+	headerPosts = "X-Witan-Posts"
+
+	maxUnsentPosts = 64 << 20    // bytes for one member; further posts are dropped
+	outboxIdle     = time.Minute // after which an outbox closes its connection
+)
+
+// outbox holds the posts for one member until its goroutine has sent them.
+type outbox struct {
+	frames []byte        // guarded by Transport.mu
+	filled chan struct{} // has room for one signal
+}
+
+// Post sends the parts, joined, to Config.Receive of another member. It does not block. It returns
+// false if that member is not known to take posts.
+func (t *Transport) Post(member, shard uint64, parts ...[]byte) bool {
+	frame := slices.Concat(append([][]byte{binary.AppendUvarint(make([]byte, frameHeader), shard)}, parts...)...)
+	putFrameHeader(frame, framePost)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed || !t.takesPosts[member] {
+		return false
+	}
+	box := t.outboxes[member]
+	if box == nil {
+		box = &outbox{filled: make(chan struct{}, 1)}
+		t.outboxes[member] = box
+		go t.sendPosts(member, box)
+	}
+	if box.frames == nil {
+		box.frames = frame
+	} else if len(box.frames) < maxUnsentPosts {
+		box.frames = append(box.frames, frame...)
+	}
+	select {
+	case box.filled <- struct{}{}:
+	default:
+	}
+	return true
+}
+
+// sendPosts empties an outbox until it is idle or the transport closes.
+func (t *Transport) sendPosts(member uint64, box *outbox) {
+	conn := messageConn{t: t, to: member, posts: true}
+	defer conn.Close()
+	idle := time.NewTimer(outboxIdle)
+	defer idle.Stop()
+	for {
+		expired := false
+		select {
+		case <-box.filled:
+		case <-idle.C:
+			expired = true
+		case <-t.ctx.Done():
+			return
+		}
+		t.mu.Lock()
+		frames := box.frames
+		if box.frames = nil; frames == nil && expired {
+			delete(t.outboxes, member)
+			t.mu.Unlock()
+			return
+		}
+		t.mu.Unlock()
+		if frames != nil {
+			t.traffic.sent(member, frames, 1, conn.sendOrRedial(frames))
+		}
+		idle.Reset(outboxIdle)
+	}
+}
+
+// receivePost passes the payload of a frame on.
+func (t *Transport) receivePost(in *inbound, payload []byte) error {
+	shard, n := binary.Uvarint(payload)
+	if n <= 0 || t.cfg.Receive == nil {
+		return errors.New("peer: an unexpected post")
+	}
+	return t.cfg.Receive(in.from, in.claim, shard, payload[n:])
+}
