@@ -28,6 +28,10 @@ type deviation struct {
 	// have.
 	before func(x *exchange) bool
 	after  func(x *exchange) bool
+
+	// catchUp recognizes a v3 write that only witan has made, and returns the request with which etcd makes it too.
+	// present is etcd's revision before the exchange.
+	catchUp func(x *exchange, present int64) (request, bool)
 }
 
 // amendment holds the requests that make the two servers comparable again.

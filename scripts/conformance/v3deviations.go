@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -44,6 +45,10 @@ func deviationsV3() []deviation {
 		name: "v3-campaign-header", where: "docs/internals/v3-contract.md §1",
 		why:   "a leader that campaigns with a new value gets the revision of that change; etcd gives the one before",
 		after: raiseCampaignRevision,
+	}, {
+		name: "v3-lock-again", where: "docs/internals/v3-contract.md §12",
+		why:     "a lock with a lease that is in the queue already writes its key again; etcd writes nothing",
+		catchUp: rewriteLockKey,
 	}, {
 		name: "v3-public", where: "docs/auth.md",
 		why:   "the members, their status and alarms, and whether auth is enabled are shown without a valid token",
@@ -197,4 +202,22 @@ func raiseCampaignRevision(x *exchange) bool {
 	}
 	x.answers[left].body = raised
 	return true
+}
+
+// rewriteLockKey returns a put of the unchanged key of a lock, if etcd has granted the lock without a write and
+// witan with one.
+func rewriteLockKey(x *exchange, present int64) (request, bool) {
+	isAt := func(side int, revision int64) bool {
+		m := headerRevision.FindSubmatch(x.answers[side].body)
+		return m != nil && string(m[1]) == strconv.FormatInt(revision, 10)
+	}
+	var granted struct {
+		Key []byte `json:"key"`
+	}
+	put := x.reqs[left]
+	if put.path() != "/v3/lock/lock" || !isAt(left, present) || !isAt(right, present+1) || json.Unmarshal(x.answers[left].body, &granted) != nil {
+		return request{}, false
+	}
+	put.target, put.body = "/v3/kv/put", encodeMessage(&pb.PutRequest{Key: granted.Key, IgnoreValue: true, IgnoreLease: true})
+	return put, true
 }

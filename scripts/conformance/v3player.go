@@ -151,6 +151,9 @@ func (p *v3player) call(ctx context.Context, s step) error {
 			return err
 		}
 	}
+	if err := p.catchUp(ctx, x); err != nil {
+		return fmt.Errorf("%w: %s: %w", errLost, s, err)
+	}
 	if m := headerRevision.FindSubmatch(x.answers[left].body); m != nil {
 		p.at.present, _ = strconv.ParseInt(string(m[1]), 10, 64)
 		if len(messages) == 1 {
@@ -183,6 +186,24 @@ func (p *v3player) deviate(x *exchange, hook func(deviation) func(*exchange) boo
 			p.report.used(d.name)
 		}
 	}
+}
+
+// catchUp lets etcd make a write that only witan has made, and gives etcd's answer the revision of that write.
+func (p *v3player) catchUp(ctx context.Context, x *exchange) error {
+	for _, d := range p.deviations {
+		if d.catchUp == nil {
+			continue
+		}
+		if r, ok := d.catchUp(x, p.at.present); ok {
+			p.report.used(d.name)
+			written := p.sides[left].ask(ctx, r)
+			if header := headerRevision.Find(written.body); header != nil {
+				x.answers[left].body = headerRevision.ReplaceAllLiteral(x.answers[left].body, header)
+			}
+			return written.err
+		}
+	}
+	return nil
 }
 
 func (p *v3player) compareAnswers(x *exchange) error {
