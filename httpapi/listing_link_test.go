@@ -6,6 +6,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -43,6 +44,36 @@ func TestLinkBehindPathPrefix(t *testing.T) {
 			}
 			if pages < 3 {
 				t.Errorf("%s: %s has %d pages", d.name, target, pages)
+			}
+		}
+	}
+}
+
+// TestLinkHasPathWithoutProxy checks the form that clients append to the host. A gateway is no proxy.
+func TestLinkHasPathWithoutProxy(t *testing.T) {
+	t.Parallel()
+	for _, d := range memberAndGateway(t, 0) {
+		for _, name := range []string{"1", "2"} {
+			set(d.member, "/d;x,y ?/"+name, "v")
+			set(d.member, "/k;x", name)
+		}
+		for target, path := range map[string]string{
+			"/v2/keys/d;x,y%20%3F?limit=1": "/v2/keys/d%3Bx%2Cy%20%3F",
+			"/v2/keys?limit=1":             "/v2/keys/",
+			"/v2/search?q=v&limit=1":       "/v2/search",
+			"/v2/history/k;x?limit=1":      "/v2/history/k%3Bx",
+		} {
+			for header, want := range map[string]string{
+				"Accept: */*": path, "X-Forwarded-For: 192.0.2.1": "", "Via: 1.1 squid": "", "Forwarded: for=192.0.2.1": "", "X-Forwarded-Prefix: /witan": "",
+			} {
+				h, _ := expect(t, d.address, "GET "+target, "", http.StatusOK, "", header)
+				link, _, _ := strings.Cut(h.Get("Link"), ">")
+				if !strings.HasPrefix(link, "<"+want+"?") {
+					t.Fatalf("%s: %s with %s: Link is %s, want the path %q", d.name, target, header, link, want)
+				}
+				if want != "" {
+					expect(t, d.address, "GET "+link[1:], "", http.StatusOK, "")
+				}
 			}
 		}
 	}

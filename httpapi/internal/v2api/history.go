@@ -56,7 +56,7 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 		share.Force(eventSizeHint(revision.Event))
 	}
 	if page.Next != 0 {
-		linkOlder(w.Header(), page.Next, &o)
+		linkOlder(w.Header(), r, key, page.Next, &o)
 	}
 	s.writeEventList(w, r, answer, "", len(page.Revisions), func(b []byte, i int) []byte {
 		return appendOpenRevision(b, page.Revisions[i], o.base64)
@@ -66,13 +66,13 @@ func (s *Server) serveHistory(w http.ResponseWriter, r *http.Request) error {
 
 // linkOlder sets the headers that link to the next page. The link has minIndex, so the page is also
 // complete on a member that lags.
-func linkOlder(h http.Header, next uint64, o *readOptions) {
+func linkOlder(h http.Header, r *http.Request, key store.Key, next uint64, o *readOptions) {
 	after := strconv.FormatUint(next, 10)
 	query := url.Values{"after": {after}, "minIndex": {after}, "limit": {strconv.Itoa(o.limit)}}
 	if o.base64 {
 		query.Set("encoding", "base64")
 	}
-	setNextPage(h, query.Encode(), after)
+	setNextPage(h, r, route.History+key.String(), query.Encode(), after)
 }
 
 // appendOpenRevision is appendOpenEvent with the time and the user, where they are known.

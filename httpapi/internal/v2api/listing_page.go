@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -74,14 +77,14 @@ func (l *listing) page() error {
 		return true, l.add(e)
 	})
 	if !after.IsRoot() {
-		l.linkNext(after)
+		l.linkNext(route.Keys+l.answer.Event.Node.Key.String(), after)
 	}
 	return err
 }
 
 // linkNext sets the headers that lead to the next page. The link has minIndex
 // beside atIndex, so that it works at a member that is a little behind.
-func (l *listing) linkNext(after store.Key) {
+func (l *listing) linkNext(path string, after store.Key) {
 	var query strings.Builder
 	for rest := l.r.URL.RawQuery; rest != ""; {
 		var name, value string
@@ -91,14 +94,43 @@ func (l *listing) linkNext(after store.Key) {
 		}
 	}
 	cursor, index := escapeParameter(after.String()), strconv.FormatUint(l.answer.Index, 10)
-	setNextPage(l.w.Header(), query.String()+"after="+cursor+"&atIndex="+index+"&minIndex="+index, cursor)
+	setNextPage(l.w.Header(), l.r, path, query.String()+"after="+cursor+"&atIndex="+index+"&minIndex="+index, cursor)
 }
 
-// setNextPage sets the headers of a page that is not the last. The link is only a query, so it keeps
-// the path that the client has used, with the prefix of any reverse proxy (RFC 3986 §5.2.2).
-func setNextPage(h http.Header, query, after string) {
-	h.Set("Link", "<?"+query+`>; rel="next"`)
+// setNextPage sets the headers of a page that is not the last. The link has the path, for clients that
+// append it to the host. Behind a proxy it is only a query, which keeps any prefix that the proxy has
+// removed (RFC 3986 §5.2.2).
+func setNextPage(h http.Header, r *http.Request, path, query, after string) {
+	link := "?" + query
+	if !showsProxy(r.Header) {
+		link = linkSeparators.Replace((&url.URL{Path: path}).EscapedPath()) + link
+	}
+	h.Set("Link", "<"+link+`>; rel="next"`)
 	h.Set(headerAfter, after)
+}
+
+// linkSeparators escapes the characters at which some clients split Link, even inside the URL.
+var linkSeparators = strings.NewReplacer(";", "%3B", ",", "%2C")
+
+// proxyHeaders are set by proxies, and never by a gateway.
+var proxyHeaders = []string{"Forwarded", "X-Forwarded-Host", "X-Forwarded-Prefix", "X-Forwarded-Proto", "X-Real-Ip"}
+
+// showsProxy reports whether a request has passed a proxy other than witan's gateways, which keep the
+// path. Each gateway adds its name to Via, and an address to X-Forwarded-For.
+func showsProxy(h http.Header) bool {
+	gateways, addresses := 0, 0
+	for _, list := range h["Via"] {
+		for hop := range strings.SplitSeq(list, ",") {
+			if !strings.HasPrefix(strings.TrimSpace(hop), "1.1 witan-") {
+				return true
+			}
+			gateways++
+		}
+	}
+	for _, list := range h["X-Forwarded-For"] {
+		addresses += 1 + strings.Count(list, ",")
+	}
+	return addresses > gateways || slices.ContainsFunc(proxyHeaders, func(name string) bool { return h[name] != nil })
 }
 
 // escapeParameter percent-encodes the bytes that are unsafe in a query or in a header. Unlike

@@ -82,7 +82,7 @@ func (l *listing) writeMatches(q *search.Query) error {
 	l.buf.b = append(l.buf.b, ']')
 	if !after.IsRoot() {
 		l.buf.b = reply.AppendString(append(l.buf.b, `,"after":`...), after.String())
-		l.linkNext(after)
+		l.linkNext("/v2/search", after)
 	}
 	return l.finish()
 }
