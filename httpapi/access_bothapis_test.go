@@ -30,6 +30,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 		{"race", testEnablingRace},
 		{"lease", testUnprotectedNeedsLease},
 		{"flag", testUnprotectedFlag},
+		{"foreign page", testUnprotectedRefusesForeignPage},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			m := twoAPIs{node, t}
@@ -134,4 +135,11 @@ func testUnprotectedFlag(t *testing.T, m twoAPIs) {
 	expect(t, v3Open, "GET /v3/keys/a", "", 401, "user name is empty")
 	m.setAuth(true, false)
 	expect(t, v2Open, "GET /v3/keys/a", "", 403, "--unprotected-api=v3")
+}
+
+func testUnprotectedRefusesForeignPage(t *testing.T, m twoAPIs) {
+	address := serve(t, m, httpapi.Config{UnprotectedAPI: "v2"})
+	m.setAuth(false, true)
+	expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", foreignPage)
+	expect(t, address, "POST /v2/keys/queue", "", 201, "")
 }

@@ -26,6 +26,10 @@ func (g *Gateway) setLogLevel(w http.ResponseWriter, r *http.Request) {
 		httpserver.WriteMessage(w, http.StatusForbidden, "the log level of a gateway can only be changed from a loopback address")
 		return
 	}
+	if httpserver.CORS(g.config.CORS).IsForeignWrite(r) {
+		httpserver.WriteMessage(w, http.StatusForbidden, "a page of another origin may not change the log level; name the origin in --cors to allow it")
+		return
+	}
 	g.config.Observer.ServeLogLevel(w, r)
 }
 

@@ -52,6 +52,8 @@ func (g *Gateway) rewrite(p *httputil.ProxyRequest) {
 	if httpserver.CORS(g.config.CORS).AllowsWrite(p.In) || slices.Contains(g.config.CORS, "*") && route.Of(p.In).V3 && !basic {
 		h.Del("Origin")
 		h.Del("Sec-Fetch-Site")
+	} else if slices.Contains(g.config.CORS, "*") {
+		h.Set(route.HeaderPageAllowed, "true") // only the member knows whether auth is enabled
 	}
 	if !route.Of(p.In).Streams || !strings.EqualFold(h.Get("Upgrade"), "websocket") {
 		h.Del("Connection")

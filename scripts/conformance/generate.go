@@ -294,7 +294,7 @@ func (g *generator) headers(r *request) {
 	if g.chance(3) {
 		add("Authorization: Basic cm9vdDpzZWNyZXQ=")
 	}
-	if g.chance(2) {
+	if g.chance(2) && (r.method == "GET" || r.method == "HEAD") { // witan refuses a foreign page's changes (docs/differences.md)
 		add("Origin: http://example.com")
 	}
 	if r.body == "" || !g.chance(8) {

@@ -26,7 +26,7 @@ func (g *Guard) Authorize(need route.Access, next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if t, current := g.localTables(); !t.open() || !current {
+		if t, current := g.localTables(); !t.open() || !current || isForeignOpenWrite(r, g.config.CORS) {
 			c, err := g.admitCaller(r, need)
 			if err != nil {
 				g.refuse(w, r, need, g.explain(r, err))
@@ -49,13 +49,11 @@ func (g *Guard) CheckRoot(r *http.Request) error {
 	return nil
 }
 
-func foreignWrite() *refusal.Error {
-	return refusal.New(refusal.Forbidden,
-		"a page of another origin may not make changes while auth is enabled; name the origin in --cors to allow it")
-}
-
 // admitCaller returns the caller of r, or why r is refused.
 func (g *Guard) admitCaller(r *http.Request, need route.Access) (*Caller, error) {
+	if isForeignOpenWrite(r, g.config.CORS) { // refused whether auth is enabled or not
+		return nil, foreignWrite()
+	}
 	t, err := g.currentTables(r.Context())
 	switch {
 	case err != nil || t.open():

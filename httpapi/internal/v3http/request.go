@@ -84,7 +84,7 @@ func parseTimeout(text string) (_ time.Duration, ok bool) {
 }
 
 // CheckOrigin refuses a POST, PUT, DELETE or WebSocket that a browser sends for a page of an origin that
-// cors does not allow. v2 does so only while auth is enabled. But here one POST of any Content-Type,
+// cors does not allow. One POST of any Content-Type,
 // which needs no preflight request, can delete all keys or remove a member.
 //
 // While auth is enabled, "*" does not allow a POST with a password or a certificate, which browsers add by themselves.

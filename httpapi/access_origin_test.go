@@ -1,0 +1,54 @@
+package httpapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/gateway"
+)
+
+const foreignPage = "Origin: https://page.example"
+
+func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
+	t.Parallel()
+	member := serve(t, flatNode(t), httpapi.Config{})
+	for _, address := range []string{member, serveGateway(t, member, 0)} {
+		for _, line := range []string{
+			"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",
+			"PUT /v2/auth/enable", "PUT /v2/auth/users/root", "PUT /v2/auth/roles/r", "PUT /config/local/log",
+			"POST /v3/kv/deleterange", "POST /v3beta/kv/put", "PUT /v3/keys/q", "DELETE /v3/keys/q",
+		} {
+			for _, header := range []string{foreignPage, "Origin: null", "Sec-Fetch-Site: cross-site"} {
+				expect(t, address, line, "", http.StatusForbidden, "another origin", header)
+			}
+		}
+		expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
+	}
+}
+
+func TestAllowedPagesWriteWithoutAuth(t *testing.T) {
+	t.Parallel()
+	m := newMember(t)
+	plain := serve(t, m, httpapi.Config{})
+	for _, header := range []string{"Accept: */*", "Sec-Fetch-Site: same-origin"} {
+		expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", header)
+	}
+	expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage, "X-Witan-Page-Allowed: true") // the console, Host replaced
+	var anyOrigin []string
+	for _, origin := range []string{"https://page.example", "*"} {
+		cors := []string{origin}
+		anyOrigin = []string{serve(t, m, httpapi.Config{CORS: cors}), serveGatewayWith(t, gateway.Config{CORS: cors}, "http://"+plain)}
+		for _, address := range anyOrigin {
+			h, _ := expect(t, address, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage)
+			if allowed := h.Get("Access-Control-Allow-Headers"); strings.Contains(strings.ToLower(allowed), "page-allowed") {
+				t.Errorf("a page may send %s", allowed)
+			}
+		}
+	}
+	enableAuth(t, m)
+	for _, address := range anyOrigin {
+		expect(t, address, "POST /v2/keys/q", "", http.StatusForbidden, "another origin", foreignPage, basic("root:pw"))
+	}
+}
