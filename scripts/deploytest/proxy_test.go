@@ -127,6 +127,10 @@ func useProxy(t *testing.T, dir string) {
 	}
 	wantText(t, body(t, poll), "first")
 
+	for _, key := range []string{"/a", "b//c", "d/../e"} {
+		wantText(t, fetch(t, http.MethodPut, proxyURL+"/v3/keys/"+url.PathEscape(key), "v"), `"key":"`+key+`"`)
+	}
+
 	page := open(t, http.MethodGet, keys+"?limit=1&quorum=true", "")
 	link, _, _ := strings.Cut(strings.TrimPrefix(page.Header.Get("Link"), "<"), ">")
 	next, err := page.Request.URL.Parse(link)
