@@ -157,7 +157,7 @@ func TestDocumentHasEveryV3Parameter(t *testing.T) {
 	documented := map[string]bool{}
 	for path, item := range loadDocument(t).Paths.Map() {
 		for _, op := range item.Operations() {
-			for _, p := range op.Parameters {
+			for _, p := range slices.Concat(item.Parameters, op.Parameters) {
 				if strings.HasPrefix(path, route.V3Keys) && p.Value.In == openapi3.ParameterInQuery {
 					documented[p.Value.Name] = true
 				}

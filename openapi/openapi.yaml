@@ -1322,7 +1322,7 @@ paths:
         $ curl -X PUT http://127.0.0.1:2379/v3/keys/app/color -d green -H 'If-Match: "2"'
         {"key":"app/color","createRevision":2,"modRevision":3,"version":2}
       description: The body is the value, whatever its media type. Without `ttl` or `lease` the key no longer expires.
-      parameters:
+      parameters: &flatPutParameters
         - name: ttl
           in: query
           description: Below `/v3/keys`, put the key on a new lease of so many seconds, or of a duration such as `1m30s`.
@@ -1333,11 +1333,11 @@ paths:
           schema: { type: string }
         - $ref: '#/components/parameters/flatIfMatch'
         - $ref: '#/components/parameters/flatIfNoneMatch'
-      requestBody:
+      requestBody: &flatPutBody
         content:
           text/plain: { schema: { type: string }, example: Hello world }
           application/octet-stream: { schema: { type: string, format: binary } }
-      responses:
+      responses: &flatPutResponses
         '200': { $ref: '#/components/responses/FlatPut' }
         '201': { $ref: '#/components/responses/FlatPut' }
         '401': { $ref: '#/components/responses/FlatUnauthorized' }
@@ -1459,12 +1459,25 @@ paths:
         '412': { $ref: '#/components/responses/FlatConflict' }
         default: { $ref: '#/components/responses/V3Error' }
   /v3/keys:
-    summary: The empty prefix
+    summary: The empty prefix, or a key in the query
+    parameters:
+      - name: key
+        in: query
+        description: The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+        schema: { type: string }
+    put:
+      tags: [flat keys]
+      operationId: putFlatKeyByQuery
+      summary: Set the key that the query names
+      description: It needs `key`.
+      parameters: *flatPutParameters
+      requestBody: *flatPutBody
+      responses: *flatPutResponses
     get:
       tags: [flat keys]
       operationId: getFlatKeys
       summary: List all keys, or wait for any change
-      description: It needs `prefix=true`.
+      description: It needs `prefix=true`, or `key` to read what that names.
       parameters: *flatReadParameters
       responses: *flatReadResponses
     head: { tags: [flat keys], operationId: headFlatKeys, summary: The headers alone, parameters: *flatReadParameters, responses: *plainHead }
@@ -1472,6 +1485,7 @@ paths:
       tags: [flat keys]
       operationId: deleteFlatKeys
       summary: Delete all keys
+      description: With `key` it deletes only that key or prefix.
       parameters:
         - $ref: '#/components/parameters/flatPrefix'
         - name: all
@@ -2482,7 +2496,7 @@ components:
       description: The `modifiedIndex` of the key, or below `/v3/keys` its `modRevision`, in quotes. Directories have none.
       schema: { type: string }
     Link:
-      description: The next page, if there is one, with `rel="next"`. It is only a query, so resolve it against the URL of the request.
+      description: The next page, if there is one, with `rel="next"`. Resolve it against the URL of the request, since behind a proxy it is only a query.
       schema: { type: string }
     X-Witan-After:
       description: If there is a next page, its `after`, percent-encoded where a query needs that.

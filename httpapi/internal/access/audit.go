@@ -52,6 +52,9 @@ func (g *Guard) Audit(need route.Access, next http.Handler) http.Handler {
 		if key, ok := route.KeyPath(r.URL.Path); ok { // the request may be refused before it reaches the backend
 			a.SetKey(store.ParseKey(key))
 		} else if key, ok := route.V3Key(r.URL.Path); ok {
+			if key == "" {
+				key, _ = httpserver.Parameter(r.URL.RawQuery, "key")
+			}
 			a.SetRange([]byte(key), nil)
 		}
 		defer g.config.Audit.Record(&a.entry)

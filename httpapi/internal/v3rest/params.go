@@ -49,6 +49,7 @@ var parameters = map[string]struct {
 	ops  op
 	what string
 }{
+	"key":          {opRead | opList | opCount | opWait | opPut | opDelete, "any request"},
 	"prefix":       {opList | opCount | opWait | opDelete, "a GET or DELETE"},
 	"revision":     {opRead | opList | opCount | opWait, "a GET"},
 	"serializable": {opRead | opList | opCount, "a GET without wait"},
@@ -102,6 +103,12 @@ func parseParams(r *http.Request) (params, error) {
 		return params{}, status.Error(codes.NotFound, "Not Found: the path of a key begins with exactly "+route.V3Keys+"/")
 	}
 	q := parseQuery(r.URL.RawQuery)
+	if inQuery, given := q.values["key"]; given { // proxies clean paths, but leave the query alone
+		if key != "" {
+			q.fail(`the key is given twice: with "key" the path is only %s`, route.V3Keys)
+		}
+		key = inQuery
+	}
 	p := params{
 		key: []byte(key), prefix: q.bool("prefix"), serializable: q.bool("serializable"), keysOnly: q.bool("keysOnly"), all: q.bool("all"),
 		revision: q.number("revision", 1, math.MaxInt64), limit: int(q.number("limit", 1, maxLimit)), after: []byte(q.values["after"]),

@@ -8,7 +8,7 @@ compatibility:
 output-options:
   name-normalizer: ToCamelCaseWithInitialisms
   include-tags: [flat keys]
-  exclude-operation-ids: [headFlatKeys]
+  exclude-operation-ids: [headFlatKeys, putFlatKeyByQuery] # they would be new methods of ClientInterface
   # oapi-codegen drops unused schemas, but not those of a transaction, which refer to each other.
   exclude-schemas: [V3Compare, V3DeleteRangeRequest, V3DeleteRangeResponse, V3KeyValue, V3PutRequest, V3PutResponse, V3RangeRequest, V3RangeResponse,
     V3RequestOp, V3ResponseHeader, V3ResponseOp, V3TxnRequest, V3TxnResponse]

@@ -313,6 +313,9 @@ type DeleteFlatKeysParams struct {
 
 	// All Confirms a DELETE of the empty prefix, which an unset shell variable would otherwise cause.
 	All *bool `form:"all,omitempty" json:"all,omitempty"`
+
+	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+	Key *string `form:"key,omitempty" json:"key,omitempty"`
 }
 
 // GetFlatKeysParams defines parameters for GetFlatKeys.
@@ -364,6 +367,9 @@ type GetFlatKeysParams struct {
 
 	// Heartbeat Below `/v3/keys`, the time after which idle server-sent events get a new id (15 s).
 	Heartbeat *string `form:"heartbeat,omitempty" json:"heartbeat,omitempty"`
+
+	// Key The key or the prefix, in place of the path below `/v3/keys`, which a proxy may rewrite.
+	Key *string `form:"key,omitempty" json:"key,omitempty"`
 
 	// LastEventID Below `/v3/keys` it is a revision, and takes precedence over `revision`.
 	LastEventID *int64 `json:"Last-Event-ID,omitempty"`
@@ -628,12 +634,14 @@ type ClientInterface interface {
 
 	// DeleteFlatKeys Delete all keys
 	//
+	// With `key` it deletes only that key or prefix.
+	//
 	// Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
 	DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetFlatKeys List all keys, or wait for any change
 	//
-	// It needs `prefix=true`.
+	// It needs `prefix=true`, or `key` to read what that names.
 	//
 	// Corresponds with GET /v3/keys (the `GetFlatKeys` operationId).
 	GetFlatKeys(ctx context.Context, params *GetFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -681,6 +689,8 @@ type ClientInterface interface {
 
 // DeleteFlatKeys Delete all keys
 //
+// With `key` it deletes only that key or prefix.
+//
 // Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
 func (c *Client) DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDeleteFlatKeysRequest(c.Server, params)
@@ -696,7 +706,7 @@ func (c *Client) DeleteFlatKeys(ctx context.Context, params *DeleteFlatKeysParam
 
 // GetFlatKeys List all keys, or wait for any change
 //
-// It needs `prefix=true`.
+// It needs `prefix=true`, or `key` to read what that names.
 //
 // Corresponds with GET /v3/keys (the `GetFlatKeys` operationId).
 func (c *Client) GetFlatKeys(ctx context.Context, params *GetFlatKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -844,6 +854,18 @@ func NewDeleteFlatKeysRequest(server string, params *DeleteFlatKeysParams) (*htt
 		if params.All != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "all", *params.All, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -1078,6 +1100,18 @@ func NewGetFlatKeysRequest(server string, params *GetFlatKeysParams) (*http.Requ
 		if params.Heartbeat != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "heartbeat", *params.Heartbeat, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -1928,6 +1962,8 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteFlatKeysWithResponse Delete all keys
 	//
+	// With `key` it deletes only that key or prefix.
+	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
@@ -1935,7 +1971,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetFlatKeysWithResponse List all keys, or wait for any change
 	//
-	// It needs `prefix=true`.
+	// It needs `prefix=true`, or `key` to read what that names.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2698,6 +2734,8 @@ func (r PutFlatKeyResponse) ContentType() string {
 
 // DeleteFlatKeysWithResponse Delete all keys
 //
+// With `key` it deletes only that key or prefix.
+//
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v3/keys (the `DeleteFlatKeys` operationId).
@@ -2711,7 +2749,7 @@ func (c *ClientWithResponses) DeleteFlatKeysWithResponse(ctx context.Context, pa
 
 // GetFlatKeysWithResponse List all keys, or wait for any change
 //
-// It needs `prefix=true`.
+// It needs `prefix=true`, or `key` to read what that names.
 //
 // Returns a wrapper object for the known response body format(s).
 //

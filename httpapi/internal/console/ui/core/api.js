@@ -8,7 +8,7 @@ import { queryString } from "./router.js";
 /**
  * A request as data, so that it can be both sent and shown as a curl command.
  * @typedef {object} Call
- * @property {string} path percent-encoded and without a leading slash, such as "v2/members"
+ * @property {string} path percent-encoded and without a leading slash, such as "v2/members". It may end with a query, as from keyPath
  * @property {string} [method] GET if absent
  * @property {import("./router.js").Query} [query]
  * @property {Record<string, string>} [headers]
@@ -55,16 +55,22 @@ export function credentialsFor(call) {
  * @returns {string}
  */
 export function urlOf(call) {
-  return ROOT + call.path + queryString(call.query);
+  const query = queryString(call.query);
+  return ROOT + call.path + (call.path.includes("?") ? query.replace("?", "&") : query);
 }
+
+/** Keys that survive the cleaning of a path: plain names, each after a single slash but the first. */
+const PLAIN_KEY = /^(?:[\w-][\w.-]*(?:\/|$))*$/;
 
 /**
  * @param {Api} api
  * @param {string} key
- * @returns {string} the path of a key. v3's slashes are encoded, so that no browser or proxy merges them or resolves ".."
+ * @returns {string} the path of a key. A v3 key that a browser or proxy could rewrite there goes into the query
  */
 export function keyPath(api, key) {
-  return api === "v2" ? `v2/keys${percentEncode(key)}` : `v3/keys/${percentEncode(key).replaceAll("/", "%2F")}`;
+  if (api === "v2") return `v2/keys${percentEncode(key)}`;
+  const encoded = percentEncode(key).replaceAll("/", "%2F");
+  return PLAIN_KEY.test(key) ? `v3/keys/${encoded}` : `v3/keys?key=${encoded}`;
 }
 
 /**
