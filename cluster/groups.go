@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -76,6 +77,21 @@ func (l *groupList) runs(g *group) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return g.running
+}
+
+// barrier is the Barrier of a group. It waits for a replica that this member is about to start.
+func (l *groupList) barrier(ctx context.Context, shard uint64) error {
+	for {
+		groups, changed := l.running()
+		if i := slices.IndexFunc(groups, func(g *group) bool { return g.Shard == shard }); i >= 0 {
+			return groups[i].Barrier(ctx)
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
 }
 
 // all returns every group, even if its replica has not started.

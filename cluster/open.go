@@ -133,7 +133,7 @@ func (n *Node) setUpMembership() {
 		Identity: n.id, State: n.meta, Directory: n.peers, MetaGroup: n.metaGroup,
 		Transport: n.transport, Dialer: n.cfg.dialer(), Strict: n.cfg.StrictReconfig, Life: n.life, Log: n.log,
 		MaxLearners: n.cfg.MaxLearners, OffersV3: n.cfg.offeredVersion() >= formats.ClusterGroups,
-		Barrier: func(ctx context.Context, shard uint64) error { return n.groups.byShard(shard).Barrier(ctx) },
+		Barrier: n.groups.barrier,
 	}
 	n.authLease = authlease.New(n.members)
 	n.upgrader = n.newUpgrader()
