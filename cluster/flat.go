@@ -52,7 +52,7 @@ func whyNoFlat(s UpgradeStatus) string {
 func (n *Node) flatConfig(r datadir.Replica) flatspace.Config {
 	return flatspace.Config{
 		ClusterID: n.id.ClusterID, Retention: flatspace.Retention(n.cfg.Retention), QuotaBytes: n.cfg.QuotaBytes,
-		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space,
+		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space, DiskBytes: int64(n.diskSize),
 		Alone:      func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
 		StoreBytes: func() int64 { return n.storeBytes(r.Shard) },
 	}

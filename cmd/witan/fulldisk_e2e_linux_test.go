@@ -137,6 +137,7 @@ func TestE2EV3OnASmallDisk(t *testing.T) {
 		eventually(t, "a put is accepted", func() bool { return accepted("k") })
 	}
 	m.awaitLog(t, "compacted early")
+	m.awaitLog(t, "history-limit")
 
 	keys := 0
 	for ; keys < 500; keys++ { // a refusal before that ends when the history is cut

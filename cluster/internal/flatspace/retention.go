@@ -25,11 +25,15 @@ type Retention struct {
 var defaultRetention = Retention{Age: time.Hour, Revisions: 100_000}
 
 const (
-	quotaInterval   = 500 * time.Millisecond // between two checks of the quota
+	quotaInterval   = 500 * time.Millisecond // between two checks of the quota and of the history's size
 	longestInterval = time.Minute            // between two compactions for age; otherwise a tenth of the age
 	// revisionsAge is the age if only revisions are counted. etcd compacts at this interval, and a paged
 	// read needs the time.
 	revisionsAge = 5 * time.Minute
+
+	// diskShare is how many times the history fits on the disk. A member that gets a snapshot needs room
+	// for its old store, the received file and the new store, beside its raft log and its reserve.
+	diskShare = 16
 
 	cutTimeout     = time.Second      // for a compaction that a full disk asks for; there may be no quorum
 	reportInterval = 10 * time.Second // between two lines in the log
@@ -71,7 +75,7 @@ func (t *timeline) advance(now time.Time, revision int64, age time.Duration) int
 	return 0
 }
 
-// Run keeps the history within its retention and the quota while this member leads, and logs when the
+// Run keeps the history within its retention, the quota and its share of the disk while this member leads, and logs when the
 // store reaches the quota. It returns when ctx ends.
 func (s *Space) Run(ctx context.Context) {
 	retention := s.cfg.Retention.withDefaults()
@@ -80,7 +84,7 @@ func (s *Space) Run(ctx context.Context) {
 	if !retention.All {
 		expire = time.Tick(retention.interval())
 	}
-	if s.cfg.QuotaBytes > 0 {
+	if s.cfg.QuotaBytes > 0 || !retention.All {
 		quota = time.Tick(quotaInterval)
 	}
 	for over := false; ; {
@@ -91,8 +95,8 @@ func (s *Space) Run(ctx context.Context) {
 		case <-expire:
 			err = s.expireHistory(ctx, retention, &seen)
 		case <-quota:
-			over = s.logQuota(over)
-			err = s.cutForQuota(ctx)
+			over = s.cfg.QuotaBytes > 0 && s.logQuota(over)
+			err = s.cutForRoom(ctx)
 		}
 		if err != nil {
 			s.log.Debug().Err(err).Msg("the history is not compacted yet")
@@ -119,14 +123,18 @@ func (s *Space) compact(ctx context.Context, revision int64) error {
 	return err
 }
 
-// cutForQuota shortens the history to what the quota leaves for it. It spares the newest revision, so
-// that the compaction which etcd's users make after NOSPACE still succeeds.
-func (s *Space) cutForQuota(ctx context.Context) error {
+// cutForRoom shortens the history to its share of the disk, and to what the quota leaves for it. It spares
+// the newest revision, so that the compaction which etcd's users make after NOSPACE still succeeds.
+func (s *Space) cutForRoom(ctx context.Context) error {
 	if s.cfg.Retention.All || !s.Group.IsLeader() {
 		return nil
 	}
 	stats := s.Store.Stats()
-	return s.cutHistory(ctx, max(s.cfg.QuotaBytes-stats.LiveBytes, 0), stats.Revision-1, "quota")
+	keep, reason := s.cfg.DiskBytes/diskShare, "history-limit"
+	if left := max(s.cfg.QuotaBytes-stats.LiveBytes, 0); s.cfg.QuotaBytes > 0 && left < keep {
+		keep, reason = left, "quota"
+	}
+	return s.cutHistory(ctx, keep, stats.Revision-1, reason)
 }
 
 // cutHistory compacts the older half of the history, until at most keep bytes are left or it begins at

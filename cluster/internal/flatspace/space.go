@@ -39,6 +39,7 @@ type Config struct {
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
 	Disk       Disk
+	DiskBytes  int64 // the size of Disk
 }
 
 // Disk is the file system of the data directory. See datadir.Space.
