@@ -84,7 +84,7 @@ func TestRestoreInterrupted(t *testing.T) {
 		n.Close()
 		t.Fatal("it started")
 	}
-	if !strings.Contains(err.Error(), "remove the directory") {
+	if !strings.Contains(err.Error(), "move the directory aside") {
 		t.Errorf("%v", err)
 	}
 }

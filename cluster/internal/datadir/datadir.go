@@ -107,7 +107,7 @@ func CheckNoData(dir string) error {
 // CheckNotRestoring returns an error if a restore into dir was interrupted.
 func CheckNotRestoring(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, RestoringFile)); err == nil {
-		return fmt.Errorf("cluster: witan restore has not finished in %s; remove the directory and restore again", dir)
+		return fmt.Errorf("cluster: witan restore has not finished in %s; move the directory aside and restore again", dir)
 	}
 	return nil
 }

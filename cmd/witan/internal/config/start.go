@@ -44,7 +44,7 @@ func (c *Config) ValidateStart() error {
 func (c *Config) checkMemberDir() error {
 	switch {
 	case c.hasProxyData():
-		return fmt.Errorf("--data-dir: %s holds both a member and a gateway (proxy/); remove what is not wanted", c.DataDir)
+		return fmt.Errorf("--data-dir: %s holds both a member and a gateway (proxy/); move proxy/ aside to run the member, or choose another --data-dir for the gateway", c.DataDir)
 	case c.Proxy != "off":
 		return fmt.Errorf("--proxy=%s: %s holds a member, and a gateway has no data; choose another --data-dir or leave out --proxy", c.Proxy, c.DataDir)
 	}
