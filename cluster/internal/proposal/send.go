@@ -89,9 +89,9 @@ func (p *Proposer[C, R]) awaitDispatch(ctx context.Context, b *bundle[R]) error 
 	}
 }
 
-// seal keeps further commands out of b, and sets its deadline. It first lingers if many writers are expected, and yields
-// the processor, so that goroutines that are about to propose can still join. Neither delays a
-// single writer.
+// seal keeps further commands out of b, and sets its deadline. It first lingers if many writers are
+// expected, and yields the processor, so that goroutines that are about to propose can still join.
+// Neither delays a single writer.
 func (p *Proposer[C, R]) seal(b *bundle[R]) {
 	var gathered <-chan struct{}
 	var limit time.Duration
