@@ -51,6 +51,7 @@ func listen(ctx context.Context, flag string, urls []string) (listeners []port, 
 	}()
 	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 30 * time.Second}}
 	lc.Control = limitUnsent
+	lc.SetMultipathTCP(false) // Go's default on Linux, where connections of such a socket do not inherit the limit
 	ports, err := cluster.Ports(urls)
 	if err != nil {
 		return nil, err

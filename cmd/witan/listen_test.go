@@ -3,11 +3,14 @@ package main
 import (
 	"bytes"
 	"errors"
+	"net"
 	"net/http"
 	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestListenSaysWhichAddressIsTaken(t *testing.T) {
@@ -28,6 +31,36 @@ func TestListenSaysWhichAddressIsTaken(t *testing.T) {
 		t.Fatalf("the first address was not given back: %v", err)
 	}
 	_ = again[0].Close()
+}
+
+func TestConnectionsLimitUnsentBytes(t *testing.T) {
+	ports, err := listen(t.Context(), "listen-client-urls", []string{"http://127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeAll(ports)
+	client, err := new(net.Dialer).DialContext(t.Context(), "tcp", ports[0].Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = client.Close() }()
+	conn, err := ports[0].Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	socket, err := conn.(*net.TCPConn).SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var limit int
+	var optErr error
+	err = socket.Control(func(fd uintptr) {
+		limit, optErr = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT)
+	})
+	if err = errors.Join(err, optErr); err != nil || limit != maxUnsent {
+		t.Errorf("the limit is %d, want %d: %v", limit, maxUnsent, err)
+	}
 }
 
 // At --listen-metrics-urls, members and gateways serve probes but not keys.
