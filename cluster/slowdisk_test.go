@@ -104,7 +104,7 @@ func TestRenewalsPassAStalledDisk(t *testing.T) {
 func TestRenewalDoesNotOvertakeTheClock(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-	var readings atomic.Int64 // two groups read the time ten times a second
+	var readings atomic.Int64 // two groups read the time twenty times a second
 	c.Config(0).Now = func() time.Time { readings.Add(1); return time.Now() }
 	for i := range 3 {
 		c.Config(i).ElectionTimeout = 2 * time.Second
@@ -117,17 +117,17 @@ func TestRenewalDoesNotOvertakeTheClock(t *testing.T) {
 		n += readings.Load()
 		clustertest.Eventually(t, "the clock was read", func() bool { return readings.Load() >= n })
 	}
-	afterReadings(4)
+	afterReadings(8)
 
 	resume := stall(t, leader)
-	afterReadings(18)
+	afterReadings(36)
 	sent := time.Now()
 	renewed := make(chan error)
 	go func() {
 		_, err := follower.Do(t.Context(), withTTL("/held", 2, true), 0)
 		renewed <- err
 	}()
-	afterReadings(2)
+	afterReadings(4)
 	resume()
 	if err := <-renewed; err != nil {
 		t.Fatal(err)

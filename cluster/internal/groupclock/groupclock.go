@@ -21,10 +21,11 @@ import (
 
 const (
 	// advanceEvery is the interval between advances, and maxAdvance the longest advance. A timer
-	// may be late by their difference before the clock loses time. The rest of a tick is the time
-	// that an advance may wait before it is in the log.
+	// may be late by their difference before the clock loses time. The rest of a tick, logWait, is
+	// the time that an advance may wait before it is in the log.
 	advanceEvery = envelope.Tick * 2 / 5
 	maxAdvance   = envelope.Tick * 4 / 5
+	logWait      = envelope.Tick - maxAdvance
 )
 
 // overdueEvery replaces advanceEvery while more keys are due than one advance expires. These extra
@@ -78,6 +79,7 @@ func Run(ctx context.Context, r *replica.Replica, st Source, send func(envelope.
 			continue
 		}
 		d.step(now(), clock, term, leading && keys > 0)
+		d.endStep(now())
 		next := advanceEvery
 		if overdue {
 			next = overdueEvery
@@ -99,6 +101,14 @@ func (d *driver) inFlight(clock int64) bool {
 func (d *driver) step(now time.Time, clock int64, term uint64, run bool) {
 	if !run || term != d.term || !d.confirm(now, clock) || !d.propose(now, clock) {
 		d.term, d.last, d.base, d.sent = term, now, clock, d.sent[:0]
+	}
+}
+
+// endStep discards the time of a step that took long, as in a process that was paused. A renewal may
+// have passed the advance of that step, so the next advance must not cover the same wait too.
+func (d *driver) endStep(now time.Time) {
+	if now.Sub(d.last) > logWait {
+		d.last = now
 	}
 }
 

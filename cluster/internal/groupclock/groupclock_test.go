@@ -29,9 +29,6 @@ func (l *raftLog) add(cmd envelope.Envelope, arrives, commits time.Duration) {
 	slices.SortStableFunc(l.entries, func(a, b logged) int { return int(a.appended - b.appended) })
 }
 
-// logWait is how long an advance may wait at the leader to be logged.
-const logWait = envelope.Tick - maxAdvance
-
 // TestClockIsNeverEarly simulates two members over a log that commits slowly, loses proposals and
 // changes leaders. The log also accepts advances from a deposed leader that does not know it yet.
 // (Such an advance is superfluous but never old: it gets through only after the first message of
@@ -79,6 +76,21 @@ func TestClockIsNeverEarly(t *testing.T) {
 		}
 		checkNeverEarly(t, log.entries, slack)
 	})
+}
+
+// The leader is paused between reading the time and proposing, and a renewal gets into the log first.
+func TestPauseBeforeAnAdvance(t *testing.T) {
+	start := time.Now()
+	var gained time.Duration
+	d := driver{send: func(e envelope.Envelope) error { gained += time.Duration(e.Step); return nil }}
+	d.step(start, 0, 1, true)
+	d.step(start.Add(maxAdvance), 0, 1, true)
+	renewed := start.Add(time.Second)
+	d.endStep(renewed)
+	d.step(renewed.Add(time.Millisecond), 0, 1, true)
+	if gained > envelope.Tick {
+		t.Errorf("the clock gains %v in the millisecond after a renewal", gained)
+	}
 }
 
 func millis(t *rapid.T, name string, limit int) time.Duration {
