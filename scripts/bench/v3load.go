@@ -25,7 +25,8 @@ type caller struct {
 	kv       pb.KVClient
 	auth     pb.AuthClient
 	random   *rand.Rand
-	revision int64 // of its own key
+	revision int64         // of its own key
+	interval time.Duration // between the starts of its calls; with 0 it does not pause
 	latency  histogram
 }
 
@@ -105,7 +106,12 @@ func repeat(ctx context.Context, callers []*caller, op operation, until time.Tim
 	defer cancel()
 	defer time.AfterFunc(time.Until(until)+requestTimeout, cancel).Stop()
 	return together(callers, func(c *caller) error {
-		for now, first := time.Now(), true; first || now.Before(until); first = false {
+		due := time.Now().Add(c.interval * time.Duration(c.number) / time.Duration(len(callers)))
+		for now, first := time.Now(), true; first || now.Before(until) && due.Before(until); first = false {
+			if c.interval > 0 {
+				time.Sleep(time.Until(due))
+				now, due = time.Now(), due.Add(c.interval)
+			}
 			if err := op(ctx, c); err != nil {
 				return err
 			}
