@@ -69,7 +69,7 @@ func (s electionService) Resign(ctx context.Context, r *v3electionpb.ResignReque
 	if err != nil {
 		return nil, err
 	}
-	header, err := q.leave(ctx, p)
+	header, err := q.leave(ctx, p.key, p.is)
 	if err != nil {
 		return nil, queueError(err)
 	}

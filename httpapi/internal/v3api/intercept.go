@@ -49,15 +49,17 @@ func (s *Services) unary(ctx context.Context, req any, method string, handler gr
 	if err == nil {
 		err = s.permit(ctx, &rights, rt, req)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return s.refuse(ctx, req, err)
+	}
+	if changesKeys(req) && s.config.Guard.AnyAuthEnabled() {
+		ctx = s.whilePermitted(ctx, caller, rights.Version, rt, req)
+	}
+	switch {
 	case rt.Waits != route.Never:
 		return s.wait(s.open.add(ctx, &openCall{route: rt, caller: caller, needsLeader: needsLeader(ctx)}), req, handler)
 	case rt.Write == route.Root:
 		ctx = context.WithValue(ctx, callerKey{}, new(caller))
-	case changesKeys(req) && s.config.Guard.AnyAuthEnabled():
-		ctx = s.whilePermitted(ctx, caller, rights.Version, rt, req)
 	}
 	resp, err := handler(ctx, req)
 	if err == nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -40,11 +40,11 @@ func (s lockService) Unlock(ctx context.Context, r *v3lockpb.UnlockRequest) (*v3
 	if err != nil {
 		return nil, err
 	}
-	deleted, err := space.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: r.Key}, nil)
+	header, err := queue{space: space}.leave(ctx, r.Key, func(*mvccpb.KeyValue) bool { return true })
 	if err != nil {
 		return nil, queueError(err)
 	}
-	return &v3lockpb.UnlockResponse{Header: deleted.Header}, nil
+	return &v3lockpb.UnlockResponse{Header: header}, nil
 }
 
 // queueError returns err as Lock and Election report it. In etcd, all their errors have the code

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/permit"
 )
 
 const (
@@ -45,6 +46,9 @@ type place struct {
 	key            []byte
 	created, lease int64
 }
+
+// is reports whether kv, which has the key of p, is that place.
+func (p place) is(kv *mvccpb.KeyValue) bool { return kv.CreateRevision == p.created }
 
 // createdAt is the condition that key was created at revision. With 0, it is that key is absent.
 func createdAt(key []byte, revision int64) *pb.Compare {
@@ -113,9 +117,10 @@ func (q queue) acquire(ctx context.Context, lease int64, value []byte, replace b
 	// A place that was the first already when this call took it over may be held through an earlier call.
 	mayBeHeld := w.first && w.claimed != w.created
 	if err != nil && !errors.Is(err, errPlaceLost) && w.claimed != 0 && !mayBeHeld {
-		leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+		// A caller that has lost its permission leaves too.
+		leaving, cancel := context.WithTimeout(permit.With(context.WithoutCancel(ctx), nil), leaveTimeout)
 		defer cancel()
-		_, _ = q.deleteIf(leaving, modifiedAt(w.key, w.claimed)) // the caller gets the first error
+		_, _ = q.deleteAt(leaving, w.key, w.claimed) // the caller gets the first error
 	}
 	return w.place, header, err
 }
@@ -222,14 +227,22 @@ func (q queue) setValue(ctx context.Context, p place, value []byte) (*pb.Respons
 	return r.GetHeader(), err
 }
 
-// leave deletes p if it is still there.
-func (q queue) leave(ctx context.Context, p place) (*pb.ResponseHeader, error) {
-	return q.deleteIf(ctx, createdAt(p.key, p.created))
+// leave deletes key if it is there and meant accepts it. Like a claim, the delete is conditional on what the
+// call has seen while its client still waited, so a delete that lands late does not end a later grant.
+func (q queue) leave(ctx context.Context, key []byte, meant func(*mvccpb.KeyValue) bool) (*pb.ResponseHeader, error) {
+	for {
+		seen, err := q.space.Range(ctx, &pb.RangeRequest{Key: key, KeysOnly: true}, nil)
+		if err = cmp.Or(err, ctx.Err()); err != nil || len(seen.Kvs) == 0 || !meant(seen.Kvs[0]) {
+			return seen.GetHeader(), err
+		}
+		if r, err := q.deleteAt(ctx, key, seen.Kvs[0].ModRevision); err != nil || r.Succeeded {
+			return r.GetHeader(), err
+		}
+	}
 }
 
-// deleteIf deletes the key of a condition if that holds.
-func (q queue) deleteIf(ctx context.Context, c *pb.Compare) (*pb.ResponseHeader, error) {
-	remove := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: c.Key}}
-	r, err := q.space.Txn(ctx, &pb.TxnRequest{Compare: []*pb.Compare{c}, Success: []*pb.RequestOp{{Request: remove}}}, nil)
-	return r.GetHeader(), err
+// deleteAt deletes key if it was last written at revision.
+func (q queue) deleteAt(ctx context.Context, key []byte, revision int64) (*pb.TxnResponse, error) {
+	remove := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}
+	return q.space.Txn(ctx, &pb.TxnRequest{Compare: []*pb.Compare{modifiedAt(key, revision)}, Success: []*pb.RequestOp{{Request: remove}}}, nil)
 }

@@ -21,12 +21,12 @@ func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatap
 	if s.before--; s.before == -1 {
 		close(s.hung)
 		<-s.wake
+		ctx = context.WithoutCancel(ctx) // the write was on its way already
 	}
 	return s.Space.Txn(ctx, r, reserve)
 }
 
-func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
-	t.Parallel()
+func startSpace(t *testing.T) flatapi.Space {
 	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
 	var space flatapi.Space
 	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
@@ -34,6 +34,12 @@ func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 		space, err = node.Flat()
 		return err == nil && space.Leader() != 0
 	})
+	return space
+}
+
+func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
+	t.Parallel()
+	space := startSpace(t)
 	for name, c := range map[string]struct {
 		hangsAfter int
 		want       string // the value of a later call, which must stay; "" if there is none
@@ -65,7 +71,7 @@ func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 			}()
 			<-hanging.hung
 			giveUp()
-			_, err = q.leave(ctx, holder)
+			_, err = q.leave(ctx, holder.key, holder.is)
 			must(err)
 			if c.want != "" {
 				_, _, err = q.acquire(ctx, lease.ID, []byte(c.want), true)
@@ -84,5 +90,34 @@ func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 				t.Errorf("the first of the queue is %q, want %q; the abandoned call ended with %v", got, c.want, abandonedErr)
 			}
 		})
+	}
+}
+
+// An Unlock or Resign hangs; its client gives up, takes the same place again, and must keep it.
+func TestAbandonedReleaseKeepsLaterGrant(t *testing.T) {
+	t.Parallel()
+	space, ctx := startSpace(t), t.Context()
+	q := newQueue(space, []byte("lock"))
+	held, _, err := q.acquire(ctx, 0, nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	hanging := &hangingSpace{Space: space, hung: make(chan struct{}), wake: make(chan struct{})}
+	abandoned, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	ended := make(chan error)
+	go func() {
+		_, err := newQueue(hanging, []byte("lock")).leave(abandoned, held.key, held.is)
+		ended <- err
+	}()
+	<-hanging.hung
+	giveUp()
+	if _, _, err := q.acquire(ctx, held.lease, nil, false); err != nil {
+		t.Fatal(err)
+	}
+	close(hanging.wake)
+	<-ended
+	if r, err := space.Range(ctx, q.head(true), nil); err != nil || len(r.Kvs) != 1 {
+		t.Errorf("the later grant is gone: %v, %v", r, err)
 	}
 }

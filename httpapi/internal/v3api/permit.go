@@ -8,6 +8,8 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
+	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/permit"
 )
 
@@ -57,7 +59,9 @@ func (s *Services) permit(ctx context.Context, r *access.V3Rights, rt *route.Rou
 
 func changesKeys(req any) bool {
 	switch req.(type) {
-	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest, *pb.LeaseRevokeRequest:
+	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest, *pb.LeaseRevokeRequest,
+		*v3lockpb.LockRequest, *v3lockpb.UnlockRequest,
+		*v3electionpb.CampaignRequest, *v3electionpb.ProclaimRequest, *v3electionpb.ResignRequest:
 		return true
 	}
 	return false
