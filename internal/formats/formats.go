@@ -15,9 +15,11 @@ const (
 	ClusterInitial = 1
 	// ClusterGroups records the version in the meta group, and lets a running cluster gain groups.
 	ClusterGroups = 2
+	// ClusterContinuity has the commands that keep watches right across compactions and restores.
+	ClusterContinuity = 3
 
 	// Cluster is the newest version that this build supports.
-	Cluster = ClusterGroups
+	Cluster = ClusterContinuity
 )
 
 // CheckCluster returns an error if a cluster version is newer than this build.
@@ -132,6 +134,8 @@ var All = []Format{
 	{"backup", BackupFlat, third, ClusterGroups, "keys, leases and users of the v3 API; the end of a snapshot"},
 	{"dump", DumpFlat, third, ClusterGroups, "keys of the flat key space, of any bytes, with their leases"},
 	{"mirror state", MirrorStateFlat, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
+
+	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.
