@@ -75,6 +75,8 @@ exact 200 GET /v2/history/dir
 exact 401 DELETE /v2/keys/dir?recursive=true
 exact 401 POST /v2/batch {"ops":[{"op":"delete","key":"/dir","recursive":true}]}
 exact 401 PUT /v2/keys/dir ttl=1&prevExist=true
+exact 401 PUT /v2/keys/dir ttl=1&prevExist=true&refresh=true
+exact 404 PUT /v2/keys/lock ttl=1&prevExist=true&refresh=true
 exact 401 PUT /v2/keys/lock dir=true&ttl=1
 exact 401 POST /v2/batch {"ops":[{"op":"set","key":"/lock","dir":true},{"op":"update","key":"/lock","ttl":9999}]}
 exact 401 POST /v2/batch {"ops":[{"op":"createInOrder","key":"/lock"},{"op":"update","key":"/lock","ttl":9999}]}
@@ -120,6 +122,10 @@ func TestPermissionsOnKeys(t *testing.T) {
 		checkGrantCases(t, address)
 		if _, body := request(t, address, "GET", "/v2/history/drop/3", "", basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
 			t.Errorf("the history does not name the user: %s", body)
+		}
+		_, body := request(t, address, "PUT", "/v2/keys/lock", "refresh=true&ttl=9999&prevExist=true", basic("exact:pw"))
+		if !strings.Contains(body, `"action":"update"`) {
+			t.Errorf("a refresh is no update: %s", body)
 		}
 		checkRevocations(t, b, address)
 	})

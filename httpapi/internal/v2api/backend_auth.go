@@ -94,14 +94,32 @@ func (b *authBackend) Do(ctx context.Context, cmd store.Command, seen uint64) (c
 	if grant.IsRoot() {
 		return b.Backend.Do(ctx, cmd, seen)
 	}
-	if err := b.checkCommand(ctx, grant, &cmd); err != nil {
+	do := b.Backend.Do
+	if writes := grant.Writes(cmd.Key); cmd.Op == store.OpUpdate && cmd.Refresh && writes.Node && !writes.Below {
+		do = b.refreshFile
+	} else if err := b.checkCommand(ctx, grant, &cmd); err != nil {
 		return cluster.Answer{}, err
 	}
-	a, err := b.Backend.Do(ctx, cmd, seen)
+	a, err := do(ctx, cmd, seen)
 	a.Event = redact(grant, a.Event)
 	a.Batch = slices.Clone(a.Batch) // the store shares it with the watchers
 	for i, e := range a.Batch {
 		a.Batch[i] = redact(grant, e)
+	}
+	return a, err
+}
+
+// refreshFile makes an update that refreshes, and denies it on a directory. A renewal must not wait for this
+// member's disk, as a look at the key would. A swap without a condition does the same, to files only.
+func (b *authBackend) refreshFile(ctx context.Context, cmd store.Command, seen uint64) (cluster.Answer, error) {
+	cmd.Op = store.OpCompareAndSwap
+	a, err := b.Backend.Do(ctx, cmd, seen)
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeNotFile {
+		return cluster.Answer{}, denied()
+	}
+	if a.Event != nil {
+		updated := *a.Event
+		updated.Action, a.Event = store.ActionUpdate, &updated
 	}
 	return a, err
 }
