@@ -42,6 +42,9 @@ func TestGRPC(t *testing.T) {
 		"gateway": testGatewayForwardsCalls, "gateway fails over": testGatewayFailsOver, "gateway reads": testReadOnlyGateway,
 		"gateway with JSON": testGatewayForwardsJSONStreams, "TLS": testGRPCOverTLS,
 
+		"relay": testRelay, "relay and limits": testRelayKeepsLimits, "relay and pages": testRelayRefusesPages, "relay and stop": testRelayStops,
+		"relay and direct clients": testRelayTakesOnlyProxies,
+
 		"renewals": testRenewalsShareCommands, "range stream": testRangeStream,
 		"large range": testLargeRange, "unread large range": testUnreadLargeRange,
 	} {
@@ -273,7 +276,7 @@ func testSplit(t *testing.T, node *cluster.Node) {
 	member := serve(t, node, httpapi.Config{})
 	for _, address := range []string{member, serveGateway(t, member, 0)} {
 		expectStatus(t, "gRPC", dialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).put(1), "OK")
-		for http2, want := range map[bool]string{false: `"key":"/split"`, true: "with curl, use --http1.1"} {
+		for _, http2 := range []bool{false, true} {
 			transport := &http.Transport{Protocols: new(http.Protocols), DisableKeepAlives: true}
 			transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return dialTrickle(ctx, address) }
 			transport.Protocols.SetHTTP1(!http2)
@@ -284,7 +287,7 @@ func testSplit(t *testing.T, node *cluster.Node) {
 				t.Fatal(err)
 			}
 			body, err := io.ReadAll(resp.Body)
-			if !strings.Contains(string(body), want) || http2 != (resp.StatusCode == http.StatusHTTPVersionNotSupported) {
+			if !strings.Contains(string(body), `"key":"/split"`) || http2 != (resp.ProtoMajor == 2) {
 				t.Errorf("%s: %s %s, %v", resp.Proto, resp.Status, body, err)
 			}
 		}

@@ -212,11 +212,11 @@ func newServer(c Config) *Server {
 		Logger:        s.log,
 	})
 	s.limiter = admission.New(c.Admission, s.longPolls.Watches)
-	s.grpc = grpcserver.New(grpcserver.Config{
-		Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
-	})
 	s.http = httpserver.NewWithHTTP2(handler, base, c.Limits, s.log)
 	clientconn.ConfigureServer(s.http)
+	s.grpc = grpcserver.New(grpcserver.Config{
+		HTTP1: s.http, Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+	})
 	return s
 }
 

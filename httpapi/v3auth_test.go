@@ -40,6 +40,7 @@ func TestV3Auth(t *testing.T) {
 		"the Go client logs in again":   testGoClientLogsInAgain,
 		"credentials over HTTP":         testV3CredentialsOverHTTP,
 		"certificates":                  testV3Certificates,
+		"the relay":                     testRelayKnowsTheCaller,
 		"the audit log":                 testV3AuthAudit,
 	})
 }

@@ -132,14 +132,14 @@ func Open(c Config) *Gateway {
 	g.limiter = admission.New(c.Admission, func() int { return 0 }) // a gateway parks no watches
 	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
 	g.channels = &channels{config: &g.config, conns: map[url.URL]*grpc.ClientConn{}}
-	g.grpc = grpcserver.New(grpcserver.Config{
-		Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
-	})
-	g.members = newMemberPoller(g)
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
 	g.http = httpserver.NewWithHTTP2(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
+	g.grpc = grpcserver.New(grpcserver.Config{
+		HTTP1: g.http, Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+	})
+	g.members = newMemberPoller(g)
 	g.work.Go(func() { g.healthLoop(g.closing) })
 	return g
 }

@@ -20,7 +20,7 @@ const proxyURL = "http://127.0.0.1:8080/witan"
 // TestE2EProxies runs the configurations of docs/proxy.md as they stand, in a network namespace that
 // has the addresses of the page.
 func TestE2EProxies(t *testing.T) {
-	need(t, "nginx and haproxy", "sh", "-c", "command -v nginx && command -v haproxy")
+	need(t, "nginx, haproxy and etcdctl", "sh", "-c", "command -v nginx && command -v haproxy && command -v etcdctl")
 	isolated(t, func(t *testing.T, dir string) {
 		run(t, "make", "build")
 		run(t, "install", "bin/witan", "bin/witanctl", dir)
@@ -42,8 +42,10 @@ func TestE2EProxies(t *testing.T) {
 			useProxy(t, dir)
 		})
 		step(t, "HAProxy", func(t *testing.T) {
-			startProxy(t, codeBlocks(t, "proxy.md", "HAProxy")[0], "haproxy", "-db", "-f")
+			startProxy(t, codeBlocks(t, "proxy.md", "HAProxy")[0]+codeBlocks(t, "proxy.md", "gRPC through HAProxy")[0], "haproxy", "-db", "-f")
 			useProxy(t, dir)
+			wantText(t, run(t, "env", "ETCDCTL_API=3", "etcdctl", "--endpoints=127.0.0.1:8379", "--command-timeout=1m", "put", "call", "by gRPC"), "OK")
+			wantText(t, fetch(t, http.MethodGet, "http://127.0.0.1:8379/v3/keys/call", ""), "by gRPC")
 
 			stop(t, members[0])
 			for range 6 {

@@ -34,7 +34,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/services", "access failure queryvalue reply route clientconn budget httpserver observe " +
 		"cluster auth store watch refusal v2code internal/service", "it only reads keys"},
 	{"httpapi/internal/nameserver", "services access route internal/service loglimit", "it sees the keys only as services"},
-	{"httpapi/internal/grpcserver", "reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
+	{"httpapi/internal/relay", "reply route clientconn budget httpserver refusal", "it passes requests on, and serves none"},
+	{"httpapi/internal/grpcserver", "relay reply route clientconn admission budget httpserver observe refusal flatapi", "members and gateways share it"},
 	{"httpapi/internal/v3api", "permit access failure reply route audit password refusal cluster store budget flatapi flatauth v3lockpb v3electionpb", "it knows neither gRPC connections nor JSON"},
 	{"httpapi/internal/v3json", "v3api v3http refusal reply route clientconn budget httpserver observe flatapi", "it only encodes the calls of the services"},
 	{"httpapi/internal/v3rest", "v3api v3http access queryvalue rawvalue reply route search clientconn budget httpserver observe flatapi", "it is a view of the services"},

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/refusal"
@@ -105,7 +106,7 @@ func (c *Call) Outcome(err error) error {
 // errRepeatable refuses a write of etcd's Go client when nothing was done. That client repeats a write
 // after Unavailable only if it has this text: up to 100 times, at its endpoints in turn. Reads and other
 // clients get the cause.
-var errRepeatable = status.Error(codes.Unavailable, "there is no connection available")
+var errRepeatable = status.Error(codes.Unavailable, relay.Repeatable)
 
 // recoverPanic turns a handler's panic into an error. It must be deferred.
 func (s *Server) recoverPanic(c *Call, err *error) {

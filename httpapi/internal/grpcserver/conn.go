@@ -25,7 +25,9 @@ type conn struct {
 
 	tlsState func() *tls.ConnectionState // computed once
 
-	opening *opening // nil once the first request has been read; owned by the reader
+	opening *opening    // nil once the first request has been read; owned by the reader
+	opened  atomic.Bool // opening is nil
+	moved   atomic.Bool // the relay has the connection, so grpc-go must leave it alone; set under writeMu
 	unsent  unsent
 
 	calls  atomic.Int64 // that are being served
@@ -34,6 +36,7 @@ type conn struct {
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
 	ack        delayedAck
+	acks       int // of settings, that were written before opened
 
 	mu        sync.Mutex // taken before writeMu
 	idleTimer *time.Timer
@@ -41,11 +44,12 @@ type conn struct {
 	closed    bool
 }
 
-func newConn(s *Server, nc net.Conn, read []byte) *conn {
+func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
 	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
 	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
 	c.tlsState = sync.OnceValue(func() *tls.ConnectionState { return tlsStateOf(nc) })
 	c.opening = newOpening(c, bytes.Clone(read))
+	c.opening.over = piped
 	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -69,6 +73,12 @@ func (c *conn) Read(p []byte) (n int, err error) {
 func (c *conn) Write(p []byte) (int, error) {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
+	if c.moved.Load() {
+		return 0, net.ErrClosed
+	}
+	if !c.opened.Load() {
+		c.acks += countAcks(p)
+	}
 	if timeout := c.server.config.Limits.WriteTimeout; time.Until(c.writeTimer) < timeout {
 		c.writeTimer = time.Now().Add(timeout + timeout/8)
 		_ = c.Conn.SetWriteDeadline(c.writeTimer) // on a broken connection the write fails too
@@ -115,6 +125,9 @@ func (c *conn) Close() error {
 	c.mu.Unlock()
 	c.unsent.close()
 	c.server.forget(c)
+	if c.moved.Load() {
+		return nil
+	}
 	return c.Conn.Close()
 }
 

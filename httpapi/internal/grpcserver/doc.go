@@ -3,7 +3,8 @@
 //
 // A connection that begins with the preface of HTTP/2 comes here (split.go), after the limit of
 // connections and TLS. Each [Call] passes the steps of chain.go, as its row in route.Table asks, and
-// reaches the [Handler].
+// reaches the [Handler]. A connection that may carry other requests too moves on to package relay
+// (opening.go), which sends its calls back here.
 //
 // # Memory
 //

@@ -3,9 +3,11 @@ package grpcserver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"net"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,6 +23,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+	"github.com/witan-kv/witan/httpapi/internal/relay"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
@@ -56,6 +59,7 @@ type Handler func(*Call) error
 
 // Config configures a Server. All fields but BodyGrace are required.
 type Config struct {
+	HTTP1    *http.Server // serves the other requests on the port; New wraps its handler
 	Handler  Handler
 	Logger   zerolog.Logger
 	Observer *observe.Observer
@@ -72,6 +76,7 @@ type Server struct {
 	health  *health.Server
 	checks  *Methods // of health
 	handoff *clientconn.Listener
+	relay   *relay.Relay
 
 	calls   atomic.Int64 // that are being served
 	exempt  atomic.Int64 // those of them that the limiter does not count
@@ -94,6 +99,10 @@ func New(c Config) *Server {
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.health.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
 	healthpb.RegisterHealthServer(s.checks, s.health)
+	s.relay = relay.New(relay.Config{
+		HTTP1: c.HTTP1, Calls: func(nc net.Conn, read []byte) { s.take(nc, read, true) }, Closing: s.isGone,
+		Limits: c.Limits, Memory: c.Memory, StreamWindow: streamWindow, MaxFrameBytes: maxFrameBytes, MaxHeaderBytes: int(s.maxMetadata()),
+	})
 	return s
 }
 
@@ -122,7 +131,10 @@ func (s *Server) maxMetadata() uint32 {
 }
 
 // Take serves nc, from which read has been read. After GoAway it closes nc.
-func (s *Server) Take(nc net.Conn, read []byte) {
+func (s *Server) Take(nc net.Conn, read []byte) { s.take(nc, read, false) }
+
+// take is Take. A connection that is piped comes from the relay, and does not move there.
+func (s *Server) take(nc net.Conn, read []byte, piped bool) {
 	s.mu.Lock()
 	if s.gone {
 		s.mu.Unlock()
@@ -134,10 +146,16 @@ func (s *Server) Take(nc net.Conn, read []byte) {
 		s.grpc = server
 		s.running.Go(func() { _ = server.Serve(s.handoff) }) // this listener fails only when it is closed
 	}
-	c := newConn(s, nc, read)
+	c := newConn(s, nc, read, piped)
 	s.conns[c] = struct{}{}
 	s.mu.Unlock()
 	s.handoff.Pass(c)
+}
+
+func (s *Server) isGone() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.gone
 }
 
 func (s *Server) forget(c *conn) {
@@ -164,6 +182,7 @@ func (s *Server) Drain(delay time.Duration) {
 // GoAway tells clients to make their next calls elsewhere, and takes no more connections. Calls that
 // are on their way are still served: a client would not repeat a write that was refused.
 func (s *Server) GoAway() {
+	s.relay.GoAway()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.gone && s.grpc != nil {
@@ -186,7 +205,7 @@ func (s *Server) Close(ctx context.Context) error {
 		_ = c.Close()
 	}
 	s.running.Wait()
-	return err
+	return errors.Join(err, s.relay.Close(ctx))
 }
 
 // await returns nil when done holds, or else the error of ctx.

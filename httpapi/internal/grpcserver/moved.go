@@ -1,0 +1,85 @@
+package grpcserver
+
+import (
+	"crypto/tls"
+	"io"
+	"net"
+
+	"golang.org/x/net/http2"
+)
+
+// A connection moves from grpc-go to the relay by a replay of what the client has sent. To the client, the
+// server then only changes its settings. But it must not get a second acknowledgement of its own.
+
+const frameHeaderBytes = 9
+
+// cutFrame returns the first frame in p and the rest. The frame is empty unless it is whole.
+func cutFrame(p []byte) (frame, rest []byte) {
+	if len(p) >= frameHeaderBytes {
+		if n := frameHeaderBytes + (int(p[0])<<16 | int(p[1])<<8 | int(p[2])); n <= len(p) {
+			return p[:n], p[n:]
+		}
+	}
+	return nil, p
+}
+
+func isSettingsAck(frame []byte) bool {
+	return http2.FrameType(frame[3]) == http2.FrameSettings && http2.Flags(frame[4]).Has(http2.FlagSettingsAck)
+}
+
+// countAcks returns how many frames in p acknowledge settings. Before a request, grpc-go writes whole frames.
+func countAcks(p []byte) (n int) {
+	for frame, rest := cutFrame(p); len(frame) > 0; frame, rest = cutFrame(rest) {
+		if isSettingsAck(frame) {
+			n++
+		}
+	}
+	return n
+}
+
+// move takes the connection from grpc-go and gives it to the relay, which first reads replay.
+func (c *conn) move(replay io.Reader) {
+	c.writeMu.Lock()
+	c.moved.Store(true)
+	acks := c.acks
+	c.writeMu.Unlock()
+	c.server.relay.Take(&movedConn{Conn: c.Conn, reader: io.MultiReader(replay, c.Conn), tls: c.TLSState(), acks: acks})
+}
+
+// movedConn is a connection as the relay sees it. One goroutine may write at a time.
+type movedConn struct {
+	net.Conn
+	reader io.Reader
+	tls    *tls.ConnectionState
+
+	acks    int    // acknowledgements that grpc-go has sent, and that are yet to be dropped
+	partial []byte // until then, the part of a frame that has been written
+}
+
+// TLSState implements relay.Conn.
+func (c *movedConn) TLSState() *tls.ConnectionState { return c.tls }
+
+func (c *movedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
+
+func (c *movedConn) Write(p []byte) (int, error) {
+	if c.acks == 0 {
+		return c.Conn.Write(p)
+	}
+	var out []byte
+	c.partial = append(c.partial, p...)
+	for frame, rest := cutFrame(c.partial); len(frame) > 0 && c.acks > 0; frame, rest = cutFrame(rest) {
+		if c.partial = rest; isSettingsAck(frame) {
+			c.acks--
+		} else {
+			out = append(out, frame...)
+		}
+	}
+	if c.acks == 0 {
+		out, c.partial = append(out, c.partial...), nil
+	}
+	if _, err := c.Conn.Write(out); err != nil {
+		_ = c.Close() // an unknown part was written, so nothing may follow
+		return 0, err
+	}
+	return len(p), nil
+}

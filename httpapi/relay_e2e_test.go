@@ -1,0 +1,116 @@
+//go:build e2e
+
+package httpapi_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
+	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+)
+
+// startHAProxy returns the address of an HAProxy with this server line. It adds no header, and shares
+// its connections among all clients.
+func startHAProxy(t *testing.T, server string) string {
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	socket, err := l.File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	config := filepath.Join(t.TempDir(), "haproxy.cfg")
+	if err := os.WriteFile(config, fmt.Appendf(nil, "global\n nbthread 1\n maxconn 100\nlisten witan\n mode http\n bind fd@3\n"+
+		" timeout connect 1m\n timeout client 1m\n timeout server 1m\n option abortonclose\n http-reuse always\n server s %s\n", server), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "haproxy", "-db", "-f", config)
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{socket}, os.Stderr
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	return l.Addr().String()
+}
+
+// TestE2EHAProxy sends gRPC and JSON through HAProxy, in each way in which that can speak to a server.
+func TestE2EHAProxy(t *testing.T) {
+	if _, err := exec.LookPath("haproxy"); err != nil {
+		t.Skip("haproxy is not installed:", err)
+	}
+	ca := tlstest.NewCA(t)
+	member := runOn(t, httpapi.NewServer(flatNode(t), httpapi.Config{}), listenTLS(t, ca))
+	front := serveGatewayWith(t, gateway.Config{}, "http://"+member)
+	cert, both := ca.Issue("proxy"), filepath.Join(t.TempDir(), "proxy.pem")
+	public, _ := os.ReadFile(cert.File)
+	private, _ := os.ReadFile(cert.KeyFile)
+	if err := os.WriteFile(both, append(public, private...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	secure := member + " ssl ca-file " + ca.File + " crt " + both
+	for name, server := range map[string]string{
+		"both": secure + " alpn h2,http/1.1", "h2": secure + " alpn h2", "h2c": member + " proto h2",
+		"gateway": front, "gateway with h2c": front + " proto h2",
+	} {
+		t.Run(name, func(t *testing.T) { useThroughProxy(t, startHAProxy(t, server)) })
+	}
+}
+
+func useThroughProxy(t *testing.T, address string) {
+	c := dialGRPC(t, address)
+	watch := c.watch(c.ctx) // so a call opens the connection that all share
+	for _, size := range []int{1, 1 << 20} {
+		expectStatus(t, "put", c.put(size), "OK")
+		expectStatus(t, "its event", errOf(watch.Recv()), "OK")
+		expectStatus(t, "get", c.get(), "OK")
+	}
+	expectStatus(t, "a refusal", errOf(c.Range(c.ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
+	expectStatus(t, "a call that is refused while it is sent", c.put(3<<20), "ResourceExhausted")
+	unreadable := c.watch(c.ctx)
+	expectStatus(t, "sending a key that is no message", unreadable.SendMsg(&pb.PutRequest{Key: []byte{0xff}}), "OK")
+	expectStatus(t, "a stream that the server ends", errOf(unreadable.Recv()), "Internal grpc: error unmarshalling")
+
+	for version := 1; version <= 2; version++ {
+		web := newProxyClient(t, "http://"+address, version)
+		web.expect("POST /v3/kv/range", `{"key":"YQ=="}`, `"revision"`)
+		poll := web.open("GET /v2/keys/k?wait=true", nil)
+		events := bufio.NewReader(web.open("POST /v3/watch", strings.NewReader(`{"create_request":{"key":"YQ=="}}`)).Body)
+		web.expect("PUT /v2/keys/k?value=v", "", `"value":"v"`)
+		if event, err := io.ReadAll(poll.Body); !strings.Contains(string(event), `"value":"v"`) {
+			t.Errorf("a long poll: %q, %v", event, err)
+		}
+		if line, err := events.ReadString('\n'); !strings.Contains(line, `"created":true`) {
+			t.Errorf("a watch as JSON: %q, %v", line, err)
+		}
+	}
+
+	lock := &v3lockpb.LockRequest{Name: c.key()}
+	queued := func(want int64) func() bool {
+		return func() bool {
+			r, _ := c.Range(c.ctx, &pb.RangeRequest{Key: append(c.key(), '/'), RangeEnd: append(c.key(), '0')})
+			return r.GetCount() == want
+		}
+	}
+	expectStatus(t, "lock", errOf(v3lockpb.NewLockClient(c).Lock(c.ctx, lock)), "OK")
+	waiting, giveUp := context.WithCancel(c.ctx)
+	go func() { _, _ = v3lockpb.NewLockClient(c).Lock(waiting, lock) }()
+	eventually(t, "a second lock waits", queued(2))
+	giveUp()
+	eventually(t, "it has left the queue with its client", queued(1))
+}
