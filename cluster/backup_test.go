@@ -162,9 +162,9 @@ func TestBackupUnderLoad(t *testing.T) {
 // checkIndexes checks that a restored cluster continues far above the backup's index.
 func checkIndexes(t *testing.T, n *cluster.Node, backup uint64) {
 	t.Helper()
-	first := backup + offline.DefaultIndexBump
+	first := n.Status().ClosedIndex
 	a := mustPut(t, n, "/after", "v")
-	if a.Index <= first {
+	if a.Index <= first || first < backup+offline.DefaultIndexBump {
 		t.Errorf("the first index is %d, the backup's was %d", a.Index, backup)
 	}
 	for _, key := range []string{"/", "/after"} {

@@ -59,6 +59,9 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	if err := n.seedAuth(ctx); err != nil {
 		return err
 	}
+	if err := n.renumber(ctx, groups); err != nil {
+		return fmt.Errorf("cluster: renumber the restored cluster: %w", err)
+	}
 	n.warnIfRenamed()
 	if err := n.members.Publish(ctx, n.cfg.Name, n.cfg.AdvertiseClientURLs, n.processNonce); err != nil {
 		return err

@@ -102,7 +102,8 @@ type Config struct {
 	// not block, and may be nil.
 	Waiting func(what string)
 
-	// Now is the time source of the group clocks (docs/internals/design.md §5). nil means time.Now.
+	// Now is the time source of the group clocks (docs/internals/design.md §5), and of the first
+	// index of a restored or recovered cluster. nil means time.Now.
 	Now func() time.Time
 
 	Logger zerolog.Logger
@@ -188,6 +189,6 @@ func (c *Config) Offline() offline.Config {
 	return offline.Config{
 		DataDir: c.DataDir, EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, Logger: c.Logger,
 		Name: c.Name, Token: c.Token, Groups: c.Groups, InitialCluster: c.InitialCluster, PeerURLs: c.AdvertisePeerURLs,
-		MaxClusterVersion: c.MaxClusterVersion,
+		MaxClusterVersion: c.MaxClusterVersion, Now: c.Now,
 	}
 }

@@ -27,11 +27,11 @@ func enableFlatAuth(t *testing.T, n *cluster.Node) (table *flatauth.Table) {
 	return table
 }
 
-// expectFlatAuth compares a member's users and roles, and returns its key for tokens.
+// expectFlatAuth compares a member's users and roles, whose version may have risen, and returns its key for tokens.
 func expectFlatAuth(t *testing.T, n *cluster.Node, want *flatauth.Table) []byte {
 	t.Helper()
 	got, _ := n.LocalFlatAuth() // a member that has started has caught up
-	if got.Encode() != want.Encode() || len(got.TokenKey) == 0 {
+	if want = want.Renumbered(got.Version); got.Encode() != want.Encode() || len(got.TokenKey) == 0 {
 		t.Fatalf("users and roles are %s with a key of %d bytes; want %s", got.Encode(), len(got.TokenKey), want.Encode())
 	}
 	return got.TokenKey
@@ -61,7 +61,7 @@ func TestFlatAuthSurvivesRestartRestoreAndForce(t *testing.T) {
 	c.Config(0).ForceNewCluster = true
 	c.Restart(0)
 	if !bytes.Equal(expectFlatAuth(t, c.Nodes[0], want), key) {
-		t.Error("a recovery has ended all tokens")
+		t.Error("a recovery has changed the key for tokens")
 	}
 }
 

@@ -85,9 +85,9 @@ func withDeadline(t *testing.T) context.Context {
 func checkHistory(t *testing.T, n *cluster.Node, w *writeLog) {
 	t.Helper()
 	for k, changes := range w.changes {
-		a, err := watchOne(t, n, k, changes[0].index)
-		if err != nil || a.Index != changes[0].index {
-			t.Errorf("watching %s from %d: %v %v", k, changes[0].index, a, err)
+		page := mustGet(t, n, cluster.Read{Key: k, History: &store.RevisionQuery{Before: changes[0].index + 1, Limit: 1}}).History
+		if len(page.Revisions) != 1 || page.Revisions[0].Event.Index != changes[0].index {
+			t.Errorf("the history of %s up to %d: %v", k, changes[0].index, page)
 		}
 		return
 	}
@@ -206,7 +206,7 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 				for _, key := range []string{"/a", "/b", "/c", "/d"} {
 					mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(key), Quorum: true})
 				}
-				checkContinues(t, c.Nodes[0], flatKeys, revision) // the revision jumps once
+				checkContinues(t, c.Nodes[0], flatKeys, revision)
 			})
 		}
 	}

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -241,8 +242,14 @@ func TestBackupOmitsNoGroup(t *testing.T) {
 		t.Errorf("a backup without the counter: %v", err)
 	}
 
-	// A restored cluster gains an empty group, whose log does not continue the backup.
-	restored := clustertest.Restore(t, clustertest.Options{}, file)
+	// A cluster that is restored at version 1 gains an empty group, whose log does not continue the backup.
+	restored := clustertest.Prepare(t, clustertest.Options{})
+	held := restored.Config(0).Offline()
+	held.MaxClusterVersion = 1
+	if _, err := offline.Restore(t.Context(), held, bytes.NewReader(file), 0); err != nil {
+		t.Fatal(err)
+	}
+	restored.Restart(0)
 	awaitCounter(t, restored, 0, 1)
 	count(t, restored, 0, 2)
 	restored.Join(0)

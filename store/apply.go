@@ -117,6 +117,8 @@ func (s *Store) dispatch(tx *txn, c *Command) (r Result) {
 		r.Err = tx.check(c)
 	case OpAdvance:
 		r.Expired = tx.advance(c)
+	case OpRenumber:
+		tx.head.renumber(c.PrevIndex)
 	case OpTick:
 	default:
 		tx.err = fmt.Errorf("store: operation %d is unknown", c.Op)

@@ -22,6 +22,12 @@ type head struct {
 	removals *removals // directories that were removed lazily
 }
 
+// renumber makes the indexes continue above index. Clients may have seen events up to it that this tree
+// has never had, so no watch may begin there.
+func (h *head) renumber(index uint64) {
+	h.Frontier, h.LoadedAt = max(h.Frontier, index), max(h.LoadedAt, index)
+}
+
 // The first byte of a checkpoint record. Format 2 adds the origin of a copied tree, and format 3
 // the wall clock offset and the removals. The encoder uses the lowest format that is sufficient.
 const (

@@ -175,7 +175,7 @@ func (c *Command) allowed(inBatch bool) bool {
 	switch c.Op {
 	case OpAdvance, OpTick:
 		return !inBatch
-	case OpBatch:
+	case OpBatch, OpRenumber:
 		return !inBatch && !c.Old
 	case OpCheck:
 		return inBatch

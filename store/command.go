@@ -18,6 +18,7 @@ const (
 	OpTick             Op = 9  // only raise the frontier to Floor (docs/internals/design.md §3)
 	OpBatch            Op = 10 // all commands of Batch, or none
 	OpCheck            Op = 11 // in a batch only: the node exists and PrevValue and PrevIndex match, or it is Absent
+	OpRenumber         Op = 12 // raise the frontier to PrevIndex, and let no watch begin at or below it; from cluster version 3 on
 )
 
 // Command is a request in the log of a key group. It holds every input of Apply, including times,

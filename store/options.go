@@ -17,7 +17,7 @@ type Options struct {
 	Groups int    // key groups of the cluster; this one hands out indexes ≡ Group (mod Groups)
 
 	// FirstIndex is the frontier of a new store; its first event gets a higher index. An existing
-	// store ignores it.
+	// store uses it only in StartLineage.
 	FirstIndex uint64
 
 	// MustExist makes Open return ErrDamaged instead of creating a store.

@@ -57,6 +57,6 @@ func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error { return s.base
 func (s *Store) Lineage() string { return s.engine.Head().Lineage }
 
 // StartLineage makes the current tree the initial state of a new raft log: it sets the lineage
-// and resets the raft index to 0, durably. It does nothing if the store already has that lineage.
-// It must not run concurrently with Apply.
+// and resets the raft index to 0, durably. If Options.FirstIndex is above the frontier, it then acts like an
+// OpRenumber. It does nothing if the store already has that lineage. It must not run concurrently with Apply.
 func (s *Store) StartLineage(lineage string) error { return s.base.StartLineage(lineage) }

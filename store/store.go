@@ -36,10 +36,15 @@ func newStore(o Options) (*Store, error) {
 	}
 	s := &Store{opt: o, filter: newHistoryFilter(), sweeperWake: make(chan struct{}, 1)}
 	s.base = replicated.New(o.base(), replicated.Machine[head]{
-		Head:       func(h *head) *replicated.Head { return &h.Head },
-		Encode:     encodeCheckpoint,
-		Decode:     decodeCheckpoint,
-		Resume:     s.resume,
+		Head:   func(h *head) *replicated.Head { return &h.Head },
+		Encode: encodeCheckpoint,
+		Decode: decodeCheckpoint,
+		Resume: s.resume,
+		NewLineage: func(h *head) {
+			if o.FirstIndex > h.Frontier {
+				h.renumber(o.FirstIndex)
+			}
+		},
 		HistoryCut: func(h *head) { h.removals = h.removals.needed(h.Base()) },
 		Sweeping:   func(h *head) any { return h.removals },
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
-	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -23,9 +22,9 @@ import (
 // restoredFlat is the flat group of a restored cluster.
 var restoredFlat = catalog.Added(catalog.FlatKind, 0)
 
-// inheritFlat makes a founder's cluster begin with the flat group, and with the version that allows it.
-func inheritFlat(id *datadir.Identity) {
-	id.FirstVersion = formats.ClusterGroups
+// inheritFlat makes a founder's cluster begin with the flat group, and with a version that allows it.
+func inheritFlat(id *datadir.Identity, version int) {
+	id.FirstVersion = version
 	id.Require(id.FirstVersion)
 	id.Inherited = []catalog.Kind{restoredFlat.Kind}
 	id.Added = []datadir.AddedGroup{{Entry: restoredFlat, Founders: id.FounderIDs()}}

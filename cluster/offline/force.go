@@ -71,5 +71,5 @@ func forcedIdentity(ctx context.Context, c *Config, id *datadir.Identity, lock *
 	if err != nil {
 		return nil, fmt.Errorf("this directory cannot be gone on with: %w; choose another survivor, or restore a backup", err)
 	}
-	return m.soleIdentity()
+	return m.soleIdentity(c)
 }

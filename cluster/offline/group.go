@@ -28,6 +28,7 @@ type group struct {
 // machine is the part of added.Machine that works without a replica.
 type machine interface {
 	groupstore.Store
+	Position() (index, raftIndex uint64)
 	Replay(raftIndex uint64, entry []byte) error
 	StartLineage(lineage string) error
 	Flush() error

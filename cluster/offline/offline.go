@@ -15,6 +15,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -30,6 +31,7 @@ type Config struct {
 	EventHistory int   // events kept per group; 0 keeps all that the stores have
 	MemoryLimit  int64 // bytes for the whole process; 0 means no limit
 	Logger       zerolog.Logger
+	Now          func() time.Time // the clock that numbers a recovered cluster; nil means time.Now
 
 	// The member and the cluster that Restore creates.
 	Name           string

@@ -10,15 +10,18 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/numbering"
 	"github.com/witan-kv/witan/internal/durable"
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 )
 
 // A recovery makes one survivor the only member of its cluster (docs/internals/v2-contract.md §5.7). The member keeps its
-// id, the cluster id, all keys, their indexes and the tree's history. The revision of the flat key
-// space jumps (flat.Store.StartLineage). There are three steps:
+// id, the cluster id, all keys, their indexes and the tree's history. New indexes, revisions and
+// tokens begin at the FirstIndex of the new identity (package numbering). There are three steps:
 //
 //  1. Apply the entries that the member knows to be committed.
 //  2. Write the new identity beside the old one. This is the point of no return.
@@ -39,7 +42,8 @@ func Recover(ctx context.Context, c Config, keepUncommitted bool) (removed []uin
 
 // Recovered is the result of RecoverAndReport.
 type Recovered struct {
-	Removed []uint64 // the ids that are banned from now on
+	Removed    []uint64 // the ids that are banned from now on
+	FirstIndex uint64   // the first change of the tree gets a higher index
 	// The flat key space of the v3 API, with its new revision. That is 0 if the member has none.
 	Revision, FlatKeys, Leases int64
 }
@@ -63,7 +67,7 @@ func RecoverAndReport(ctx context.Context, c Config, keepUncommitted bool) (r Re
 	if err := errors.Join(err, m.close()); err != nil {
 		return r, fmt.Errorf("cluster: recover: %w", err)
 	}
-	r.Removed = next.Removed
+	r.Removed, r.FirstIndex = next.Removed, next.FirstIndex
 	err = r.finish(&c)
 	return r, err
 }
@@ -84,7 +88,7 @@ func openForRecovery(ctx context.Context, c *Config, id *datadir.Identity, lock 
 		return nil, nil, err
 	}
 	if err = m.applyCommitted(ctx); err == nil {
-		next, err = m.soleIdentity()
+		next, err = m.soleIdentity(c)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, m.close())
@@ -112,7 +116,7 @@ func (m *member) saveWithUncommitted(ctx context.Context, next *datadir.Identity
 }
 
 // soleIdentity returns the identity of m as the only member of its cluster, with a new lineage.
-func (m *member) soleIdentity() (*datadir.Identity, error) {
+func (m *member) soleIdentity(c *Config) (*datadir.Identity, error) {
 	id, t := m.id, m.meta.Table()
 	self, known := t.Members[id.MemberID]
 	if !known || !self.Started() {
@@ -145,7 +149,24 @@ func (m *member) soleIdentity() (*datadir.Identity, error) {
 	if len(id.Added) > 0 { // the stored log may lack the commit index of the rise
 		next.FirstVersion = id.Required()
 	}
+	next.FirstIndex = m.firstNumber(c)
+	if next.FirstVersion >= formats.ClusterGroups {
+		next.FlatAuth = next.FlatAuth.Renumbered(next.FirstIndex)
+	}
 	return &next, nil
+}
+
+// firstNumber returns the number at which the recovered cluster begins. Its stores may be closed.
+func (m *member) firstNumber(c *Config) uint64 {
+	highest, now := m.meta.Auth().Flat.Version, time.Now
+	for _, g := range m.groups {
+		index, _ := g.store.Position()
+		highest = max(highest, index)
+	}
+	if c.Now != nil {
+		now = c.Now
+	}
+	return numbering.First(now(), highest, c.log())
 }
 
 // finishRecovery does step 3 if step 2 has been done, and otherwise nothing.
@@ -159,7 +180,9 @@ func (r *Recovered) finish(c *Config) error {
 		return err
 	}
 	for _, replica := range next.StoreReplicas() {
-		if err := r.startLineage(replica, c.stores(next).Options(replica.Entry)); err != nil {
+		o := c.stores(next).Options(replica.Entry)
+		o.FirstIndex = next.FirstIndex
+		if err := r.startLineage(replica, o); err != nil {
 			return fmt.Errorf("cluster: --force-new-cluster: group %s: %w", replica.Name(), err)
 		}
 	}

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/internal/keyspace"
+	"github.com/witan-kv/witan/cluster/internal/numbering"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
@@ -24,9 +26,9 @@ import (
 )
 
 // DefaultIndexBump is the default gap between a backup's index and the first index of the restored
-// cluster. The old cluster kept running after the backup. An index that a client saw there must not
-// be reused, and a watch must not wait for an index that is years away.
-const DefaultIndexBump = 1_000_000_000
+// cluster. It matters if the clock is wrong, or the cluster is held below version 3. Otherwise the
+// cluster begins at the time in microseconds, which is above all that clients saw after the backup.
+const DefaultIndexBump = numbering.Gap
 
 // maxFirstIndex keeps later index arithmetic far from overflow.
 const maxFirstIndex = 1 << 62
@@ -49,8 +51,9 @@ type Restored struct {
 }
 
 // Restore creates the data directory of one founder of a new cluster from the backup, or snapshot of
-// etcd 3, in r. The cluster's indexes and revisions start at least bump above the backup's. All members
-// of c.InitialCluster must be restored from the same backup with the same settings.
+// etcd 3, in r. The cluster's indexes and revisions start at least bump above the backup's, and rise to
+// the clock at its first start. DefaultIndexBump is not added to numbers that came from a clock. All
+// members of c.InitialCluster must be restored from the same backup with the same settings.
 //
 // c.DataDir must be missing, empty, or that of a member which has only waited for its cluster. After
 // an error it holds no data, and is missing if it was. After a crash it holds a marker file, and no
@@ -101,7 +104,7 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 	}
 	id.FirstIndex, id.Lineage, id.ClaimsV3 = first.index, lineage, info.FoundedWithV3
 	if first.revision > 0 {
-		inheritFlat(id)
+		inheritFlat(id, first.version)
 		id.FlatAuth = flatUsers
 	}
 	if id.Auth, err = auth.Decode(info.Auth); err != nil {
@@ -124,27 +127,32 @@ func Restore(ctx context.Context, c Config, r io.Reader, bump uint64) (_ Restore
 type start struct {
 	index    uint64
 	revision uint64 // 0 if it begins at cluster version 1, without the flat key space
+	version  int    // of the cluster
 }
 
-// planStart returns the start of a cluster that is restored from a backup. It has the flat key space from
-// its founding if the backup's cluster had one, unless it is held at version 1.
+// planStart returns the start of a cluster that is restored from a backup. One that is held at version 2 has
+// the flat key space from its founding only if the backup's cluster had one.
 func (c *Config) planStart(info *backup.Info, bump uint64) (start, error) {
+	version := min(cmp.Or(c.MaxClusterVersion, formats.Cluster), formats.ClusterContinuity)
 	revision := uint64(info.Revision)
-	if info.FlatAuth != "" { // users can be there before the flat key space is
+	if info.FlatAuth != "" || version == formats.ClusterContinuity { // users can be there before the flat key space is
 		revision = max(revision, 1)
 	}
 	if newest := max(info.Index, revision); newest > maxFirstIndex || bump > maxFirstIndex || newest+bump > maxFirstIndex {
 		return start{}, fmt.Errorf("cluster: restore: an index of %d + %d is too high", newest, bump)
 	}
+	if bump == DefaultIndexBump && version == formats.ClusterContinuity && numbering.FromClock(max(info.Index, revision)) {
+		bump = 0 // it would run ahead of the clock, and the next restore would begin lower
+	}
 	bump = max(bump, uint64(2*len(c.InitialCluster)+1))
-	switch held := c.MaxClusterVersion == formats.ClusterInitial; {
+	switch held := version == formats.ClusterInitial; {
 	case held && (info.HasFlat || info.FlatAuth != ""):
 		return start{}, fmt.Errorf("cluster: restore: the backup has keys, leases or users of the v3 API, which need cluster version %d; remove --max-cluster-version",
 			formats.ClusterGroups)
 	case held || revision == 0: // the flat key space that it gains begins at the first index
-		return start{index: max(info.Index, revision) + bump}, nil
+		return start{index: max(info.Index, revision) + bump, version: formats.ClusterInitial}, nil
 	}
-	return start{info.Index + bump, revision + bump}, nil
+	return start{info.Index + bump, revision + bump, version}, nil
 }
 
 func (c *Config) bootstrap() *bootstrap.Config {
@@ -231,6 +239,9 @@ func lineageOf(c *Config, checksum string, first start) string {
 	text := []string{checksum, strconv.Itoa(c.Groups), strconv.FormatUint(first.index, 10), c.Token}
 	if first.revision > 0 {
 		text = append(text, strconv.FormatUint(first.revision, 10))
+	}
+	if first.version >= formats.ClusterContinuity {
+		text = append(text, "version "+strconv.Itoa(first.version))
 	}
 	var members []string
 	for _, p := range c.InitialCluster {

@@ -63,6 +63,7 @@ func applyRecovery(ctx context.Context, cfg offline.Config, keepUncommitted bool
 		return err
 	}
 	fmt.Fprintf(stdout, "%s now holds the only member of its cluster; removed for good: %x\n", cfg.DataDir, r.Removed)
+	fmt.Fprintf(stdout, "new indexes are above %d; a watch from an older one gets error 401\n", r.FirstIndex)
 	if r.FlatKeys+r.Leases > 0 {
 		fmt.Fprintf(stdout, "v3 keys: %d, leases: %d; new revisions are above %d, older ones count as compacted\n", r.FlatKeys, r.Leases, r.Revision)
 	}

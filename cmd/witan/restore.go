@@ -25,7 +25,8 @@ That is witan's own, or a file from "etcdctl snapshot save" of witan or of etcd
 usage: witan restore --from FILE [--index-bump N] [--name=value …]
 
   --from                         the backup: a file, s3://BUCKET/NAME[?endpoint=URL], or - for standard input
-  --index-bump                   how far above the backup's index and revision the new ones begin (default 1000000000)
+  --index-bump                   the least distance of new indexes and revisions from the backup's
+                                 (default 1000000000, or none if those came from a clock)
 
 The other settings are those the member will be started with, by flags, variables
 or --config-file: --name, --data-dir, --initial-cluster, --initial-cluster-token,
@@ -34,8 +35,8 @@ the backup) count here. Run it for every member of --initial-cluster with the
 same file and the same settings, then start all of them.
 
 The old cluster may have gone on after the backup was made, and clients may have
-seen higher indexes and revisions than it holds; --index-bump keeps the new ones
-apart.
+seen higher indexes and revisions than it holds. So at its first start the new
+cluster raises both to the time in microseconds. Check the members' clocks.
 `
 
 // runRestore is `witan restore`.

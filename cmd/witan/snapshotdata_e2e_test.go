@@ -86,7 +86,11 @@ func checkRestoredV3(t *testing.T, oldURL, restoredURL string) {
 	revision := compareKeys(t, old, restored)
 	compareLeases(t, old, restored)
 
-	ctx, first := testContext(t), revision+offline.DefaultIndexBump
+	ctx := testContext(t)
+	first := valueOf(restored.Get(ctx, "k"))(t).Header.Revision
+	if first < revision+offline.DefaultIndexBump {
+		t.Errorf("revision %d follows %d", first, revision)
+	}
 	if _, err := restored.Get(ctx, "k", clientv3.WithRev(revision)); !errors.Is(err, rpctypes.ErrCompacted) {
 		t.Errorf("a read from before: %v", err)
 	}

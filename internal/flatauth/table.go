@@ -20,11 +20,11 @@ const Root = "root"
 // Table holds the users and roles of a cluster. The zero Table is that of a new cluster. Tables are
 // shared between goroutines, so nothing in one may be changed. They must not be copied either.
 type Table struct {
-	Version uint64          `json:"version"` // the number of commands applied
+	Version uint64          `json:"version"` // rises by one with each command
 	Enabled bool            `json:"enabled,omitempty"`
 	Users   map[string]User `json:"users,omitempty"`
 	Roles   map[string]Role `json:"roles,omitempty"`
-	// Since is the version with which auth was last enabled. Tokens of earlier versions have ended.
+	// Since is the version with which auth was last enabled, or the cluster began. Tokens of earlier versions have ended.
 	Since uint64 `json:"since,omitempty"`
 	// TokenKey signs tokens, so that they hold on every member. A backup does not have it.
 	TokenKey []byte `json:"tokenKey,omitempty"`
@@ -61,9 +61,23 @@ func (t *Table) WithTokenKey(key []byte) *Table {
 	return &Table{Version: t.Version, Enabled: t.Enabled, Users: t.Users, Roles: t.Roles, Since: t.Since, TokenKey: key}
 }
 
-// Encode returns the table for a backup, without TokenKey. It is "" if the table was never changed.
+// Renumbered returns the table at a version, with all earlier tokens ended. It returns t if that has the
+// version already. A nil t is the table of a new cluster.
+func (t *Table) Renumbered(version uint64) *Table {
+	if t == nil {
+		t = new(Table)
+	}
+	if version <= t.Version {
+		return t
+	}
+	next := t.WithTokenKey(t.TokenKey)
+	next.Version, next.Since = version, version
+	return next
+}
+
+// Encode returns the table for a backup, without TokenKey. It is "" if no command has changed the table.
 func (t *Table) Encode() string {
-	if t.Version == 0 {
+	if t.Version == t.Since && len(t.Users)+len(t.Roles) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(t.WithTokenKey(nil)) // nothing in a table can fail to encode

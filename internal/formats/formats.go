@@ -42,8 +42,9 @@ const (
 
 // The formats of the meta group's log entries and snapshots.
 const (
-	MetaPlain     = 1
-	MetaVersioned = 2
+	MetaPlain      = 1
+	MetaVersioned  = 2
+	MetaRenumbered = 3
 )
 
 // The formats of a command in a key group's log.
@@ -136,6 +137,7 @@ var All = []Format{
 	{"mirror state", MirrorStateFlat, third, ClusterGroups, "a copy into the flat key space, from revisions or from indexes"},
 
 	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
+	{"meta group", MetaRenumbered, Unreleased, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -151,6 +151,10 @@ func (tx *txn) dispatch(c *Command, r *Result) error {
 		return tx.revoke(op.ID)
 	case KeepAlive:
 		r.TTLs = tx.keepAlive(op)
+	case Renumber:
+		if int64(op) > tx.next.revision() {
+			tx.next.startAt(uint64(op))
+		}
 	case *pb.AlarmRequest:
 		return tx.alarm(op)
 	default:

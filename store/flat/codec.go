@@ -36,6 +36,7 @@ const (
 	opRevoke
 	opKeepAlive
 	opAlarm
+	opRenumber
 )
 
 // Append appends the encoding of cmd with the given id to b. It panics if cmd.Op has a wrong type.
@@ -65,6 +66,8 @@ func (c Codec) Append(b []byte, cmd Command, id envelope.ID) []byte {
 		return appendInts(append(b, opRevoke), op.GetID())
 	case KeepAlive:
 		return appendInts(binary.AppendUvarint(append(b, opKeepAlive), uint64(len(op))), op...)
+	case Renumber:
+		return appendInts(append(b, opRenumber), int64(op))
 	case *pb.AlarmRequest:
 		return appendInts(append(b, opAlarm), int64(op.GetAction()), int64(op.GetMemberID()), int64(op.GetAlarm()))
 	}
@@ -95,6 +98,8 @@ func (Codec) Decode(b []byte) (cmd Command, err error) {
 		cmd.Op = &pb.LeaseRevokeRequest{ID: in.Varint()}
 	case opKeepAlive:
 		cmd.Op = KeepAlive(readList(&in, in.Varint))
+	case opRenumber:
+		cmd.Op = Renumber(in.Varint())
 	case opAlarm:
 		cmd.Op = &pb.AlarmRequest{
 			Action: pb.AlarmRequest_AlarmAction(in.Varint()), MemberID: uint64(in.Varint()), Alarm: pb.AlarmType(in.Varint()),

@@ -13,7 +13,7 @@ type Command struct {
 	envelope.Envelope
 
 	// Op is a pointer to one of etcd's PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest,
-	// LeaseGrantRequest, LeaseRevokeRequest and AlarmRequest, or a KeepAlive. The proposer of a grant
+	// LeaseGrantRequest, LeaseRevokeRequest and AlarmRequest, a KeepAlive or a Renumber. The proposer of a grant
 	// chooses the id, and raises the TTL to its minimum. A command without Op advances the group clock.
 	Op any
 
@@ -22,6 +22,9 @@ type Command struct {
 
 // KeepAlive gives the leases with these ids their full TTL again.
 type KeepAlive []int64
+
+// Renumber raises the revision to this one if it is lower, and then compacts there. It needs cluster version 3.
+type Renumber int64
 
 // Result is the outcome of one command.
 type Result struct {

@@ -58,13 +58,19 @@ func newStore(o store.Options, l limits) (*Store, error) {
 	}
 	s := &Store{limits: l, compacted: make(chan struct{}, 1)}
 	s.base = replicated.New(options, replicated.Machine[head]{
-		Head:       func(h *head) *replicated.Head { return &h.Head },
-		Encode:     encodeCheckpoint,
-		Decode:     decodeCheckpoint,
-		Journal:    s.leases.journal,
-		Created:    (*head).created,
-		NewLineage: func(h *head) { h.startAt(h.Frontier + lineageGap) },
-		Resume:     s.resume,
+		Head:    func(h *head) *replicated.Head { return &h.Head },
+		Encode:  encodeCheckpoint,
+		Decode:  decodeCheckpoint,
+		Journal: s.leases.journal,
+		Created: (*head).created,
+		NewLineage: func(h *head) {
+			if o.FirstIndex > h.Frontier {
+				h.startAt(o.FirstIndex)
+			} else {
+				h.startAt(h.Frontier + lineageGap)
+			}
+		},
+		Resume: s.resume,
 	})
 	s.engine = s.base.Engine
 	return s, nil
@@ -169,8 +175,9 @@ func (s *Store) Lineage() string { return s.base.Lineage() }
 const lineageGap = 1_000_000_000
 
 // StartLineage makes the present keys and leases the initial state of a new raft log. Clients may have
-// seen later revisions, so it raises the revision by a billion and compacts there. It does nothing if the
-// store has that lineage already, and must not run concurrently with ApplyEntry.
+// seen later revisions, so it raises the revision to Options.FirstIndex, or by a billion if that is not
+// higher, and compacts there. It does nothing if the store has that lineage already, and must not run
+// concurrently with ApplyEntry.
 func (s *Store) StartLineage(lineage string) error { return s.base.StartLineage(lineage) }
 
 // Snapshot is the whole store at one raft index. See store.Snapshot.

@@ -19,7 +19,7 @@ import (
 // newestFormat is the newest format of the meta group's log entries and snapshots, with the users and
 // roles in them. A new field or operation, or another meaning of an old one, needs a new format and a
 // new cluster version. Each entry has the oldest format that can express it.
-const newestFormat = formats.MetaVersioned
+const newestFormat = formats.MetaRenumbered
 
 // command is one entry of the meta group's log, encoded as JSON. Every command is idempotent, so a
 // proposal without a result can be sent again.
@@ -48,6 +48,8 @@ type command struct {
 	Promises map[uint64]uint64 `json:"promises,omitempty"` // boot counts by member
 	Kind     catalog.Kind      `json:"kind,omitempty"`
 
+	FirstNumber uint64 `json:"firstNumber,omitempty"`
+
 	MaxLearners *int `json:"maxLearners,omitempty"` // nil means no limit
 	OffersV3    bool `json:"offersV3,omitempty"`    // see Table.noteStart
 }
@@ -74,6 +76,8 @@ const (
 
 	opFlatAuthChange op = "flatAuthChange" // like opAuthChange, for FlatAuth
 	opFlatAuthSeed   op = "flatAuthSeed"   // like opAuthSeed, for FlatAuthSeed
+
+	opRenumber op = "renumber" // set FirstNumber, unless the table has one
 )
 
 // format returns the format of an entry with this operation.
@@ -81,6 +85,8 @@ func (o op) format() int {
 	switch o {
 	case opRaise, opAddGroup, opAddLearner, opPromote, opFlatAuthChange, opFlatAuthSeed:
 		return formats.MetaVersioned
+	case opRenumber:
+		return formats.MetaRenumbered
 	}
 	return formats.MetaPlain
 }
@@ -109,7 +115,7 @@ func decodeCommand(data []byte) (*command, error) {
 
 func (c *command) checkOp() error {
 	switch c.Op {
-	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote, opFlatAuthSeed:
+	case opPublish, opAdd, opRemove, opUpdate, opClaim, opReached, opAuthSeen, opAuthSeed, opAddLearner, opPromote, opFlatAuthSeed, opRenumber:
 		return nil
 	case opRaise, opAddGroup:
 		return formats.CheckCluster(c.Version)

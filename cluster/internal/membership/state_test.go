@@ -17,7 +17,7 @@ func TestEntriesThatAreNotUnderstood(t *testing.T) {
 		`nothing`:                                  "invalid character",
 		`{"op":7}`:                                 "cannot unmarshal",
 		`{"op":"promote"}`:                         `"promote" is unknown`,
-		`{"format":3,"op":"remove"}`:               "format 3 is unknown",
+		`{"format":4,"op":"remove"}`:               "format 4 is unknown",
 		`{"format":2,"op":"raise","version":99}`:   "cluster version 99 is unknown",
 		`{"op":"add","learner":true}`:              `unknown field "learner"`,
 		`{"op":"authChange"}`:                      "is empty",
@@ -41,7 +41,7 @@ func TestSnapshotFormats(t *testing.T) {
 	for text, cause := range map[string]string{
 		`{"members":{},"auth":{"version":3,"enabled":true}}`:            "",
 		`{"format":1,"members":{},"auth":{"version":3,"enabled":true}}`: "",
-		`{"format":3,"members":{}}`:                                     "format 3 is unknown",
+		`{"format":4,"members":{}}`:                                     "format 4 is unknown",
 		`{"format":2,"members":{},"version":99}`:                        "cluster version 99 is unknown",
 		`{"members":{},"users":{"version":3,"enabled":true}}`:           `unknown field "users"`,
 		`{"members":{},"auth":{"version":3,"on":true}}`:                 `unknown field "on"`,

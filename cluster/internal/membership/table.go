@@ -36,6 +36,8 @@ type Table struct {
 	Added []AddedGroup `json:"added,omitempty"`
 	// ClaimsV3 says that /version names etcd 3. See noteStart.
 	ClaimsV3 bool `json:"claimsV3,omitempty"`
+	// FirstNumber is where a restored cluster has begun (package numbering), and otherwise 0.
+	FirstNumber uint64 `json:"firstNumber,omitempty"`
 }
 
 // change is the addition or removal of a member, until all groups have applied it.
@@ -71,6 +73,8 @@ func (t *Table) apply(cmd *command, index uint64) result {
 		return t.seedAuth(cmd)
 	case opFlatAuthChange, opFlatAuthSeed:
 		return t.applyFlatAuth(cmd)
+	case opRenumber:
+		return t.renumber(cmd)
 	case opRaise:
 		return t.raise(cmd)
 	case opAddGroup:

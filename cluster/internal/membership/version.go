@@ -23,8 +23,11 @@ func (s *State) ClusterVersion() int {
 // metaFormat returns the format of a snapshot. Below the version that introduces a format, the table has
 // none of its fields.
 func (t *Table) metaFormat() int {
-	if t.ClusterVersion() < formats.ClusterGroups {
+	switch {
+	case t.ClusterVersion() < formats.ClusterGroups:
 		return formats.MetaPlain
+	case t.FirstNumber != 0:
+		return formats.MetaRenumbered
 	}
 	return formats.MetaVersioned
 }

@@ -26,24 +26,25 @@ type Bounds struct {
 	// does not store it. A writer that keeps the event at Base sets it to Oldest+1.
 	Start uint64
 
-	// LoadedAt is the first frontier of a store that was loaded from a backup, and otherwise 0. No
-	// event up to this index is known.
+	// LoadedAt is the first frontier of a store that was restored or recovered, and otherwise 0. Events
+	// up to this index may be missing.
 	LoadedAt uint64
 }
 
 func (b Bounds) bounds() Bounds { return b }
 
 // HistoryStart returns the lowest index from which the history is complete.
-func (b Bounds) HistoryStart() uint64 {
+func (b Bounds) HistoryStart() (start uint64) {
+	if b.LoadedAt > 0 {
+		start = b.LoadedAt + 1
+	}
 	switch {
 	case b.Start > 0:
-		return b.Start
+		return max(start, b.Start)
 	case b.Truncated:
-		return b.Oldest
-	case b.LoadedAt > 0:
-		return b.LoadedAt + 1
+		return max(start, b.Oldest)
 	}
-	return 0
+	return start
 }
 
 // Base returns the lowest index whose versions must be kept: the index before the oldest event.
