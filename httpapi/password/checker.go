@@ -89,6 +89,13 @@ func usable(password string) bool {
 	return len(password) <= maxPasswordBytes && strings.IndexByte(password, 0) < 0
 }
 
+// repeats reports whether bcrypt takes a password for its part before the first zero byte.
+func repeats(password string) bool {
+	key := func(p string) string { return strings.Repeat(p+"\x00", maxPasswordBytes)[:maxPasswordBytes] }
+	first, _, found := strings.Cut(password, "\x00")
+	return found && key(first) == key(password)
+}
+
 // Hash returns the hash to store for a password. The error is ErrUnusable or ctx's.
 func (c *Checker) Hash(ctx context.Context, password string) (string, error) {
 	if !usable(password) {
@@ -121,10 +128,11 @@ func (c *Checker) Rehash(ctx context.Context, password, old string) (string, err
 // Check returns nil if the password is right, and otherwise ErrWrong,
 // ErrThrottled or ctx's error. Unknown users take the same steps as known ones.
 //
-// Only the first 72 bytes count, as in etcd: an imported hash may be that of a longer password.
+// An imported hash may be that of a password that Hash refuses. So, as in etcd, only the first 72 bytes count,
+// and they may include zero bytes.
 func (c *Checker) Check(ctx context.Context, a Attempt) error {
 	a.Password = a.Password[:min(len(a.Password), maxPasswordBytes)]
-	if !usable(a.Password) {
+	if repeats(a.Password) {
 		return ErrWrong
 	}
 	if a.Hash == "" {

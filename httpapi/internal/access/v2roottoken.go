@@ -18,12 +18,14 @@ import (
 // like any password. Making one needs the password, and reading one needs the hash.
 //
 //	v2.NAME.SEALED    both in base64; SEALED holds the end in Unix seconds, and the padded password
+//
+// Only if the password ends in a zero byte, as the padding does, one more byte follows with its length.
 
 const (
 	rootTokenPrefix = "v2."
 	rootTokenTTL    = 5 * time.Minute
 	endBytes        = 8
-	paddedBytes     = 72 // the longest password; none has a zero byte
+	paddedBytes     = 72 // the longest password
 )
 
 var tokenText = base64.RawURLEncoding
@@ -39,7 +41,9 @@ func rootTokenCipher(hash string) cipher.AEAD {
 func sealRootToken(root auth.Caller, secret string) string {
 	plain := make([]byte, endBytes+paddedBytes)
 	binary.BigEndian.PutUint64(plain, uint64(time.Now().Add(rootTokenTTL).Unix()))
-	copy(plain[endBytes:], secret)
+	if n := copy(plain[endBytes:], secret); strings.HasSuffix(secret[:n], "\x00") {
+		plain = append(plain, byte(n))
+	}
 	sealed := rootTokenCipher(root.Hash).Seal(nil, nil, plain, nil) //nolint:gosec // this cipher draws a random nonce itself
 	return rootTokenPrefix + tokenText.EncodeToString([]byte(root.User)) + "." + tokenText.EncodeToString(sealed)
 }
@@ -55,8 +59,12 @@ func openRootToken(table *auth.Table, token string) (name, secret string, ok boo
 		return "", "", false
 	}
 	plain, err := rootTokenCipher(hash).Open(nil, nil, sealed, nil)
-	if err != nil || len(plain) != endBytes+paddedBytes || time.Now().Unix() > int64(binary.BigEndian.Uint64(plain)) {
+	if err != nil || len(plain) < endBytes+paddedBytes || time.Now().Unix() > int64(binary.BigEndian.Uint64(plain)) {
 		return "", "", false
 	}
-	return string(user), strings.TrimRight(string(plain[endBytes:]), "\x00"), true
+	padded, length := string(plain[endBytes:][:paddedBytes]), plain[endBytes+paddedBytes:]
+	if len(length) > 0 {
+		return string(user), padded[:min(length[0], paddedBytes)], true
+	}
+	return string(user), strings.TrimRight(padded, "\x00"), true
 }

@@ -73,7 +73,11 @@ func (s *Server) putUser(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if req.Password != "" {
-		if cmd.Hash, err = s.config.Passwords.Hash(r.Context(), req.Password); err != nil {
+		table, err := s.backend.Auth(r.Context())
+		if err != nil {
+			return err
+		}
+		if cmd.Hash, err = s.config.Passwords.Rehash(r.Context(), req.Password, table.Users[cmd.Name].Hash); err != nil {
 			return err
 		}
 	}

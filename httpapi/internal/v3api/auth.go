@@ -20,6 +20,13 @@ type authService struct {
 
 // Authenticate needs no flat key space, since v2's root logs in to change members too.
 func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	// A client may know of a change that is not acknowledged yet: another member has ended its stream. Told
+	// here that auth is off, it would go on without a token. The list of members is in the same log as the users.
+	if n, ok := s.member.(node); ok {
+		if _, err := n.CurrentMembers(ctx); err != nil {
+			return nil, err
+		}
+	}
 	token, err := s.config.Guard.LogInV3(ctx, r.Name, r.Password)
 	if err != nil {
 		return nil, err

@@ -111,9 +111,11 @@ func (s *Services) stream(srv any, stream *guardedStream, method string, handler
 	if call.needsLeader && s.leaderless() {
 		return rpctypes.ErrGRPCNoLeader
 	}
-	if call.caller, _, err = s.config.Guard.IdentifyV3(ctx); err != nil {
+	var rights access.V3Rights
+	if call.caller, rights, err = s.config.Guard.IdentifyV3(ctx); err != nil {
 		return err
 	}
+	call.reopens = rights.AllKeys
 	if s.config.Audited {
 		stream.audit = access.RecordOf(ctx).Stream(method)
 	}

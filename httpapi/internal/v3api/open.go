@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 	"github.com/witan-kv/witan/httpapi/internal/route"
@@ -42,6 +44,9 @@ type openCall struct {
 	caller access.V3Caller
 	need   atomic.Pointer[need] // of its only request, once that is known
 
+	// reopens marks a stream that was opened with the right to all keys. If it later lacks a user, auth has been enabled.
+	reopens bool
+
 	// checksWatches marks a call of the service Watch, which checks the permission of each watch itself.
 	// wake tells it of a change.
 	checksWatches bool
@@ -50,6 +55,11 @@ type openCall struct {
 
 // openCallKey is the context key of an *openCall.
 type openCallKey struct{}
+
+// errAuthEnabled ends a stream that was opened while auth was disabled. For etcd's Go client a refusal of a
+// stream is final, but after Unavailable it logs in and resumes its watches on a new one. It repeats a unary
+// call after the refusal itself.
+var errAuthEnabled = status.Error(codes.Unavailable, "etcdserver: auth was enabled; log in and watch again")
 
 // endedError is the cause with which an openCall was ended.
 type endedError struct{ error }
@@ -62,7 +72,10 @@ func (c *openCall) end(err error) { c.cancel(endedError{err}) }
 // outcome returns the status with which the call was ended, or else err.
 func (c *openCall) outcome(err error) error {
 	if ended, ok := errors.AsType[endedError](context.Cause(c.ctx)); ok {
-		return ended.error
+		err = ended.error
+	}
+	if c.reopens && errors.Is(err, rpctypes.ErrGRPCUserEmpty) {
+		return errAuthEnabled
 	}
 	return err
 }

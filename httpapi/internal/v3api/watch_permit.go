@@ -6,15 +6,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/httpapi/internal/access"
 )
-
-// errAuthEnabled ends a stream that was opened while auth was disabled. For etcd's Go client a canceled
-// watch is final, but after Unavailable it logs in and resumes its watches on a new stream.
-var errAuthEnabled = status.Error(codes.Unavailable, "etcdserver: auth was enabled; log in and watch again")
 
 // authorize brings s.rights up to date, and cancels the watches that they no longer allow. Events that
 // were polled before it may be sent to the others: no revocation had been answered when they were written.
