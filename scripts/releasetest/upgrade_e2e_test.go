@@ -48,7 +48,7 @@ func TestE2ERollingUpgrade(t *testing.T) {
 
 		if from < formats.Cluster {
 			must(t, m0.Stop())
-			u.expectRefusal(m0, older, "start the version that wrote it")
+			u.expectRefusal(m0, older, "the version that wrote it")
 			u.start(m0, newer)
 		}
 		joiner, err := u.Add()
