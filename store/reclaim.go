@@ -23,5 +23,16 @@ func (s *Store) Reclaim(o ReclaimOptions) (dropped int, err error) {
 	return s.base.Reclaim(replicated.ReclaimOptions(o))
 }
 
+// LimitHistory drops the oldest events of the history if it holds more than limit bytes, counted as
+// ReclaimOptions.HistoryBytes, and returns their number. Call it a few times a second. maxIndex
+// returns ReclaimOptions.MaxIndex, and stop is ReclaimOptions.Stop.
+func (s *Store) LimitHistory(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error) {
+	return s.base.LimitHistory(limit, maxIndex, stop)
+}
+
+// RemoveUnfinished deletes what an interrupted Restore has left of a new database in the closed store
+// in dir. Open does that too, but needs free disk space first.
+func RemoveUnfinished(dir string) error { return replicated.RemoveUnfinished(dir) }
+
 // CompactionBytes estimates the free disk space that the store's compactions may need for a while.
 func (s *Store) CompactionBytes() int64 { return s.base.CompactionBytes() }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -34,6 +35,7 @@ type DB struct {
 	inspect bool   // DBOptions.Inspect
 	commit  uint64 // Badger version of the newest checkpoint
 	journal journalParts
+	written atomic.Int64 // see Written
 
 	mu      sync.Mutex
 	pins    map[uint64]int // number of views by their lowest index

@@ -12,7 +12,8 @@ import (
 // Bytes are counted before compression. Its resolution halves with each doubling of the distance
 // from the frontier.
 type Garbage struct {
-	Total int64 // bytes of all entries
+	Total   int64 // bytes of all entries
+	Entries int
 
 	base, frontier uint64
 	obsolete       int64     // bytes that are obsolete at base
@@ -70,10 +71,9 @@ func (v *View) Garbage(base uint64, interrupted func() error) (*Garbage, error) 
 	var (
 		key   []byte
 		newer uint64 // index of the previous entry of key
-		n     int
 	)
 	for it.Rewind(); it.Valid(); it.Next() {
-		if n++; n%checkInterval == 0 {
+		if g.Entries++; g.Entries%checkInterval == 0 {
 			if err := interrupted(); err != nil {
 				return nil, err
 			}

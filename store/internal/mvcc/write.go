@@ -19,8 +19,12 @@ func (d *DB) write(t *Memtable, trim []uint64) error {
 		return fmt.Errorf("store: write: %w", err)
 	}
 	d.journal.advance(t.journal)
+	d.written.Add(t.bytes)
 	return d.Guard.CollectValueLog()
 }
+
+// Written returns about how many bytes have been flushed since the database was opened.
+func (d *DB) Written() int64 { return d.written.Load() }
 
 // entries calls each for the Badger entries of a flush, except the checkpoint.
 func (d *DB) entries(t *Memtable, trim []uint64, each func(badgerguard.Entry) error) error {

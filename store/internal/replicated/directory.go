@@ -51,11 +51,16 @@ func openLock(dir string) (_ *os.File, err error) {
 
 // findDatabase returns the number of the database that CURRENT names.
 func (s *Store[H]) findDatabase() (seq uint64, err error) {
-	path := filepath.Join(s.opt.Dir, currentFile)
-	b, err := os.ReadFile(path)
+	seq, err = readCurrent(s.opt.Dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, s.checkNew()
 	}
+	return seq, err
+}
+
+func readCurrent(dir string) (seq uint64, err error) {
+	path := filepath.Join(dir, currentFile)
+	b, err := os.ReadFile(path)
 	if err != nil {
 		return 0, fmt.Errorf("store: %w", err)
 	}
@@ -143,6 +148,17 @@ func removeOthers(dir string, keep uint64) error {
 		}
 		if err := os.RemoveAll(databaseDir(dir, seq)); err != nil {
 			return fmt.Errorf("store: %w", err)
+		}
+	}
+	return nil
+}
+
+// RemoveUnfinished deletes the database that Restore was filling when the store in dir was last open. It
+// leaves a directory alone whose CURRENT names no database: Open reports that.
+func RemoveUnfinished(dir string) error {
+	if seq, err := readCurrent(dir); err == nil {
+		if _, err := os.Stat(databaseDir(dir, seq)); err == nil {
+			return os.RemoveAll(databaseDir(dir, seq+1))
 		}
 	}
 	return nil

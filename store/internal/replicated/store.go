@@ -35,8 +35,9 @@ type Store[H AnyHead] struct {
 	closeOnce  sync.Once
 	closeErr   error
 
-	reclaimMu sync.Mutex   // serializes Reclaim
+	reclaimMu sync.Mutex   // serializes Reclaim and LimitHistory
 	reclaimed reclaimState // of the last call that left nothing undone
+	measured  measurement[H]
 
 	restoreMu sync.Mutex // serializes Restore
 	seq       uint64     // number of the database in use
