@@ -15,6 +15,7 @@ func (n *Node) newTransport() *peer.Transport {
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
 		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip, Receive: n.receivePost, Heartbeat: n.hearLeader,
+		SnapshotRoom: func() int64 { return n.space.SnapshotRoom() }, NoRoom: n.freeGarbage, TooLarge: n.fitSnapshot,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
 		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: n.peerHandler,
@@ -37,6 +38,20 @@ func (n *Node) receivePost(member uint64, c *peer.Claim, shard uint64, post []by
 func (n *Node) hearLeader(shard, leader, term uint64) {
 	if r := n.replicaOf(shard); r != nil && n.life.Reached(lifecycle.Serving) {
 		r.HearLeader(leader, term)
+	}
+}
+
+// freeGarbage makes room for a snapshot that this member needs.
+func (n *Node) freeGarbage() {
+	for _, g := range n.groups.raftGroups() {
+		g.FreeGarbage()
+	}
+}
+
+// fitSnapshot makes a snapshot smaller that another member needs.
+func (n *Node) fitSnapshot(shard uint64, room int64) {
+	if g := n.groups.byShard(shard); g != nil {
+		g.FitSnapshot(room)
 	}
 }
 

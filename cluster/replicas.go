@@ -22,6 +22,9 @@ import (
 // openStores opens the store of every group, and sets up n.groups and n.keys.
 func (n *Node) openStores(ctx context.Context) (err error) {
 	n.cfg.reportWaiting("it opens its stores")
+	if err := groupstore.RemoveLeftovers(n.cfg.DataDir, n.id); err != nil {
+		return err
+	}
 	n.space = datadir.NewSpace(n.lock, n.storeCount(), n.halt, n.log)
 	if err := n.space.Check(); err != nil {
 		return err
@@ -85,9 +88,12 @@ func (n *Node) groupConfig(r datadir.Replica) raftgroup.Config {
 		BootCount: n.id.Boots,
 		Lineage:   r.Lineage,
 		LogBytes:  raftgroup.LogBytes(n.storeCount(), n.diskSize),
-		Halt:      func(err error) error { return n.haltGroup(r.Name(), err) },
-		Latency:   raftgroup.Latency{Proposal: n.latency.Proposal, Apply: n.latency.Apply, Snapshot: n.latency.Snapshot},
-		Log:       n.log.With().Any("group", r.Label()).Logger(),
+
+		HistoryBytes: raftgroup.HistoryBytes(n.id.Groups, n.diskSize),
+
+		Halt:    func(err error) error { return n.haltGroup(r.Name(), err) },
+		Latency: raftgroup.Latency{Proposal: n.latency.Proposal, Apply: n.latency.Apply, Snapshot: n.latency.Snapshot},
+		Log:     n.log.With().Any("group", r.Label()).Logger(),
 	}
 }
 
@@ -179,7 +185,8 @@ func (n *Node) storePeers() groupstore.Peers {
 func (n *Node) storeConfig() *groupstore.Config {
 	return &groupstore.Config{
 		DataDir: n.cfg.DataDir, Identity: n.id, EventHistory: n.cfg.EventHistory,
-		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Headroom: n.space.Room, Logger: n.cfg.Logger,
+		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Headroom: n.space.Room, StoreRoom: n.space.StoreRoom,
+		Logger: n.cfg.Logger,
 	}
 }
 

@@ -17,6 +17,9 @@ const maxChunk = 3 << 20
 type snapshotStream struct {
 	next  uint64 // number of the next chunk
 	first pb.Chunk
+
+	stored  uint64 // chunks that Dragonboat has taken
+	partial int64  // their bytes, until the snapshot is complete or abandoned
 }
 
 // checkChunk validates a snapshot chunk. Dragonboat writes a chunk to the file that the chunk

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"runtime/debug"
+	"strconv"
 	"strings"
 	"time"
 
@@ -128,8 +129,8 @@ func (t *Transport) evictLocked(member uint64) {
 	}
 }
 
-// errSnapshotUnwanted means that Dragonboat has rejected a snapshot, usually because it has a newer
-// one.
+// errSnapshotUnwanted means that a snapshot does not fit on the disk, or that Dragonboat has rejected it,
+// usually because it has a newer one.
 var errSnapshotUnwanted = errors.New("peer: a snapshot is not wanted")
 
 // logEnd logs the end of a connection. It is a warning only if invalid data was the cause.
@@ -165,6 +166,7 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 		return
 	}
 	_ = in.conn.SetWriteDeadline(time.Time{})
+	defer t.abandon(&in.snapshot)
 	frames := in.frames(rw.Reader)
 	for {
 		_ = in.conn.SetReadDeadline(time.Now().Add(idleTimeout))
@@ -198,6 +200,8 @@ func (t *Transport) acceptUpgrade(in *inbound, rw *bufio.ReadWriter) error {
 	t.signResponse(in.caller, h)
 	if in.keepalives {
 		h.Set(headerKeepalive, "1")
+	} else if t.cfg.SnapshotRoom != nil {
+		h.Set(headerRoom, strconv.FormatInt(t.cfg.SnapshotRoom(), 10))
 	}
 	if _, err := rw.WriteString("HTTP/1.1 101 Switching Protocols\r\n"); err != nil {
 		return err
@@ -237,9 +241,7 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		if err := t.checkChunk(in.caller, &in.snapshot, &chunk); err != nil {
 			return err
 		}
-		if !t.chunks(chunk) {
-			return fmt.Errorf("%w: part %d", errSnapshotUnwanted, chunk.ChunkId)
-		}
+		return t.receiveChunk(in, &chunk)
 	case framePost:
 		return t.receivePost(in, payload)
 	default:

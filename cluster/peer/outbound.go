@@ -59,6 +59,7 @@ type outbound struct {
 	net.Conn
 	keepalives bool
 	claim      *Claim
+	room       int64 // see headerRoom
 }
 
 func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keepalives bool) (*outbound, error) {
@@ -75,7 +76,7 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
-	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim}, c.conn.SetDeadline(time.Time{})
+	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header)}, c.conn.SetDeadline(time.Time{})
 }
 
 // checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
@@ -234,6 +235,8 @@ type snapshotConn struct {
 	t    *Transport
 	to   uint64
 	conn net.Conn
+	room int64 // see headerRoom
+	sent int64 // bytes of the snapshot
 }
 
 // Close implements raftio.ISnapshotConnection. The written chunks still arrive: the receiver sends
@@ -242,6 +245,7 @@ func (c *snapshotConn) Close() { c.conn.Close() }
 
 // SendChunk implements raftio.ISnapshotConnection.
 func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
+	c.count(&chunk)
 	buf := make([]byte, frameHeader+chunk.Size())
 	n := len(pb.MustMarshalTo(&chunk, buf[frameHeader:]))
 	frame := buf[:frameHeader+n]

@@ -51,6 +51,13 @@ type Config struct {
 	Receive func(member uint64, c *Claim, shard uint64, post []byte) error
 	// Heartbeat is told of each valid heartbeat before raft is. It must not block, and may be nil.
 	Heartbeat func(shard, leader, term uint64)
+	// SnapshotRoom returns how many more bytes of snapshots this member can take. nil means no limit.
+	SnapshotRoom func() int64
+	// NoRoom is called when a snapshot is refused for lack of room. It must not block, and may be nil.
+	NoRoom func()
+	// TooLarge is called when a snapshot that this member sends fills most of the room that its receiver
+	// has. It must not block, and may be nil.
+	TooLarge func(shard uint64, room int64)
 	// Silence is the time without messages after which Alive reports false. The minimum is 5 s.
 	Silence time.Duration
 	// Replicas is used to validate incoming messages.
@@ -192,7 +199,7 @@ func (t *Transport) GetSnapshotConnection(ctx context.Context, target string) (r
 	if err != nil {
 		return nil, err
 	}
-	return &snapshotConn{t: t, to: id, conn: conn.Conn}, nil
+	return &snapshotConn{t: t, to: id, conn: conn.Conn, room: conn.room}, nil
 }
 
 // Alive reports whether raft traffic from a member has arrived within Config.Silence, and since

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,24 @@ func smallDisk(t *testing.T) string {
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
 	return filepath.Join(disk, "data")
+}
+
+// fillDisk leaves some bytes free on the smallDisk of dir, until free is called.
+func fillDisk(t *testing.T, dir string, leave int64) (free func()) {
+	t.Helper()
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(dir, &disk); err != nil {
+		t.Fatal(err)
+	}
+	filler := filepath.Join(dir, "..", "others")
+	if err := os.WriteFile(filler, make([]byte, max(int64(disk.Bavail)*disk.Bsize-leave, 0)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if err := os.Remove(filler); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // incompressible returns a random value of 100 kB.
@@ -53,14 +72,21 @@ func TestE2EHistoryGivesWayOnASmallDisk(t *testing.T) {
 		last = incompressible()
 		putWhenAccepted(t, m, "/k", last)
 	}
-	m.awaitLog(t, "disk space is short")
+	m.awaitLog(t, "the history has reached its limit")
 	if _, body := get(t, m.url+"/v2/keys/k?wait=true&waitIndex=10"); !strings.Contains(body, `"errorCode":401`) {
 		t.Errorf("a watch from a dropped index: %.200s", body)
 	}
 	m.stop(t, syscall.SIGKILL)
-	if _, value := get(t, startProcess(t, dir).url+"/v2/keys/k?raw=true"); value != last {
+	m = startProcess(t, dir)
+	if _, value := get(t, m.url+"/v2/keys/k?raw=true"); value != last {
 		t.Error("the last value is lost after a kill")
 	}
+	for range 30 { // more than a full disk keeps
+		putWhenAccepted(t, m, "/k", last)
+	}
+	m.stop(t, syscall.SIGTERM)
+	fillDisk(t, dir, 40<<20)
+	launch(t, dir).awaitLog(t, "disk space is short")
 }
 
 // TestE2EDeletesFreeAFullDisk fills the disk with live keys, and deletes half of them in every way.

@@ -110,7 +110,8 @@ func (s *Space) Check() error {
 		}
 	}
 	if free < low/criticalDivisor {
-		return fmt.Errorf("cluster: %d bytes are free on the disk of %s: stopping before it is full; free at least %d and start again", free, s.lock.dir, low)
+		needed := int64(low) + snapshotBytes(s.lock.dir, allSnapshotDirs) // the next start installs them
+		return fmt.Errorf("cluster: %d bytes are free on the disk of %s: stopping before it is full; free at least %d and start again", free, s.lock.dir, needed)
 	}
 	if !s.reserved && free >= low+low/reserveDivisor+low/ampleDivisor {
 		s.reserveLocked(low / reserveDivisor)

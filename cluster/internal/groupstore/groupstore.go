@@ -32,6 +32,7 @@ type Config struct {
 	MemoryLimit  int64        // bytes for the whole process; 0 means no limit
 	BeforeWrite  func()       // see datadir.Space; may be nil
 	Headroom     func() int64 // see datadir.Space.Room; may be nil
+	StoreRoom    func() int64 // see datadir.Space; may be nil
 	Logger       zerolog.Logger
 }
 

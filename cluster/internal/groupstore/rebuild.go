@@ -47,6 +47,11 @@ type Peers struct {
 func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, from Peers, open func(store.Options) (S, error)) (S, error) {
 	var none S
 	st, err := open(c.Existing(r))
+	if err == nil {
+		if err := c.bypassSnapshot(ctx, r, from, st); err != nil {
+			return none, errors.Join(err, st.Close())
+		}
+	}
 	if !errors.Is(err, store.ErrDamaged) || !r.Started {
 		return st, err
 	}
@@ -64,24 +69,34 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, f
 	if st, err = open(o); err != nil {
 		return none, err
 	}
+	if err := c.fetch(ctx, r, from, st); err != nil {
+		return none, errors.Join(err, st.Close())
+	}
+	return st, nil
+}
+
+// fetch fills st from another member, and records that in the identity. It is no error if no member
+// supplies its store.
+func (c *Config) fetch(ctx context.Context, r datadir.Replica, from Peers, st Store) error {
+	log := c.Logger.With().Str("component", "cluster").Any("group", r.Label()).Logger()
 	begin := time.Now()
-	if err = from.fetch(ctx, r.Number(), st); err != nil {
+	if err := from.fetch(ctx, r.Number(), st); err != nil {
 		log.Warn().Err(err).Msg("no other member gives the store of a group; its log is tried")
-		return st, nil // CheckLog decides whether the log is enough
+		return nil // CheckLog decides whether the log is enough
 	}
 	if c.Identity.Rebuilt == nil {
 		c.Identity.Rebuilt = map[int]uint64{}
 	}
 	c.Identity.Rebuilt[r.Number()] = st.Applied()
 	if err := c.Identity.Save(c.DataDir); err != nil {
-		return none, errors.Join(err, st.Close())
+		return err
 	}
 	log.Info().Uint64("raftIndex", st.Applied()).Dur("took", time.Since(begin)).Msg("the store of a group was rebuilt from another member's")
-	return st, nil
+	return nil
 }
 
 // fetch fills st from the first member that supplies its store. It retries until fetchTimeout,
-// except with members that have refused. A transfer that has begun by then may take any time.
+// except with members that have refused or whose store is too large. A transfer that has begun by then may take any time.
 func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 	deadline := time.Now().Add(fetchTimeout)
 	retrying, cancel := context.WithDeadlineCause(ctx, deadline, errNoneReady)
@@ -97,7 +112,7 @@ func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 			if err == nil {
 				return nil
 			}
-			if failure = fmt.Errorf("cluster: rebuild by way of %s: %w", u, err); errors.As(err, new(*peer.RefusedError)) {
+			if failure = fmt.Errorf("cluster: rebuild by way of %s: %w", u, err); errors.As(err, new(*peer.RefusedError)) || errors.Is(err, errNoRoom) {
 				urls = slices.DeleteFunc(urls, func(other string) bool { return other == u })
 			}
 		}

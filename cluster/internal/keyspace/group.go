@@ -31,6 +31,8 @@ func (k *Keyspace) newGroup(c raftgroup.Config, st *store.Store, tailBytes int) 
 		Publish:   g.publish,
 		Restored:  g.skip,
 		Droppable: k.closeIndex,
+
+		LimitHistory: st.LimitHistory,
 	})
 	return g
 }

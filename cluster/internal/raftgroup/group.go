@@ -27,6 +27,8 @@ type Config struct {
 	BootCount uint64 // number of times this member has started
 	Lineage   string // names the state that the raft log continues; "" for an empty store
 	LogBytes  uint64 // limit for the raft log; see LogBytes
+	// HistoryBytes is the limit for Machine.LimitHistory; see HistoryBytes. 0 means none.
+	HistoryBytes int64
 
 	// Halt is called when the store fails. On a running member it does not return. Otherwise it
 	// returns the error to pass on to Dragonboat.
@@ -54,6 +56,7 @@ type Group struct {
 	droppable func(context.Context) uint64
 	lineage   string
 	logSize   logSize
+	history   history
 	halt      func(error) error
 	latency   Latency
 	log       zerolog.Logger
@@ -78,6 +81,7 @@ func New[C, R any](c Config, m Machine[C, R]) (*Group, *proposal.Proposer[C, R])
 		droppable: m.Droppable,
 		lineage:   c.Lineage,
 		logSize:   newLogSize(c.LogBytes),
+		history:   newHistory(c.HistoryBytes, m.LimitHistory),
 		halt:      c.Halt,
 		latency:   c.Latency,
 		log:       c.Log,

@@ -29,6 +29,8 @@ type Machine[C, R any] struct {
 
 	// Droppable, if not nil, returns the highest index whose event may be dropped to free disk space.
 	Droppable func(context.Context) uint64
+	// LimitHistory, if not nil, is store.Store.LimitHistory.
+	LimitHistory func(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error)
 }
 
 // Store is the part of a state machine that does not depend on its commands. The methods and their

@@ -59,8 +59,9 @@ type reclaimer struct {
 	reported        time.Time
 }
 
-// Reclaim shrinks the histories and the raft logs whenever the disk is short of space, until ctx
-// ends. groups returns those whose replicas have started; later calls may only add to its end.
+// Reclaim keeps the histories within their limits, and shrinks them and the raft logs whenever the disk
+// is short of space, until ctx ends. groups returns those whose replicas have started; later calls may
+// only add to its end.
 func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog.Logger) {
 	r := reclaimer{disk: disk, log: log, highest: math.MaxInt64}
 	ticker := time.NewTicker(reclaimInterval)
@@ -78,6 +79,7 @@ func Reclaim(ctx context.Context, groups func() []*Group, disk Disk, log zerolog
 			}
 			_, index := g.Store.Position()
 			r.applied[i].add(index)
+			g.boundHistory(ctx)
 		}
 		if keep, due := r.due(); due {
 			r.round(ctx, keep)

@@ -116,7 +116,7 @@ func (l relocatedLog) GetSnapshot(shard, member uint64) (pb.Snapshot, error) {
 	}
 	name := fmt.Sprintf("snapshot-%016X", s.Index)
 	// If the file is gone, the pattern remains. The stored path could lead to the original of a copy.
-	dir, pattern := datadir.RaftDir(l.dataDir), filepath.Join(snapshotDirPattern(shard, member), name, name+".gbsnap")
+	dir, pattern := datadir.RaftDir(l.dataDir), filepath.Join(datadir.SnapshotDirs(shard, member), name, name+".gbsnap")
 	s.Filepath = filepath.Join(dir, pattern)
 	found, err := dirglob.Glob(dir, pattern)
 	if len(found) > 0 {
@@ -128,14 +128,8 @@ func (l relocatedLog) GetSnapshot(shard, member uint64) (pb.Snapshot, error) {
 // Compacted reports whether a group has a snapshot, so that its log cannot be replayed from the
 // first entry. It only looks at file names, and works before Open.
 func Compacted(dataDir string, shard, member uint64) bool {
-	found, err := dirglob.Glob(datadir.RaftDir(dataDir), snapshotDirPattern(shard, member)+"/snapshot-*")
+	found, err := dirglob.Glob(datadir.RaftDir(dataDir), datadir.SnapshotDirs(shard, member)+"/snapshot-*")
 	return err != nil || len(found) > 0
-}
-
-// snapshotDirPattern matches the directory with a replica's snapshots, below the raft directory. The
-// first two wildcards stand for the host name and the cluster id.
-func snapshotDirPattern(shard, member uint64) string {
-	return fmt.Sprintf("*/*/snapshot-part-*/snapshot-%d-%d", shard, member)
 }
 
 // validHeader reports whether the header's message has a 4-byte field that is the CRC-32 of the

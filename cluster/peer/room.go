@@ -1,0 +1,78 @@
+package peer
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	pb "github.com/lni/dragonboat/v4/raftpb"
+)
+
+// A snapshot is streamed, so neither side knows its size in advance. The receiver refuses it at the
+// first chunk that it could not install. It also names its room in the handshake, so that the sender can
+// shorten its history for the next attempt. Earlier releases neither send nor read that header.
+const (
+	headerRoom = "X-Witan-Room" // Config.SnapshotRoom, on connections without keepalives
+
+	// refusalPause delays the end of a refused transfer, because raft begins the next one at once.
+	refusalPause = 5 * time.Second
+)
+
+// parseRoom returns 0 if the header is missing.
+func parseRoom(h http.Header) int64 {
+	room, _ := strconv.ParseInt(h.Get(headerRoom), 10, 64)
+	return room
+}
+
+// count calls Config.TooLarge when the snapshot passes three quarters of the receiver's room. That is
+// early because the room may shrink during the transfer.
+func (c *snapshotConn) count(chunk *pb.Chunk) {
+	before, mark := c.sent, c.room-c.room/4
+	if c.sent += int64(len(chunk.Data)); before < mark && c.sent >= mark && c.t.cfg.TooLarge != nil {
+		c.t.cfg.TooLarge(chunk.ShardID, c.room)
+	}
+}
+
+// receiveChunk gives a valid chunk to Dragonboat if there is room for it.
+func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
+	s, size := &in.snapshot, int64(len(c.Data))
+	if t.cfg.SnapshotRoom != nil && size > t.cfg.SnapshotRoom() {
+		t.refuseSnapshot(in)
+		return fmt.Errorf("%w: no room for part %d", errSnapshotUnwanted, c.ChunkId)
+	}
+	if !t.chunks(*c) {
+		return fmt.Errorf("%w: part %d", errSnapshotUnwanted, c.ChunkId)
+	}
+	if s.stored, s.partial = s.stored+1, s.partial+size; c.IsLastChunk() {
+		s.partial = 0
+	}
+	return nil
+}
+
+func (t *Transport) refuseSnapshot(in *inbound) {
+	if t.AllowLog(in.from) {
+		t.cfg.Logger.Warn().Str("member", Target(in.from)).Int64("received", in.snapshot.partial).
+			Msg("a snapshot was refused: the disk needs free space of twice its size; this member stays behind and tries again")
+	}
+	t.abandon(&in.snapshot)
+	if t.cfg.NoRoom != nil {
+		t.cfg.NoRoom()
+	}
+	select {
+	case <-time.After(refusalPause):
+	case <-t.ctx.Done():
+	}
+}
+
+// abandon makes Dragonboat delete a partial snapshot, by ending it with an empty chunk so that it is invalid.
+// Otherwise each broken transfer would keep its file for a quarter of an hour.
+func (t *Transport) abandon(s *snapshotStream) {
+	if s.partial == 0 {
+		return
+	}
+	end := s.first
+	end.ChunkId, end.FileChunkId, end.ChunkSize, end.ChunkCount = s.stored, s.stored, 0, pb.LastChunkCount
+	s.partial = 0
+	t.chunks(end)
+}

@@ -1,0 +1,36 @@
+//go:build e2e
+
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// TestE2ESnapshotWaitsForRoom has a member come back whose disk could hold the snapshot, but not the store
+// that is built from it too.
+func TestE2ESnapshotWaitsForRoom(t *testing.T) {
+	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), smallDisk(t)}
+	members := startMembers(t, settings, dirs, "--snapshot-count", "20")
+	members[2].stop(t, syscall.SIGTERM)
+	var last string
+	for i := range 300 {
+		last = incompressible()
+		putWhenAccepted(t, members[0], fmt.Sprint("/k", i), last)
+	}
+	free := fillDisk(t, dirs[2], 70<<20)
+
+	m := launch(t, dirs[2], settings[2]...)
+	m.awaitLog(t, "a snapshot was refused")
+	eventually(t, "the partial snapshot is deleted", func() bool {
+		partial, err := filepath.Glob(filepath.Join(dirs[2], "raft/*/*/*/*/*.receiving"))
+		return err == nil && len(partial) == 0
+	})
+	free()
+	m.await(t)
+	if _, value := get(t, m.url+"/v2/keys/k299?raw=true"); value != last {
+		t.Errorf("the last value is %.100s", value)
+	}
+}
