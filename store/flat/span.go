@@ -32,33 +32,64 @@ func (s span) single() bool {
 	return len(s.to) == n+1 && s.to[n] == 0 && s.to[:n] == s.from
 }
 
-// spanSet is a set of keys, as ascending spans that neither overlap nor touch.
-type spanSet []span
+// spanSet is a set of keys, as ascending spans that neither overlap nor touch. They are kept in runs, none
+// of them empty, so that a new span moves few others: a transaction may have a hundred thousand.
+type spanSet [][]span
+
+// maxRun is the length above which a run is halved.
+const maxRun = 256
 
 // with returns the union with s. It reuses the memory of the set.
 func (set spanSet) with(s span) spanSet {
-	if s.from >= s.to {
+	switch {
+	case s.from >= s.to:
 		return set
+	case len(set) == 0:
+		return spanSet{{s}}
 	}
-	first := sort.Search(len(set), func(i int) bool { return set[i].to >= s.from })
-	last := sort.Search(len(set), func(i int) bool { return set[i].from > s.to })
+	first := sort.Search(len(set)-1, func(i int) bool { return set[i][len(set[i])-1].to >= s.from })
+	end := max(sort.Search(len(set), func(i int) bool { return set[i][0].from > s.to }), first+1)
+	run := set[first]
+	if end > first+1 { // s covers the runs between these two
+		run = append(run, set[end-1]...)
+	}
+	if run = joined(run, s); len(run) > maxRun {
+		half := len(run) / 2
+		return slices.Replace(set, first, end, run[:half:half], run[half:])
+	}
+	return slices.Replace(set, first, end, run)
+}
+
+// joined returns the union of a run and s.
+func joined(run []span, s span) []span {
+	first := sort.Search(len(run), func(i int) bool { return run[i].to >= s.from })
+	last := sort.Search(len(run), func(i int) bool { return run[i].from > s.to })
 	if first < last {
-		s = span{min(s.from, set[first].from), max(s.to, set[last-1].to)}
+		s = span{min(s.from, run[first].from), max(s.to, run[last-1].to)}
 	}
-	return slices.Replace(set, first, last, s)
+	return slices.Replace(run, first, last, s)
+}
+
+// after returns the first span that ends above key.
+func (set spanSet) after(key string) (s span, found bool) {
+	i := sort.Search(len(set), func(i int) bool { return set[i][len(set[i])-1].to > key })
+	if i == len(set) {
+		return span{}, false
+	}
+	run := set[i]
+	return run[sort.Search(len(run), func(i int) bool { return run[i].to > key })], true
 }
 
 // split yields the parts of s in order, each with whether it is in the set.
 func (set spanSet) split(s span) iter.Seq2[span, bool] {
 	return func(yield func(span, bool) bool) {
-		i := sort.Search(len(set), func(i int) bool { return set[i].to > s.from })
 		for s.from < s.to {
-			part, inside := s, i < len(set) && set[i].from <= s.from
+			next, found := set.after(s.from)
+			part, inside := s, found && next.from <= s.from
 			if inside {
-				part.to = min(s.to, set[i].to)
-				i++
-			} else if i < len(set) {
-				part.to = min(s.to, set[i].from)
+				part.to = min(s.to, next.to)
+			} else if found {
+				part.to = min(s.to, next.from)
 			}
 			if !yield(part, inside) {
 				return
