@@ -25,7 +25,7 @@ const (
 var (
 	root = store.ParseKey(service.Dir)
 
-	errTooLarge = refusal.New(refusal.Unavailable,
+	errTooLarge = refusal.New(refusal.TooLarge,
 		fmt.Sprintf("the list of services needs more than %d MiB; ask for one service or tag", maxListingBytes>>20))
 )
 
