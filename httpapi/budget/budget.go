@@ -94,10 +94,42 @@ func (b *Budget) nextRelease() <-chan struct{} {
 type Share struct {
 	budget *Budget
 	held   int64
+	beside int64 // bytes of the same request in other shares
 }
 
 // Share returns a share that holds nothing yet.
 func (b *Budget) Share() Share { return Share{budget: b} }
+
+// ShareBeside returns a further share of a request that has held bytes already, and keeps them for longer.
+// Those do not stop it from being the only user of the budget.
+func (b *Budget) ShareBeside(held int) Share { return Share{budget: b, beside: int64(held)} }
+
+// Request is the context of a request whose body takes memory.
+type Request struct {
+	context.Context
+	Held int // bytes, for the body and its decoded form
+}
+
+type requestKey struct{}
+
+// Value implements context.Context.
+func (r *Request) Value(key any) any {
+	if key == (requestKey{}) {
+		return r
+	}
+	return r.Context.Value(key)
+}
+
+// ShareOf returns a share for the response to the [Request] that ctx derives from, if there is one.
+func (b *Budget) ShareOf(ctx context.Context) Share {
+	if r, ok := ctx.Value(requestKey{}).(*Request); ok {
+		return b.ShareBeside(r.Held)
+	}
+	return b.Share()
+}
+
+// own returns the bytes that the share's request has.
+func (s *Share) own() int64 { return s.held + s.beside }
 
 // Held returns how many bytes the share has.
 func (s *Share) Held() int { return int(s.held) }
@@ -108,7 +140,7 @@ func (s *Share) Take(n int) bool {
 	if s.budget == nil {
 		return true
 	}
-	if !s.budget.take(int64(n), s.held, s.budget.limit-s.budget.limit/4) {
+	if !s.budget.take(int64(n), s.own(), s.budget.limit-s.budget.limit/4) {
 		return false
 	}
 	s.held += int64(n)
@@ -118,9 +150,9 @@ func (s *Share) Take(n int) bool {
 // Wait reserves n more bytes, and blocks until they are available. It returns ctx's error if ctx
 // ends first. Use it once the response has begun.
 func (s *Share) Wait(ctx context.Context, n int) error {
-	for !s.budget.take(int64(n), s.held, s.budget.limit) {
+	for !s.budget.take(int64(n), s.own(), s.budget.limit) {
 		freed := s.budget.nextRelease()
-		if s.budget.take(int64(n), s.held, s.budget.limit) { // released before nextRelease was called
+		if s.budget.take(int64(n), s.own(), s.budget.limit) { // released before nextRelease was called
 			break
 		}
 		select {

@@ -188,6 +188,14 @@ func ReceivedBody(r *http.Request) []byte {
 	return nil // the request has no body
 }
 
+// BodyMemory returns the bytes of the budget that the body of a request holds until the handler returns.
+func BodyMemory(r *http.Request) int {
+	if b, ok := r.Body.(*body); ok {
+		return b.share.Held()
+	}
+	return 0
+}
+
 // RetainBody is like ReceivedBody, but the bytes stay valid after the handler returns.
 func RetainBody(r *http.Request) []byte {
 	if b, ok := r.Body.(*body); ok {

@@ -29,9 +29,10 @@ type Call struct {
 	wire    wire
 	request *http.Request // made by Request
 
-	prefix [5]byte      // of the message that is being received: whether it is compressed, and its length
-	share  budget.Share // holds the only request of a call until the call ends
-	out    Message      // that is being sent
+	prefix [5]byte        // of the message that is being received: whether it is compressed, and its length
+	share  budget.Share   // holds the only request of a call until the call ends
+	unary  budget.Request // the context of a method with one request and one response
+	out    Message        // that is being sent
 
 	sent    atomic.Int64 // bytes of messages
 	aborted atomic.Pointer[error]

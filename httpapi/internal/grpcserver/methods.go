@@ -1,6 +1,7 @@
 package grpcserver
 
 import (
+	"context"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -30,11 +31,12 @@ func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 	for _, method := range desc.Methods {
 		isRange := prefix+method.MethodName == pb.KV_Range_FullMethodName
 		m.handlers[prefix+method.MethodName] = func(c *Call) error {
-			ctx := c.ctx
+			c.unary.Context = c.ctx
+			var ctx context.Context = &c.unary
 			if isRange {
 				ctx = flatapi.WithRangeWriter(ctx, (*rangeWriter)(c))
 			}
-			response, err := method.Handler(service, ctx, c.RecvMsg, m.unary)
+			response, err := method.Handler(service, ctx, c.recvRequest, m.unary)
 			if err != nil || c.sent.Load() > 0 { // it has sent its response in parts
 				return err
 			}
@@ -50,6 +52,13 @@ func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 			return m.stream(service, c, info, method.Handler)
 		}
 	}
+}
+
+// recvRequest is RecvMsg for the request of a unary method.
+func (c *Call) recvRequest(m any) error {
+	err := c.RecvMsg(m)
+	c.unary.Held = c.share.Held()
+	return err
 }
 
 // Serve is the Handler of the registered methods.

@@ -37,7 +37,7 @@ func (s *Server) serveBatch(w http.ResponseWriter, r *http.Request) error {
 	}
 	// The size of the response is known only after the batch is applied, when it is too late to
 	// refuse. So refuse now if the memory budget is already exhausted.
-	share := s.config.Memory.Share()
+	share := s.config.Memory.ShareBeside(httpserver.BodyMemory(r))
 	defer share.Close()
 	if !share.Take(reply.Chunk) {
 		return budget.ErrExhausted

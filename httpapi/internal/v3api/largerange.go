@@ -19,7 +19,7 @@ var errLargeRange = errors.New("the response is too large to be built as a whole
 
 // rangeOrParts answers a range as a whole if it is small, and otherwise through w.
 func (s *Services) rangeOrParts(ctx context.Context, space flatapi.Space, r *pb.RangeRequest, w flatapi.RangeWriter) (*pb.RangeResponse, error) {
-	whole := &reservation{ctx: ctx, share: s.config.Memory.Share(), limit: int(min(largeRange, s.config.Memory.Limit()/8)), beyond: errLargeRange}
+	whole := &reservation{ctx: ctx, share: s.config.Memory.ShareOf(ctx), limit: int(min(largeRange, s.config.Memory.Limit()/8)), beyond: errLargeRange}
 	resp, err := space.Range(ctx, r, whole.grow)
 	if !errors.Is(err, errLargeRange) {
 		return resp, err
@@ -55,7 +55,7 @@ func (s *Services) holding(ctx context.Context, kvs []*mvccpb.KeyValue, send fun
 		size += len(kv.Key) + len(kv.Value)
 	}
 	if size > smallResponse && s.config.Memory != nil {
-		share := s.config.Memory.Share()
+		share := s.config.Memory.ShareOf(ctx)
 		defer share.Close()
 		if err := share.Wait(ctx, size); err != nil {
 			return err

@@ -26,7 +26,7 @@ func (s *Services) Reserve(ctx context.Context) flatapi.Reserve {
 	if s.config.Memory == nil {
 		return nil
 	}
-	return (&reservation{ctx: ctx, share: s.config.Memory.Share(), limit: s.config.MaxResponseBytes, beyond: errResponseTooLarge}).grow
+	return (&reservation{ctx: ctx, share: s.config.Memory.ShareOf(ctx), limit: s.config.MaxResponseBytes, beyond: errResponseTooLarge}).grow
 }
 
 // reservation is the memory of one response.

@@ -133,9 +133,11 @@ func (s *Server) serveUnary(w http.ResponseWriter, r *http.Request, m *method, w
 	}
 	share := s.config.Memory.Share()
 	defer share.Close()
-	parts := &rangeWriter{w: w}
-	response, err := m.unary(m.service, flatapi.WithRangeWriter(ctx, parts), func(request any) error {
-		return s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
+	parts, call := &rangeWriter{w: w}, &budget.Request{Context: ctx}
+	response, err := m.unary(m.service, flatapi.WithRangeWriter(call, parts), func(request any) error {
+		err := s.decode(httpserver.ReceivedBody(r), request.(proto.Message), &share)
+		call.Held = httpserver.BodyMemory(r) + share.Held()
+		return err
 	}, s.services.Unary)
 	if parts.rest != nil {
 		parts.finish(r, err)
