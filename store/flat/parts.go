@@ -2,6 +2,7 @@ package flat
 
 import (
 	"cmp"
+	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -15,13 +16,20 @@ import (
 // The revision is pinned throughout, because a response that has begun cannot be refused any more. So the
 // caller must not let the functions block for long.
 func (s *Store) RangeInParts(r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error) error {
+	return s.RangeInPartsContext(context.Background(), r, begin, send)
+}
+
+// RangeInPartsContext is RangeInParts that stops reading when ctx ends.
+func (s *Store) RangeInPartsContext(
+	ctx context.Context, r *pb.RangeRequest, begin func(rest *pb.RangeResponse, kvBytes int) error, send func([]*mvccpb.KeyValue) error,
+) error {
 	if err := CheckRange(r); err != nil {
 		return err
 	}
 	if sorts(r) {
 		return errStreamSorted
 	}
-	var rd reader
+	rd := reader{view: view{ctx: ctx}}
 	at, err := s.viewAt(&rd.view, r.Revision)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package flat
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -41,11 +42,16 @@ func (s *Store) DeleteRange(r *pb.DeleteRangeRequest, propose Propose, reserve f
 // Txn checks a transaction, proposes it unless it is ReadOnly, and returns its response. See DeleteRange
 // for reserve.
 func (s *Store) Txn(r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes int) error) (*pb.TxnResponse, error) {
+	return s.TxnContext(context.Background(), r, maxOps, propose, reserve)
+}
+
+// TxnContext is Txn that stops reading when ctx ends.
+func (s *Store) TxnContext(ctx context.Context, r *pb.TxnRequest, maxOps int, propose Propose, reserve func(bytes int) error) (*pb.TxnResponse, error) {
 	err := CheckTxn(r, maxOps)
 	if err != nil {
 		return nil, err
 	}
-	rp := responder{reader: reader{budget: budget{reserve: reserve}}}
+	rp := responder{reader: reader{view: view{ctx: ctx}, budget: budget{reserve: reserve}}}
 	if readOnly, _ := ReadOnly(r); readOnly {
 		err = rp.evaluate(s, r)
 	} else {

@@ -2,6 +2,7 @@ package flat
 
 import (
 	"cmp"
+	"context"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
@@ -21,6 +22,11 @@ var (
 // RangeStream sends a range in chunks of bounded size, all at one revision. Only the last has the header,
 // the count and More. Nothing is pinned while send runs, so a compaction may end a slow stream.
 func (s *Store) RangeStream(r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
+	return s.RangeStreamContext(context.Background(), r, send)
+}
+
+// RangeStreamContext is RangeStream that stops reading when ctx ends.
+func (s *Store) RangeStreamContext(ctx context.Context, r *pb.RangeRequest, send func(*pb.RangeResponse) error) error {
 	switch err := CheckRange(r); {
 	case err != nil:
 		return err
@@ -34,7 +40,7 @@ func (s *Store) RangeStream(r *pb.RangeRequest, send func(*pb.RangeResponse) err
 		rest:    spanOf(r.Key, r.RangeEnd), revision: r.Revision,
 	}
 	for {
-		chunk, err := st.next(s)
+		chunk, err := st.next(ctx, s)
 		if err != nil {
 			return s.base.FailIfDamaged(err)
 		}
@@ -55,8 +61,8 @@ type stream struct {
 	counted  bool  // the caller knows the count, so the stream ends at the limit
 }
 
-func (st *stream) next(s *Store) (*pb.RangeResponse, error) {
-	var rd reader
+func (st *stream) next(ctx context.Context, s *Store) (*pb.RangeResponse, error) {
+	rd := reader{view: view{ctx: ctx}}
 	at, err := s.viewAt(&rd.view, st.revision)
 	if err != nil {
 		return nil, err

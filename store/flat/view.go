@@ -2,6 +2,7 @@ package flat
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -17,6 +18,20 @@ type view struct {
 	mvcc.View
 	head  head // when the view was taken
 	store *Store
+
+	ctx     context.Context // if not nil, its end stops all scans. A view that applies the log has none
+	scanned int             // scans and their records
+}
+
+// checkEvery is how many records are scanned between two looks at the context.
+const checkEvery = 64
+
+// abandoned counts a step of a scan, and now and then returns the error of the view's context.
+func (v *view) abandoned() error {
+	if v.scanned++; v.ctx == nil || v.scanned%checkEvery != 0 {
+		return nil
+	}
+	return v.ctx.Err()
 }
 
 // viewAt pins the revision that a request names, and returns it. 0 and less mean the present one. Unless
@@ -62,8 +77,16 @@ func (v *view) get(e *entry, key string, at uint64) (found bool, err error) {
 
 // scanRecords calls each for the records in s, in key order, until it returns false.
 func (v *view) scanRecords(s span, at uint64, each func(stored string, record mvcc.Version) bool) error {
+	gone := v.abandoned()
+	if gone != nil {
+		return gone
+	}
 	if !s.single() {
-		return v.Scan(s.from, s.to, at, 0, each)
+		err := v.Scan(s.from, s.to, at, 0, func(stored string, record mvcc.Version) bool {
+			gone = v.abandoned()
+			return gone == nil && each(stored, record)
+		})
+		return cmp.Or(err, gone)
 	}
 	record, found, err := v.Get(asBytes(s.from), at)
 	if found {

@@ -26,7 +26,7 @@ func (s *Space) Range(ctx context.Context, r *pb.RangeRequest, reserve flatapi.R
 	if err := s.beforeRange(ctx, r); err != nil {
 		return nil, err
 	}
-	resp, err := s.Store.Range(r, reserve)
+	resp, err := s.Store.RangeContext(ctx, r, reserve)
 	if err != nil {
 		return nil, memberError(err)
 	}
@@ -39,7 +39,7 @@ func (s *Space) RangeStream(ctx context.Context, r *pb.RangeRequest, send func(*
 	if err := s.beforeRange(ctx, r); err != nil {
 		return err
 	}
-	return memberError(s.Store.RangeStream(r, func(chunk *pb.RangeResponse) error {
+	return memberError(s.Store.RangeStreamContext(ctx, r, func(chunk *pb.RangeResponse) error {
 		if chunk.Header != nil {
 			s.sign(chunk.Header)
 		}
@@ -52,7 +52,7 @@ func (s *Space) RangeInParts(ctx context.Context, r *pb.RangeRequest, w flatapi.
 	if err := s.beforeRange(ctx, r); err != nil {
 		return err
 	}
-	return memberError(s.Store.RangeInParts(r, func(rest *pb.RangeResponse, kvBytes int) error {
+	return memberError(s.Store.RangeInPartsContext(ctx, r, func(rest *pb.RangeResponse, kvBytes int) error {
 		s.sign(rest.Header)
 		return w.Begin(rest, kvBytes)
 	}, w.Keys))
@@ -63,8 +63,8 @@ func (s *Space) Walk(ctx context.Context, r *pb.RangeRequest, visit func(flatapi
 	if err := s.beforeRange(ctx, r); err != nil {
 		return 0, err
 	}
-	revision, err := s.Store.Walk(r, func(c *flat.Cursor) bool { return visit(c) })
-	return revision, memberError(err)
+	revision, err := s.Store.Walk(r, func(c *flat.Cursor) bool { return ctx.Err() == nil && visit(c) })
+	return revision, cmp.Or(memberError(err), ctx.Err())
 }
 
 // Put implements flatapi.Keys.
@@ -98,12 +98,28 @@ func (s *Space) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatapi.Reser
 			return nil, err
 		}
 	}
-	resp, err := s.Store.Txn(r, maxOps, func(cmd flat.Command) (flat.Result, error) { return s.propose(ctx, cmd) }, reserve)
+	resp, err := s.Store.TxnContext(ctx, r, maxOps, func(cmd flat.Command) (flat.Result, error) {
+		if err := s.checkCopies(ctx, r); err != nil {
+			return flat.Result{}, err
+		}
+		return s.propose(ctx, cmd)
+	}, reserve)
 	if err != nil {
 		return nil, memberError(err)
 	}
 	s.sign(resp.Header)
 	return resp, nil
+}
+
+// checkCopies refuses a transaction that would copy too much. A member that lags must first see the present values.
+func (s *Space) checkCopies(ctx context.Context, r *pb.TxnRequest) error {
+	if !flat.CopiesValues(r) {
+		return nil
+	}
+	if err := s.linearize(ctx); err != nil {
+		return err
+	}
+	return s.Store.CheckCopies(r)
 }
 
 // Compact implements flatapi.Keys. The disk space comes back afterwards, even if r.Physical is set.
