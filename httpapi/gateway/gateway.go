@@ -8,13 +8,11 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
-	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
-	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
@@ -131,7 +129,7 @@ func Open(c Config) *Gateway {
 	g.registerMetrics()
 	g.limiter = admission.New(c.Admission, func() int { return 0 }) // a gateway parks no watches
 	g.forwarder = &forwarder{endpoints: g.endpoints, inflight: g.inflight, transport: g.transport, onFailure: g.refreshSoon, log: g.log}
-	g.channels = &channels{config: &g.config, conns: map[url.URL]*grpc.ClientConn{}}
+	g.channels = newChannels(&g.config)
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())

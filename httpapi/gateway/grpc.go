@@ -1,14 +1,16 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -23,9 +25,9 @@ import (
 type call struct {
 	*grpcserver.Call
 	gateway *Gateway
-	ctx     context.Context     // with the metadata for a member
-	request *grpcserver.Message // the only one; nil if the client streams its requests
-	reads   bool                // the call changes nothing
+	md      metadata.MD // for a member
+	request []byte      // the only one, with its prefix; nil if the client streams its requests
+	reads   bool        // the call changes nothing
 
 	began bool // a response has gone to the client, or a streamed request may have gone to a member
 }
@@ -38,14 +40,14 @@ func (g *Gateway) forwardCall(in *grpcserver.Call) error {
 		return errLoop
 	}
 	c := &call{Call: in, gateway: g, reads: in.Route.Effect == route.Reads}
-	c.ctx = metadata.NewOutgoingContext(in.Context(), c.rewrite(md))
+	c.md = c.rewrite(md)
 	if !in.Route.Streams {
-		c.request = new(grpcserver.Message)
-		if err := in.RecvMsg(c.request); err != nil {
+		var m grpcserver.Message
+		if err := in.RecvMsg(&m); err != nil {
 			return err
 		}
-		defer c.request.Data.Free()
-		c.reads = c.reads || in.Route.Effect == route.ByRequest && onlyReads(in.Method, c.request.Data.Materialize())
+		c.request = framed(m.Data)
+		c.reads = c.reads || in.Route.Effect == route.ByRequest && onlyReads(in.Method, c.request[prefixBytes:])
 	}
 	if g.config.ReadOnly && !c.reads {
 		return errReadOnly("this call")
@@ -59,7 +61,6 @@ func (g *Gateway) forwardCall(in *grpcserver.Call) error {
 
 // rewrite prepares the client's metadata for a member, as Gateway.rewrite does with a header.
 func (c *call) rewrite(md metadata.MD) metadata.MD {
-	delete(md, "grpc-accept-encoding") // it is about one connection
 	md.Append("via", "2 "+c.gateway.name)
 	md.Set("x-forwarded-for", strings.Join(append(md["x-forwarded-for"], c.Client()), ", "))
 	if c.Described() {
@@ -81,7 +82,9 @@ func (c *call) send(candidates []url.URL) error {
 	for _, member := range candidates {
 		r := c.attempt(member)
 		switch {
-		case r.err == nil || c.ctx.Err() != nil: // a canceled call is not the member's failure
+		case r.err == nil:
+		case c.Context().Err() != nil: // a canceled call is not the member's failure
+			return status.FromContextError(c.Context().Err()).Err()
 		case r.trailer[grpcserver.RetryAfter] != nil:
 			c.gateway.forwarder.markFailed(member, errDeclined)
 			if declined = &r; !c.began {
@@ -90,7 +93,7 @@ func (c *call) send(candidates []url.URL) error {
 		case r.broken:
 			c.gateway.forwarder.markFailed(member, r.err)
 			if !r.sent || c.reads && !c.began {
-				unreachable.refusal = errors.New(status.Convert(r.err).Message())
+				unreachable.refusal = r.err
 				continue
 			}
 			if c.reads || c.request == nil {
@@ -116,82 +119,115 @@ type result struct {
 	broken  bool // err is not the member's answer
 }
 
-// anyMethod describes every method to grpc-go. On the wire they differ only in the number of messages.
-var anyMethod = &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
-
 // attempt makes the call to one member, and passes on its responses.
-func (c *call) attempt(member url.URL) (r result) {
-	ctx, cancel := context.WithCancelCause(c.ctx)
+func (c *call) attempt(member url.URL) result {
+	ctx, cancel := context.WithCancelCause(c.Context())
 	e := &exchange{member: member, cancel: cancel, movable: c.reads || c.request == nil}
 	c.gateway.inflight.add(e)
 	defer c.gateway.inflight.remove(e)
-	conn, err := c.gateway.channels.to(member)
+	conn, err := c.gateway.channels.reserve(ctx, member)
 	if err != nil {
 		return result{err: err, broken: true}
 	}
-	up, err := conn.NewStream(ctx, anyMethod, c.Method)
-	if err != nil { // Internal is for metadata that gRPC does not allow
-		return result{err: err, broken: status.Code(err) != codes.Internal}
+	body := c.newBody()
+	resp, err := conn.RoundTrip((&http.Request{
+		Method: http.MethodPost, URL: &url.URL{Scheme: "http", Host: member.Host, Path: c.Method},
+		Header: headerOf(ctx, c.md), Body: body, ContentLength: int64(len(c.request)),
+	}).WithContext(ctx))
+	sent := err == nil || !body.withhold()
+	c.began = sent && c.request == nil
+	switch {
+	case !sent && strings.Contains(err.Error(), "header list larger"): // net/http does not export this error
+		return result{err: status.Error(codes.Internal, "proxy: the metadata of the call is larger than the member accepts")}
+	case err != nil:
+		return result{err: err, sent: sent, broken: true}
 	}
-	if c.request != nil {
-		_ = up.SendMsg(c.request) // RecvMsg reports why a stream has ended
-		_ = up.CloseSend()
-	} else {
-		c.began = true
-		go c.passRequests(up)
-	}
-	header, _ := up.Header() // nil if the call ends without a response
+	// net/http does not notice the end of ctx while it waits for the next message of a request.
+	context.AfterFunc(ctx, func() { _ = resp.Body.Close() })
+	r := c.passResponses(resp, conn)
 	r.sent = true
-	r.trailer, r.err = c.passResponses(up, header)
-	// A status that comes without a header has at least a content-type among its trailers.
-	r.broken = errors.Is(context.Cause(ctx), errAborted) || status.Code(r.err) == codes.Unavailable && header == nil && len(r.trailer) == 0
 	return r
 }
 
+// newBody returns the client's messages. Those of a stream are taken only when a member's connection asks for them.
+func (c *call) newBody() *requestBody {
+	if c.request != nil {
+		return &requestBody{ReadCloser: io.NopCloser(bytes.NewReader(c.request))}
+	}
+	r, w := io.Pipe()
+	return &requestBody{ReadCloser: r, begin: func() { go c.passRequests(w) }}
+}
+
 // passRequests copies the client's messages to a member, until either side ends.
-func (c *call) passRequests(up grpc.ClientStream) {
+func (c *call) passRequests(up *io.PipeWriter) {
 	for {
 		var m grpcserver.Message
 		switch err := c.RecvMsg(&m); {
 		case errors.Is(err, io.EOF):
-			_ = up.CloseSend() // it cannot fail
+			_ = up.Close() // it cannot fail
 			return
 		case err != nil:
 			c.Abort(c.Outcome(err))
 			return
 		}
-		err := up.SendMsg(&m)
-		m.Data.Free()
-		if err != nil {
+		if _, err := up.Write(framed(m.Data)); err != nil {
 			return // passResponses finds out why
 		}
 	}
 }
 
 // passResponses copies a member's messages to the client, and returns the status that follows them.
-func (c *call) passResponses(up grpc.ClientStream, header metadata.MD) (trailer metadata.MD, err error) {
-	for first := true; ; first = false {
+func (c *call) passResponses(resp *http.Response, conn *channel) result {
+	if !strings.HasPrefix(resp.Header.Get("Content-Type"), "application/grpc") {
+		return resultOf(resp)
+	}
+	begin := sync.OnceFunc(func() {
+		header := metadataOf(resp.Header)
+		if c.began = true; c.Described() { // the gateway has set it already
+			header.Delete(httpserver.HeaderRequestID)
+		}
+		_ = c.SetHeader(header) // SendMsg fails too if the client is gone
+	})
+	for {
 		if err := c.AwaitMemory(); err != nil { // until then the response stays with the member
-			return nil, err
+			return result{err: err}
 		}
-		var m grpcserver.Message
-		if err := up.RecvMsg(&m); errors.Is(err, io.EOF) {
-			return up.Trailer(), nil
-		} else if err != nil {
-			return up.Trailer(), err
+		size, readErr := nextSize(resp.Body)
+		if errors.Is(readErr, io.EOF) {
+			return resultOf(resp)
 		}
-		if c.began = true; first {
-			if c.Described() { // the gateway has set it already
-				header.Delete(httpserver.HeaderRequestID)
+		var sendErr error
+		if readErr == nil {
+			readErr, sendErr = c.passResponse(resp.Body, size, conn, begin)
+		}
+		switch {
+		case sendErr != nil:
+			return result{err: sendErr}
+		case errors.Is(readErr, io.EOF), errors.Is(readErr, io.ErrUnexpectedEOF):
+			if r := resultOf(resp); r.err != nil { // the member has given up a message, or has closed the connection
+				return r
 			}
-			_ = c.SetHeader(header) // SendMsg fails too if the client is gone
-		}
-		err := c.SendMsg(&m)
-		m.Data.Free()
-		if err != nil {
-			return nil, err
+			fallthrough
+		case readErr != nil:
+			return result{err: readErr, broken: true}
 		}
 	}
+}
+
+// passResponse copies one message, and calls begin before the client gets any of it. If memory allows, it is
+// received first, so that a read can still go to another member.
+func (c *call) passResponse(from io.Reader, size int, conn *channel, begin func()) (readErr, sendErr error) {
+	m, release, err := c.Receive(from, size)
+	if err != nil {
+		return err, nil
+	}
+	if begin(); m != nil {
+		defer release()
+		return nil, c.SendMsg(m)
+	}
+	conn.large.Add(1)
+	defer conn.large.Add(-1)
+	return c.Relay(from, size)
 }
 
 var errLoop = refusal.New(refusal.Loop, "proxy: this request has come back to where it was: "+

@@ -101,7 +101,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request) {
 	}
 	w = clientWriter{w, g.config.Limits.WriteTimeout}
 	if streams {
-		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share()}
+		lines := &lineWriter{ResponseWriter: w, share: g.bodies.Memory.Share(), longest: int(g.bodies.Memory.Limit() / 2)}
 		defer lines.close()
 		w = lines
 	}

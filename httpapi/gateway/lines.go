@@ -13,11 +13,13 @@ type lineWriter struct {
 	http.ResponseWriter
 	line  []byte // the start of the next one
 	share budget.Share
+
+	longest int // line that is held back; the budget does not limit its only user
 }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
-		if part[len(part)-1] != '\n' && w.share.Take(len(part)) { // without memory a line goes in pieces
+		if part[len(part)-1] != '\n' && len(w.line) < w.longest && w.share.Take(len(part)) { // without memory a line goes in pieces
 			w.line = append(w.line, part...)
 		} else if err := w.send(part); err != nil {
 			return 0, err

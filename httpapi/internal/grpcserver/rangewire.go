@@ -35,8 +35,6 @@ func (w *rangeWriter) Keys(kvs []*mvccpb.KeyValue) error {
 	return w.write(nil, &pb.RangeResponse{Kvs: kvs})
 }
 
-// write queues a part, and waits while earlier ones are unsent. SendMsg would make it a message of its own.
-// The transport stream's Write does not, but has an argument whose type is internal to grpc-go.
 func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
 	c := (*Call)(w)
 	data, err := c.encode(part)
@@ -44,6 +42,12 @@ func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
 		return err
 	}
 	defer data.Free()
+	return c.writePart(prefix, data)
+}
+
+// writePart queues a part of a message, and waits while earlier ones are unsent. SendMsg would make it a message
+// of its own. The transport stream's Write does not, but has an argument whose type is internal to grpc-go.
+func (c *Call) writePart(prefix []byte, data mem.Buffer) error {
 	c.sent.Add(int64(len(prefix) + data.Len()))
 	timeout := c.conn.server.config.Limits.WriteTimeout
 	stalled := time.AfterFunc(timeout, func() { c.Abort(errNotRead) })
@@ -52,7 +56,7 @@ func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
 	options := reflect.New(write.Type().In(2).Elem())
 	for at := 0; at < data.Len() || prefix != nil; at, prefix = at+pieceBytes, nil {
 		piece := data.Slice(at, min(at+pieceBytes, data.Len()))
-		err, _ = write.Call([]reflect.Value{reflect.ValueOf(prefix), reflect.ValueOf(mem.BufferSlice{piece}), options})[0].Interface().(error)
+		err, _ := write.Call([]reflect.Value{reflect.ValueOf(prefix), reflect.ValueOf(mem.BufferSlice{piece}), options})[0].Interface().(error)
 		piece.Free()
 		if err != nil { // the stream or its connection has ended
 			return status.Error(codes.Canceled, err.Error())
