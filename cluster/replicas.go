@@ -22,9 +22,6 @@ import (
 // openStores opens the store of every group, and sets up n.groups and n.keys.
 func (n *Node) openStores(ctx context.Context) (err error) {
 	n.cfg.reportWaiting("it opens its stores")
-	if err := groupstore.RemoveLeftovers(n.cfg.DataDir, n.id); err != nil {
-		return err
-	}
 	n.space = datadir.NewSpace(n.lock, n.storeCount(), n.halt, n.log)
 	if err := n.space.Check(); err != nil {
 		return err

@@ -8,11 +8,13 @@ import (
 	"os"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/groupstore"
 	"github.com/witan-kv/witan/cluster/peer"
 )
 
 // PrepareStart returns the identity with which a member starts, or nil if its directory has none.
-// It is for cluster.Open, which holds the lock. It first finishes an interrupted recovery.
+// It is for cluster.Open, which holds the lock. It first finishes an interrupted recovery, and frees
+// the disk space of interrupted snapshots.
 //
 // force is --force-new-cluster, and recovers the member as Recover does. It takes effect once, and
 // again only after a start without it. A flag that was left in a unit file must not remove the
@@ -22,6 +24,9 @@ func PrepareStart(ctx context.Context, c Config, lock *datadir.Lock, force bool)
 		return nil, err
 	}
 	id, err := datadir.LoadIdentity(c.DataDir)
+	if err == nil && id != nil {
+		err = groupstore.RemoveLeftovers(c.DataDir, id)
+	}
 	if err != nil {
 		return nil, err
 	}

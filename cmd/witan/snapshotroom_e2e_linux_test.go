@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -33,4 +34,19 @@ func TestE2ESnapshotWaitsForRoom(t *testing.T) {
 	if _, value := get(t, m.url+"/v2/keys/k299?raw=true"); value != last {
 		t.Errorf("the last value is %.100s", value)
 	}
+}
+
+// TestE2EUnfinishedStoreFillsTheDisk leaves not even room for the identity, which every start saves.
+func TestE2EUnfinishedStoreFillsTheDisk(t *testing.T) {
+	dir := smallDisk(t)
+	startProcess(t, dir).stop(t, syscall.SIGTERM)
+	unfinished := filepath.Join(dir, "group-0", "db-2")
+	if err := os.Mkdir(unfinished, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	fillDisk(t, dir, 0)
+	if err := os.Rename(filepath.Join(dir, "..", "others"), filepath.Join(unfinished, "000001.vlog")); err != nil {
+		t.Fatal(err)
+	}
+	putWhenAccepted(t, startProcess(t, dir), "/k", "v")
 }
