@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -26,7 +27,17 @@ func (n *Node) Flat() (flatapi.Space, error) {
 	if space := n.flat.Load(); space != nil {
 		return space, nil
 	}
-	return nil, status.Error(codes.Unavailable, "etcdserver: the v3 API is not served yet: "+whyNoFlat(n.upgrader.Status()))
+	return nil, noFlat(n.upgrader.Status())
+}
+
+// noFlat returns the error of a member without the flat group. While the cluster's version is too low no member
+// has it, and a client that repeated its write would only lose the cause.
+func noFlat(s UpgradeStatus) error {
+	cause := "etcdserver: the v3 API is not served yet: " + whyNoFlat(s)
+	if s.Cluster >= formats.ClusterGroups {
+		return flatapi.Declined(cause, time.Second)
+	}
+	return status.Error(codes.Unavailable, cause)
 }
 
 // whyNoFlat tells a client what keeps the cluster from gaining the flat group.
@@ -54,6 +65,7 @@ func (n *Node) flatConfig(r datadir.Replica) flatspace.Config {
 		ClusterID: n.id.ClusterID, Retention: flatspace.Retention(n.cfg.Retention), QuotaBytes: n.cfg.QuotaBytes,
 		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space, DiskBytes: int64(n.diskSize),
 		Alone:      func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
+		Admit:      n.checkStaying,
 		StoreBytes: func() int64 { return n.storeBytes(r.Shard) },
 	}
 }

@@ -3,8 +3,10 @@ package cluster
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/witan-kv/witan/cluster/internal/membership"
+	"github.com/witan-kv/witan/internal/flatapi"
 )
 
 // Member is one server of the cluster, as /v2/members shows it.
@@ -48,15 +50,40 @@ func MemberID(peerURLs []string, token string) uint64 {
 	return membership.MemberID(slices.Sorted(slices.Values(peerURLs)), token)
 }
 
-// Members lists the members by ascending id, from the local table.
-func (n *Node) Members() []Member { return n.meta.Members() }
+// Members lists the members by ascending id, from the local table. One that is being removed is listed until
+// no group needs it.
+func (n *Node) Members() []Member {
+	members := n.meta.AllMembers()
+	if n.removed() { // its own table never shows the last step
+		return slices.DeleteFunc(members, func(m Member) bool { return m.ID == n.id.MemberID })
+	}
+	return members
+}
+
+func (n *Node) removed() bool {
+	select {
+	case <-n.life.Removed():
+		return true
+	default:
+		return false
+	}
+}
+
+// checkStaying declines a write once this member's removal has begun. A group may drop the member at any moment,
+// and it would never learn the outcome.
+func (n *Node) checkStaying() error {
+	if self, _ := n.meta.Record(n.id.MemberID); self.Leaving || n.removed() {
+		return flatapi.Declined("the member is leaving the cluster and has done nothing; send the request to another one", time.Second)
+	}
+	return nil
+}
 
 // CurrentMembers is Members with every change that was committed before the call. It needs a quorum.
 func (n *Node) CurrentMembers(ctx context.Context) ([]Member, error) {
 	if err := n.metaGroup.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	return n.meta.Members(), nil
+	return n.Members(), nil
 }
 
 // Leader returns the member that leads the first key group, which is the whole

@@ -92,3 +92,23 @@ func TestForcedMemberLeavesTheMajority(t *testing.T) {
 	c.Restart(1)
 	mustPut(t, c.Nodes[1], "/k", "v")
 }
+
+// Whoever sees that a member has left the list may turn it off.
+func TestLeavingMemberIsListedWhileItVotes(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 2})
+	survivor, leaving := c.Nodes[0], c.Nodes[1]
+	id := leaving.Status().ID
+	answer := make(chan error, 1)
+	go func() { answer <- leaving.RemoveMember(t.Context(), id) }()
+	clustertest.Eventually(t, "the survivor lists only itself", func() bool { return len(survivor.Members()) == 1 })
+	if votes, all := votesIn(survivor, id); votes != 0 {
+		t.Errorf("a member that is not listed votes in %d of %d groups", votes, all)
+	}
+	if err := <-answer; err != nil {
+		t.Fatal(err)
+	}
+	if list := leaving.Members(); len(list) != 1 || list[0].ID == id {
+		t.Errorf("after its removal the member lists %v", list)
+	}
+}

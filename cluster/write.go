@@ -14,6 +14,9 @@ import (
 // A *store.Error means that the command was refused, and comes with a valid Answer.Index. After a
 // timeout, ErrStopped or the end of ctx, the command may still be applied.
 func (n *Node) Do(ctx context.Context, cmd store.Command, seen uint64) (Answer, error) {
+	if err := n.checkStaying(); err != nil {
+		return Answer{}, err
+	}
 	if a, err := n.checkLimits(ctx, &cmd); err != nil {
 		return a, err
 	}

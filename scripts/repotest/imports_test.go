@@ -109,7 +109,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service shell tlserror", "witanctl and members share it, and it knows only public answers"},
 	{"internal/refusal", "", "it knows no wire format"},
-	{"internal/flatapi", "", "it only declares the boundary between the v3 API and a member"},
+	{"internal/flatapi", "refusal", "it only declares the boundary between the v3 API and a member"},
 	{"internal/flatauth", "stored", "it is a deterministic table"},
 	{"internal/service", "", "it is only a format"},
 	{"internal/v2code", "", "it is a list"},

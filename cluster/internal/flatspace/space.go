@@ -6,6 +6,7 @@
 package flatspace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -36,6 +37,8 @@ type Config struct {
 
 	// Alone reports whether this member is the only one of its cluster. That holds until changed is closed.
 	Alone func() (alone bool, changed <-chan struct{})
+	// Admit returns why this member proposes no commands, or nil.
+	Admit func() error
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
 	Disk       Disk
@@ -144,7 +147,7 @@ func (s *Space) linearize(ctx context.Context) error {
 
 // propose takes a command through the log. A refusal is in the result.
 func (s *Space) propose(ctx context.Context, cmd flat.Command) (flat.Result, error) {
-	if err := s.admit(cmd.Op); err != nil {
+	if err := cmp.Or(s.cfg.Admit(), s.admit(cmd.Op)); err != nil {
 		return flat.Result{}, err
 	}
 	applied, err := s.Proposer.Do(ctx, &cmd)

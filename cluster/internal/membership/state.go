@@ -60,6 +60,17 @@ func (s *State) Members() []Member {
 	return s.table.members()
 }
 
+// AllMembers is Members with one that is being removed.
+func (s *State) AllMembers() []Member {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	all := make([]Member, 0, len(s.table.Members))
+	for _, id := range slices.Sorted(maps.Keys(s.table.Members)) {
+		all = append(all, s.table.Members[id].Member)
+	}
+	return all
+}
+
 // PeerMembers returns Members in the format of the peer port.
 func (s *State) PeerMembers() []peer.Member {
 	var out []peer.Member

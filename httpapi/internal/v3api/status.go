@@ -12,6 +12,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -26,7 +27,7 @@ var statuses = []struct {
 	{cluster.ErrTimeout, rpctypes.ErrGRPCTimeout, true},
 	{cluster.ErrStopped, rpctypes.ErrGRPCStopped, false},
 	{cluster.ErrReadOnly, rpctypes.ErrGRPCNoSpace, false},
-	{budget.ErrExhausted, status.Error(codes.Unavailable, budget.ErrExhausted.Error()), false},
+	{budget.ErrExhausted, flatapi.Declined(budget.ErrExhausted.Error(), reply.MemoryRetry), false}, // after a write it comes as another status
 	// The Go client takes these two for the end of its own context.
 	{context.Canceled, status.Error(codes.Canceled, context.Canceled.Error()), false},
 	{context.DeadlineExceeded, status.Error(codes.DeadlineExceeded, context.DeadlineExceeded.Error()), false},

@@ -11,10 +11,13 @@ import (
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
-// ErrorOf returns what the client is told of a gRPC status, a *reply.V3Error or a context's error.
+// ErrorOf returns what the client is told of a gRPC status, a refusal, a *reply.V3Error or a context's error.
 func ErrorOf(err error) *reply.V3Error {
 	if e, ok := errors.AsType[*reply.V3Error](err); ok {
 		return e
+	}
+	if e, ok := errors.AsType[*refusal.Error](err); ok {
+		return reply.V3(e)
 	}
 	if errors.Is(err, budget.ErrExhausted) {
 		return reply.V3(refusal.New(refusal.Unavailable, err.Error()).Retry(reply.MemoryRetry))
