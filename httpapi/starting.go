@@ -10,11 +10,16 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/route"
 )
 
+// startHold is how long a member that is starting lets gRPC clients wait for its handshake. It covers an ordinary
+// restart. Later they are answered, since a member that cannot start has to tell health checks and operators so.
+const startHold = 2 * time.Second
+
 // NewStartingServer returns a Server for a member that has not started yet. Until Start it serves
 // /livez, /metrics and the console. Every other request gets 503 with the reason set by Waiting, so
 // clients try another member and operators see why.
 func NewStartingServer(c Config) *Server {
 	s := newServer(c)
+	s.grpc.HoldHandshakes(startHold)
 	s.Waiting("the member is about to start")
 	refuse := http.HandlerFunc(s.refuseStarting)
 	s.router.Store(newRouter(s.ownHandlers(refuse), func(rt *route.Route, _ string, h http.HandlerFunc) http.Handler {

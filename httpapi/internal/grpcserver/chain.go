@@ -39,6 +39,7 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	c := &Call{ServerStream: stream, Method: w.Method(), ctx: ctx, conn: connOf(ctx), wire: w, share: s.config.Memory.Share()}
 	c.Route = route.OfCall(c.Method)
 	s.calls.Add(1)
+	s.begun.Add(1)
 	c.conn.calls.Add(1)
 	defer s.calls.Add(-1)
 	defer c.conn.calls.Add(-1)

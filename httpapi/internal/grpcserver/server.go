@@ -78,6 +78,7 @@ type Server struct {
 	handoff *clientconn.Listener
 	relay   *relay.Relay
 
+	begun   atomic.Int64 // all calls so far; it rises after calls
 	calls   atomic.Int64 // that are being served
 	exempt  atomic.Int64 // those of them that the limiter does not count
 	waiting atomic.Int64 // requests that wait for memory
@@ -85,6 +86,9 @@ type Server struct {
 	closing    context.Context // ends the calls that wait without a bound
 	beginClose context.CancelFunc
 	running    sync.WaitGroup
+
+	holding context.Context // lasts while handshakes are held
+	endHold context.CancelFunc
 
 	mu    sync.Mutex
 	grpc  *grpc.Server // nil until the first connection, so that a server without one has no workers
@@ -97,6 +101,7 @@ func New(c Config) *Server {
 	c.BodyGrace = cmp.Or(c.BodyGrace, defaultGrace)
 	s := &Server{config: c, health: health.NewServer(), checks: NewMethods(nil, nil), handoff: clientconn.NewListener(), conns: map[*conn]struct{}{}}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
+	s.HoldHandshakes(0)
 	s.health.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
 	healthpb.RegisterHealthServer(s.checks, s.health)
 	s.relay = relay.New(relay.Config{
@@ -131,7 +136,7 @@ func (s *Server) maxMetadata() uint32 {
 }
 
 // Take serves nc, from which read has been read. After GoAway it closes nc.
-func (s *Server) Take(nc net.Conn, read []byte) { s.take(nc, read, false) }
+func (s *Server) Take(nc net.Conn, read []byte) { s.take(nc, s.hold(nc, read), false) }
 
 // take is Take. A connection that is piped comes from the relay, and does not move there.
 func (s *Server) take(nc net.Conn, read []byte, piped bool) {
@@ -170,8 +175,11 @@ func (s *Server) open() []*conn {
 	return slices.Collect(maps.Keys(s.conns))
 }
 
-// Ready makes the server's health SERVING, unless it is draining.
-func (s *Server) Ready() { s.health.SetServingStatus("", healthpb.HealthCheckResponse_SERVING) }
+// Ready makes the server's health SERVING, unless it is draining, and ends the hold on handshakes.
+func (s *Server) Ready() {
+	s.health.SetServingStatus("", healthpb.HealthCheckResponse_SERVING)
+	s.endHold()
+}
 
 // Drain makes the server's health NOT_SERVING, and calls GoAway after delay. It does not wait.
 func (s *Server) Drain(delay time.Duration) {
@@ -197,15 +205,29 @@ func (s *Server) Close(ctx context.Context) error {
 	s.health.Shutdown()
 	s.GoAway()
 	s.beginClose()
-	err := await(ctx, func() bool { return s.calls.Load() == 0 })
-	grace, cancel := context.WithTimeout(ctx, closeGrace)
-	defer cancel()
-	_ = await(grace, func() bool { return len(s.open()) == 0 }) // a client that does not read is no failure
+	err := s.awaitQuiet(ctx)
 	for _, c := range s.open() {
 		_ = c.Close()
 	}
 	s.running.Wait()
 	return errors.Join(err, s.relay.Close(ctx))
+}
+
+// awaitQuiet waits until all calls have ended, and their clients have left or have had closeGrace for that. A
+// client that has not read the GOAWAY yet may begin a call meanwhile, and then the wait begins again.
+func (s *Server) awaitQuiet(ctx context.Context) error {
+	for {
+		begun := s.begun.Load()
+		if err := await(ctx, func() bool { return s.calls.Load() == 0 }); err != nil {
+			return err
+		}
+		grace, cancel := context.WithTimeout(ctx, closeGrace)
+		_ = await(grace, func() bool { return len(s.open()) == 0 }) // a client that does not read is no failure
+		cancel()
+		if s.begun.Load() == begun {
+			return nil
+		}
+	}
 }
 
 // await returns nil when done holds, or else the error of ctx.
