@@ -15,7 +15,9 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/freeport"
 )
 
 // etcd's Go client repeats a write that was refused before anything was done.
@@ -33,6 +35,7 @@ func TestRefusedWritesAreRepeated(t *testing.T) {
 		"starting": starting,
 		"rate":     serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}),
 		"removed":  serve(t, removed, httpapi.Config{}),
+		"gateway":  serveGatewayWith(t, gateway.Config{}, "http://"+freeport.Address(t)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

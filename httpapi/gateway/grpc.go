@@ -108,7 +108,7 @@ func (c *call) send(candidates []url.URL) error {
 		c.SetTrailer(declined.trailer)
 		return declined.err
 	}
-	return refusal.New(refusal.Unreachable, unreachable.Error())
+	return refusal.New(refusal.Unavailable, unreachable.Error()) // no member has got a write, so the client may repeat it
 }
 
 // result is how a call to one member has ended.
