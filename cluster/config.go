@@ -105,6 +105,8 @@ type Config struct {
 	// Now is the time source of the group clocks (docs/internals/design.md §5), and of the first
 	// index of a restored or recovered cluster. nil means time.Now.
 	Now func() time.Time
+	// WallClock gives the time that is stored with each write of the v3 API. nil means time.Now.
+	WallClock func() time.Time
 
 	Logger zerolog.Logger
 	// Version is the etcd version that the member claims. Empty means the cluster's: see

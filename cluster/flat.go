@@ -65,6 +65,7 @@ func (n *Node) flatConfig(r datadir.Replica) flatspace.Config {
 		ClusterID: n.id.ClusterID, Retention: flatspace.Retention(n.cfg.Retention), QuotaBytes: n.cfg.QuotaBytes,
 		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space, DiskBytes: int64(n.diskSize),
 		Alone:      func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
+		WallClock:  n.cfg.WallClock,
 		Admit:      n.checkStaying,
 		StoreBytes: func() int64 { return n.storeBytes(r.Shard) },
 	}

@@ -44,6 +44,9 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.WallClock == nil {
+		cfg.WallClock = time.Now
+	}
 	n := newNode(cfg)
 	defer func() {
 		if err == nil {

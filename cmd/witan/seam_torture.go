@@ -36,7 +36,7 @@ const seamTimeout = 2 * time.Second
 //	GET  /runtime                 goroutines, and the heap after a collection
 //	GET  /profile?seconds=8       a CPU profile, for scripts/profile.sh
 type seam struct {
-	wall, stopwatch *fakeClock // for expiration times in responses, and for group clocks
+	wall, stopwatch *fakeClock // for expiration times in responses and the times of v3's writes; for group clocks
 
 	http *http.Server
 	mux  *http.ServeMux
@@ -71,7 +71,7 @@ func openSeam() (*seam, error) {
 }
 
 func (s *seam) cluster(c cluster.Config) cluster.Config {
-	c.Now = s.stopwatch.now
+	c.Now, c.WallClock = s.stopwatch.now, s.wall.now
 	return c
 }
 

@@ -37,12 +37,12 @@ func (m *Machine) Snapshot() (raftgroup.Snapshot, error) {
 
 // CheckEntry is proposal.CheckEntry. The flat group has no floors.
 func (*Machine) CheckEntry(entry []byte, member, bootCount uint64) error {
-	return proposal.CheckEntry(codec, entry, member, bootCount, 0)
+	return proposal.CheckEntry(flat.Codec{}, entry, member, bootCount, 0)
 }
 
 // Replay applies one log entry while no replica runs.
 func (m *Machine) Replay(raftIndex uint64, entry []byte) error {
-	commands, err := proposal.DecodeEntry(codec, entry, nil)
+	commands, err := proposal.DecodeEntry(flat.Codec{}, entry, nil)
 	if err == nil {
 		_, err = m.ApplyEntry(raftIndex, commands, nil)
 	}

@@ -37,6 +37,8 @@ type Config struct {
 
 	// Alone reports whether this member is the only one of its cluster. That holds until changed is closed.
 	Alone func() (alone bool, changed <-chan struct{})
+	// WallClock gives the time of a command.
+	WallClock func() time.Time
 	// Admit returns why this member proposes no commands, or nil.
 	Admit func() error
 	// StoreBytes returns the disk space of the store.
@@ -78,7 +80,7 @@ func newSpace(m *Machine, c raftgroup.Config) *Space {
 	s.cutLog = c.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: reportInterval})
 	s.Group, s.Proposer = raftgroup.New(c, raftgroup.Machine[flat.Command, flat.Result]{
 		Store:    groupStore{m},
-		Codec:    codec,
+		Codec:    flat.Codec{Now: m.Config.WallClock},
 		Renewals: renewals{},
 		Apply:    s.apply,
 		Publish:  s.Hub.Publish,
@@ -88,8 +90,6 @@ func newSpace(m *Machine, c raftgroup.Config) *Space {
 	s.loadAlarms()
 	return s
 }
-
-var codec = flat.Codec{Now: time.Now}
 
 func (s *Space) apply(raftIndex uint64, commands []flat.Command, results []flat.Result) ([]flat.Result, error) {
 	results, err := s.Store.ApplyEntry(raftIndex, commands, results)
