@@ -113,6 +113,7 @@ func skews() map[string]skew {
 		"behind": {which: "wall", lead: procs.Clock{Offset: -clockJump}},
 		"strobe": {which: "wall", lead: procs.Clock{Offset: clockJump, Strobe: strobePeriod}},
 		"skewed": {which: "wall", rest: procs.Clock{Offset: clockJump}, more: procs.Clock{Offset: -clockJump}},
+		"1970":   {which: "wall", rest: procs.Clock{Offset: time.Until(time.Unix(0, 0))}},
 		"fast":   {which: "stopwatch", lead: fast, drift: ClockDrift},
 		"slow":   {which: "stopwatch", lead: slow, drift: ClockDrift},
 		"uneven": {which: "stopwatch", lead: slow, rest: fast, more: slow, drift: ClockDrift},

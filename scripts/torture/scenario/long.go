@@ -63,6 +63,8 @@ func (s *long) parts() []Scenario {
 		with(newFailover(), func(s *failover) { s.pause = true }),
 		newLitmus(),
 		newLeases(),
+		newRollingRestart(),
+		newReportedChange(),
 	}
 }
 
@@ -70,7 +72,7 @@ func (s *long) execute(ctx context.Context, run *harness.Run) error {
 	for i := 0; i == 0 || run.Now() < s.duration; i++ {
 		parts := s.parts() // new values, because each is good for one run
 		part := parts[i%len(parts)]
-		if _, v3Only := part.(*leases); v3Only && !s.V3 {
+		if needsV3(part) && !s.V3 {
 			continue
 		}
 		r, err := runPart(ctx, run, &s.common, i, part)

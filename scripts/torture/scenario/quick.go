@@ -44,6 +44,8 @@ func (s *quick) parts() []Scenario {
 			s.secure = canBeSecure
 		}),
 		with(newLeases(), func(s *leases) { s.rounds = 2 }),
+		with(newRollingRestart(), func(s *rollingRestart) { s.rounds, s.pause = 1, 500*time.Millisecond }),
+		with(newReportedChange(), func(s *reportedChange) { s.rounds, s.cases = 1, "removed-kill-all,unlisted,learners" }),
 	}
 }
 

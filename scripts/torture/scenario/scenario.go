@@ -30,8 +30,8 @@ type Scenario interface {
 // All returns every scenario with its default options, in the order of the README.
 func All() []Scenario {
 	return []Scenario{
-		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newLocks(), newRootWatch(), newLitmus(),
-		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(),
+		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newRootWatch(), newLitmus(),
+		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
 		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newBitRot(),
 		newPartition(), newNemesis(), newSoak(),
 		newQuick(), newLong(), newMustFind(),

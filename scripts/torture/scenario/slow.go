@@ -33,6 +33,8 @@ const (
 	burstSize = 15_000
 	// slowLink is the delay of a slow link in each direction.
 	slowLink = 100 * time.Millisecond
+	// retention is the age at which revisions are compacted under wrong clocks. A leader checks it every 12 s.
+	retention = 2 * time.Minute
 )
 
 func newSlow() *slow {
@@ -110,6 +112,7 @@ func (s *slow) execute(ctx context.Context, run *harness.Run) error {
 		if err := r.inject(ctx, name); err != nil {
 			return err
 		}
+		r.checkHistory(ctx)
 	}
 	if err := harness.Sleep(ctx, s.ttl/2); err != nil { // every holder renews once more
 		return err
@@ -131,6 +134,9 @@ func (r *slowRun) boot(ctx context.Context, clients *workload.Driver) (drift flo
 	if strings.Contains(r.faults, "-link") {
 		r.network.Attach(r.run, &c)
 	}
+	if r.clock != "" && r.V3 {
+		c.Extra = append([]string{"--auto-compaction-retention=" + retention.String()}, c.Extra...)
+	}
 	if err := boot(ctx, clients, c, r.secure); err != nil {
 		return 0, err
 	}
@@ -139,6 +145,23 @@ func (r *slowRun) boot(ctx context.Context, clients *workload.Driver) (drift flo
 		return 0, err
 	}
 	return fault.SkewClocks(ctx, r.run, leaders[0], r.clock)
+}
+
+// checkHistory checks that no wrong clock has made v3's revisions older than the run.
+func (r *slowRun) checkHistory(ctx context.Context) {
+	if r.clock == "" || !r.V3 {
+		return
+	}
+	compacted, err := r.writers.Compacted(ctx)
+	switch age := r.run.Now(); {
+	case age >= retention:
+	case err != nil:
+		r.run.Report.MarkInconclusive("read the first revision: %v", err)
+	case compacted:
+		r.run.Report.Violatef("v3-compaction", "the first revision was compacted after %v, with a retention of %v", age, retention)
+	default:
+		r.run.Report.Count("reads of the first revision", 1)
+	}
 }
 
 // targets returns the leaders of v3 and of key group 0, or else a member that is neither.

@@ -45,14 +45,26 @@ func runPart(ctx context.Context, run *harness.Run, suite *common, i int, part S
 	return r, ctx.Err()
 }
 
+// needsV3 reports whether a scenario cannot run without the v3 API.
+func needsV3(s Scenario) bool {
+	switch s.(type) {
+	case *leases, *rollingRestart, *reportedChange:
+		return true
+	}
+	return false
+}
+
 // unsupported returns the reason why a part of quick or mustfind has to be skipped here, or nil.
 func unsupported(suite *common, part Scenario) error {
+	if needsV3(part) && !suite.V3 {
+		return errors.New("it needs --v3")
+	}
 	switch s := part.(type) {
 	case *powerCut, *fsyncError:
 		return powerfs.Possible()
 	case *leases:
-		if !suite.V3 || s.Members == 1 {
-			return errors.New("it needs --v3 and more than one member")
+		if s.Members == 1 {
+			return errors.New("it needs more than one member")
 		}
 	case *ttl:
 		if s.clock != "" {

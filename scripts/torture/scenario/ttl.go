@@ -54,7 +54,7 @@ func (s *ttl) flags(f *flag.FlagSet) {
 	f.StringVar(&s.change, "change", s.change,
 		"how to change the leader while keys wait to expire: kill, pause or transfer")
 	f.StringVar(&s.clock, "clock", s.clock,
-		"wrong clocks: ahead, behind, strobe, skewed (wall); fast, slow, uneven (monotonic); wrong must fail")
+		"wrong clocks: ahead, behind, strobe, skewed, 1970 (wall); fast, slow, uneven (monotonic); wrong must fail")
 }
 
 func (s *ttl) execute(ctx context.Context, run *harness.Run) error {

@@ -2,11 +2,14 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"sync"
+	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
@@ -41,6 +44,38 @@ func (w *Writers) put(ctx context.Context, c *clientv3.Client, key, value string
 	w.writes = append(w.writes, t)
 }
 
+// briefLife is how long a brief client sends puts.
+const briefLife = 200 * time.Millisecond
+
+// Start sends rate puts per second through clients that know all members. Half of them go through one client
+// that stays. That one waits a second before it connects again, and may miss the start of a member. So the
+// others go through a series of brief clients. stop waits for the last answers.
+func (w *Writers) Start(ctx context.Context, rate int) (stop func()) {
+	sending, cancel := context.WithCancel(ctx)
+	clients := &workers{cancel: cancel}
+	endpoints, interval := w.driver.ClientURLs(), 2*time.Second/time.Duration(rate)
+	client := func(life time.Duration) {
+		c, err := api.NewEtcdClient(ctx, endpoints, string(v3Worker))
+		if err != nil {
+			w.driver.Report.Violatef("write-failed", "a client could not connect or log in: %v", err)
+			return
+		}
+		defer c.Close()
+		var puts sync.WaitGroup // a put does not wait for the one before it, which a member may delay
+		for begin := time.Now(); time.Since(begin) < life && harness.Sleep(sending, interval) == nil; {
+			puts.Go(func() { w.put(ctx, c, fmt.Sprint(v3Keys, "steady/", w.driver.Now()), "v") })
+		}
+		puts.Wait()
+	}
+	clients.done.Go(func() { client(history.Never) })
+	clients.done.Go(func() {
+		for harness.Sleep(sending, briefLife) == nil {
+			clients.done.Go(func() { client(briefLife) })
+		}
+	})
+	return clients.Stop
+}
+
 // Burst sends a number of large puts to m, all at once, on each API that is tested, and waits for the answers. Those
 // of v2 go to hidden keys of key group 0, and may fail: v2 tells a client when it can repeat a request.
 func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) error {
@@ -68,6 +103,21 @@ func (w *Writers) Burst(ctx context.Context, m *procs.Member, puts, size int) er
 	}
 	done.Wait()
 	return ctx.Err()
+}
+
+// Compacted reports whether the first revision of v3 can no longer be read.
+func (w *Writers) Compacted(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, w.driver.Allow(harness.ConvergeTimeout))
+	defer cancel()
+	c, err := api.NewEtcdClient(ctx, w.driver.ClientURLs(), string(v3Worker))
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	if _, err = c.Get(ctx, v3Keys, clientv3.WithRev(1)); errors.Is(err, rpctypes.ErrCompacted) {
+		return true, nil
+	}
+	return false, err
 }
 
 // Check checks that no put failed that the cluster could have taken. All writers must have stopped.
