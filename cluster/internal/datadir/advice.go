@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/internal/durable"
 )
 
 // RejoinAdvice tells the operator how to replace a member whose data is unusable.
@@ -20,7 +22,7 @@ const LossAdvice = RejoinAdvice + "; if it was the only member, restore a backup
 func DiskError(what string, err error) error {
 	advice := "nothing is written any more, because earlier writes may have been lost; check the disk, then start the member again"
 	switch {
-	case errors.Is(err, unix.ENOSPC):
+	case errors.Is(err, unix.ENOSPC), durable.NamesErrno(err.Error(), unix.ENOSPC):
 		advice = "nothing is written any more; free some space, then start the member again"
 	case strings.Contains(err.Error(), unix.EMFILE.Error()): // Dragonboat's panics carry only text
 		advice = "raise the limit of open files (ulimit -n), then start the member again"
