@@ -64,9 +64,10 @@ func (n *Node) flatConfig(r datadir.Replica) flatspace.Config {
 	return flatspace.Config{
 		ClusterID: n.id.ClusterID, Retention: flatspace.Retention(n.cfg.Retention), QuotaBytes: n.cfg.QuotaBytes,
 		MaxTxnOps: n.cfg.MaxTxnOps, TailBytes: n.cfg.tailBytes(1), Disk: n.space, DiskBytes: int64(n.diskSize),
-		Alone:      func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
-		WallClock:  n.cfg.WallClock,
-		Admit:      n.checkStaying,
-		StoreBytes: func() int64 { return n.storeBytes(r.Shard) },
+		Alone:          func() (bool, <-chan struct{}) { return n.meta.OnlyMember(n.id.MemberID) },
+		WallClock:      n.cfg.WallClock,
+		Admit:          n.checkStaying,
+		ClusterVersion: func() int { return n.meta.ClusterVersion() },
+		StoreBytes:     func() int64 { return n.storeBytes(r.Shard) },
 	}
 }

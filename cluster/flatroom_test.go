@@ -3,7 +3,9 @@ package cluster_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -12,7 +14,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/store"
 )
 
 // startSpace starts one member with other settings.
@@ -115,17 +120,110 @@ func TestRetentionKeepsItsRevisionsHoweverOld(t *testing.T) {
 	}
 }
 
-func TestRetentionKeepsYoungRevisions(t *testing.T) {
+// startThree starts three members with other settings, and returns their logs.
+func startThree(t *testing.T, change func(i int, c *cluster.Config)) (c *clustertest.Cluster, logs []*lines) {
+	t.Helper()
+	c = clustertest.Prepare(t, clustertest.Options{Members: 3, SnapshotCount: 5})
+	for i := range c.Nodes {
+		change(i, c.Config(i))
+		logs = append(logs, keepLog(c, i))
+	}
+	c.Restart(0, 1, 2)
+	awaitVersion(t, c, formats.Cluster)
+	return c, logs
+}
+
+// flatFollower returns a member that does not lead the flat group.
+func flatFollower(t *testing.T, c *clustertest.Cluster) int {
+	t.Helper()
+	return slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return spaceOf(t, n).Leader() != n.Status().ID })
+}
+
+// runShortOfDisk does to a member's flat store what the member does when its disk is short.
+func runShortOfDisk(t *testing.T, s flatapi.Space) error {
+	t.Helper()
+	_, err := s.(*flatspace.Space).Group.Store.Reclaim(store.ReclaimOptions{Stop: t.Context().Done()})
+	return err
+}
+
+func TestRetentionKeepsYoungRevisionsThoughAFollowerSays1970(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for revisions to age")
 	}
+	t.Parallel()
 	const age = 2 * time.Second
-	_, s := startSpace(t, func(c *cluster.Config) { c.Retention.Age = age })
+	var behind [3]atomic.Int64
+	c, _ := startThree(t, func(i int, c *cluster.Config) {
+		c.Retention.Age = age
+		c.WallClock = func() time.Time { return time.Now().Add(-time.Duration(behind[i].Load())) }
+	})
+	follower := flatFollower(t, c)
+	behind[follower].Store(int64(time.Since(time.Unix(0, 0))))
+	s := spaceOf(t, c.Nodes[follower])
 	spacePut(t, s, "k", "v", 0)
 	began := time.Now()
 	revision := spacePut(t, s, "k", "v", 0)
 	clustertest.Eventually(t, "the replaced revision is compacted", func() bool { return isCompacted(t, s, revision-1) })
-	if kept := time.Since(began); kept < age-time.Second/10 || isCompacted(t, s, revision) {
+	if kept := time.Since(began); kept < age || isCompacted(t, s, revision) {
 		t.Errorf("it was kept for %v, or the present one is gone", kept)
+	}
+}
+
+func TestShortDiskOfAFollower(t *testing.T) {
+	for _, keepAll := range []bool{false, true} {
+		t.Run(fmt.Sprint("keepAll=", keepAll), func(t *testing.T) {
+			t.Parallel()
+			c, logs := startThree(t, func(_ int, c *cluster.Config) { c.Retention.All = keepAll })
+			follower := c.Nodes[flatFollower(t, c)]
+			for range 7 {
+				spacePut(t, spaceOf(t, follower), "k", "v", 0)
+			}
+			clustertest.Eventually(t, "space is reclaimed", func() bool { return runShortOfDisk(t, spaceOf(t, follower)) == nil })
+			for i, n := range c.Nodes {
+				if isCompacted(t, spaceOf(t, n), 2) == keepAll {
+					t.Errorf("member %d: compacted is %v", i, keepAll)
+				}
+				for _, revision := range []int{5, 7, 8} { // each halves the history
+					clustertest.Eventually(t, "the compaction is logged", func() bool {
+						return keepAll || len(logs[i].with("compacted early", `"reason":"disk"`,
+							fmt.Sprintf(`"askedBy":"%x"`, follower.Status().ID), fmt.Sprint(`"oldestRevision":`, revision))) > 0
+					})
+				}
+			}
+		})
+	}
+}
+
+// A member that was away gets a snapshot, and the others restart.
+func TestQuietWatchOutlivesOwnCompaction(t *testing.T) {
+	t.Parallel()
+	c, _ := startThree(t, func(_ int, c *cluster.Config) { c.Retention.Age = time.Millisecond })
+	c.Stop(2)
+	s := spaceOf(t, c.Nodes[0])
+	start := spacePut(t, s, "leader", "v", 0)
+	var last int64
+	for range 30 {
+		last = spacePut(t, s, "k", "v", 0)
+	}
+	clustertest.Eventually(t, "the history is compacted", func() bool { return isCompacted(t, s, last-1) })
+	c.Stop(0)
+	c.Restart(0, 2)
+	watch := func(member int, key string) (flatapi.Watcher, error) {
+		s := spaceOf(t, c.Nodes[member])
+		spaceGet(t, s, key) // waits until the member has caught up
+		return s.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: start})
+	}
+	for i := range c.Nodes {
+		if _, err := watch(i, "k"); !errors.Is(err, rpctypes.ErrGRPCCompacted) {
+			t.Errorf("member %d: a watch that has missed events: %v", i, err)
+		}
+		w, err := watch(i, "leader")
+		if err != nil {
+			t.Fatalf("member %d: %v", i, err)
+		}
+		if events, err := w.Next(t.Context()); err != nil || len(events) != 1 || events[0].Kv.ModRevision != start {
+			t.Errorf("member %d: %v, %v", i, events, err)
+		}
+		w.Close()
 	}
 }

@@ -69,6 +69,7 @@ const (
 	CheckpointLineage  = 2
 	CheckpointRemovals = 3
 	CheckpointFlat     = 64 // far from the tree's, so that neither store opens the other's database
+	CheckpointTrimmed  = 65
 )
 
 // The formats in which a store is sent to another member.
@@ -138,6 +139,7 @@ var All = []Format{
 
 	{"cluster version", ClusterContinuity, Unreleased, ClusterContinuity, "a value in the identity and the meta group that earlier releases refuse"},
 	{"meta group", MetaRenumbered, Unreleased, ClusterContinuity, "the number at which a restored cluster begins; commands of both key spaces raise them to it"},
+	{"checkpoint", CheckpointTrimmed, Unreleased, ClusterContinuity, "the deletions that automatic compactions have dropped, which a new flat command brings"},
 }
 
 // OldestRelease returns the oldest release that reads all that a member writes at a cluster version.

@@ -145,6 +145,8 @@ func (tx *txn) dispatch(c *Command, r *Result) error {
 		return tx.txn(op)
 	case *pb.CompactionRequest:
 		return tx.compact(op.Revision)
+	case Trim:
+		return tx.trim(op)
 	case *pb.LeaseGrantRequest:
 		return tx.grant(op.ID, op.TTL)
 	case *pb.LeaseRevokeRequest:

@@ -37,6 +37,7 @@ const (
 	opKeepAlive
 	opAlarm
 	opRenumber
+	opTrim
 )
 
 // Append appends the encoding of cmd with the given id to b. It panics if cmd.Op has a wrong type.
@@ -60,6 +61,8 @@ func (c Codec) Append(b []byte, cmd Command, id envelope.ID) []byte {
 		return appendTxn(b, op)
 	case *pb.CompactionRequest:
 		return appendInts(append(b, opCompact), op.GetRevision())
+	case Trim:
+		return wire.AppendText(wire.AppendText(appendInts(append(b, opTrim), op.Revision), op.Reason), string(op.deleted))
 	case *pb.LeaseGrantRequest:
 		return appendInts(append(b, opGrant), op.GetID(), op.GetTTL())
 	case *pb.LeaseRevokeRequest:
@@ -92,6 +95,8 @@ func (Codec) Decode(b []byte) (cmd Command, err error) {
 		cmd.Op = readTxn(&in, 0)
 	case opCompact:
 		cmd.Op = &pb.CompactionRequest{Revision: in.Varint()}
+	case opTrim:
+		cmd.Op = Trim{Revision: in.Varint(), Reason: in.Text(), deleted: readDeletions(&in)}
 	case opGrant:
 		cmd.Op = &pb.LeaseGrantRequest{ID: in.Varint(), TTL: in.Varint()}
 	case opRevoke:
@@ -130,6 +135,8 @@ func (Codec) Cost(cmd Command) (bytes int, alone bool) {
 		bytes = len(op.GetKey()) + len(op.GetRangeEnd())
 	case *pb.TxnRequest:
 		bytes = txnCost(op)
+	case Trim:
+		bytes = len(op.deleted)
 	case KeepAlive:
 		bytes = len(op) * binary.MaxVarintLen64
 	}

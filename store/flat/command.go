@@ -13,8 +13,9 @@ type Command struct {
 	envelope.Envelope
 
 	// Op is a pointer to one of etcd's PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest,
-	// LeaseGrantRequest, LeaseRevokeRequest and AlarmRequest, a KeepAlive or a Renumber. The proposer of a grant
-	// chooses the id, and raises the TTL to its minimum. A command without Op advances the group clock.
+	// LeaseGrantRequest, LeaseRevokeRequest and AlarmRequest, a Trim, a KeepAlive or a Renumber. The
+	// proposer of a grant chooses the id, and raises the TTL to its minimum. A command without Op advances
+	// the group clock.
 	Op any
 
 	time int64 // the proposer's wall clock in Unix milliseconds; see Codec.Now

@@ -15,11 +15,8 @@ import (
 // the bounds of the history. Badger drops the versions later.
 func (tx *txn) compact(revision int64) error {
 	h := &tx.next
-	switch {
-	case revision <= h.compacted():
-		return rpctypes.ErrGRPCCompacted
-	case revision > h.revision():
-		return rpctypes.ErrGRPCFutureRev
+	if err := h.checkCompaction(revision); err != nil {
+		return err
 	}
 	at := uint64(revision)
 	if h.Events > 0 && at >= h.Oldest {
@@ -27,9 +24,19 @@ func (tx *txn) compact(revision int64) error {
 		tx.check(err)
 		h.Oldest, h.Events, h.Truncated, h.freed = at, int(h.Newest-at+1), true, record.retired
 	}
-	h.Start = at + 1
+	h.Start, h.resumable, h.deleted = at+1, 0, ""
 	m := tombstone("", at)
 	h.Hash = tx.store.base.Digest.Version(h.Hash, &m)
+	return nil
+}
+
+func (h *head) checkCompaction(revision int64) error {
+	switch {
+	case revision <= h.compacted():
+		return rpctypes.ErrGRPCCompacted
+	case revision > h.revision():
+		return rpctypes.ErrGRPCFutureRev
+	}
 	return nil
 }
 

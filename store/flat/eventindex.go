@@ -32,6 +32,8 @@ type eventIndex struct {
 	// so the list is kept only until the next garbage collection.
 	longMu sync.Mutex
 	long   weak.Pointer[sortedChanges]
+
+	newest putsCache
 }
 
 // isQuiet reports whether the block that begins at first is known to have no matching event.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/witan-kv/witan/store/internal/wire"
 )
@@ -15,7 +14,8 @@ import (
 type EventQuery struct {
 	Key, RangeEnd []byte // as in a request
 	From, To      int64  // the first and the last revision; a To of 0 means the present one
-	PrevKV        bool   // events have PrevKv, except those of the compacted revision
+	PrevKV        bool   // events have PrevKv, except those up to the compacted revision
+	NoPut         bool   // the caller drops puts, so they may be missing
 	MaxBytes      int    // no further revision is read once the events have about this size; 0 means 1 MiB
 }
 
@@ -27,7 +27,8 @@ const (
 
 // Events returns a page of the history: all matching events of the revisions from q.From up to, but not
 // including, next. The work of a call is bounded, so a page may be empty though more follow. The error is
-// rpctypes.ErrGRPCCompacted if q.From is below the compacted revision.
+// rpctypes.ErrGRPCCompacted if q.From is below the compacted revision, unless a [Trim] has dropped nothing
+// that the query needs. Finding that out may take a pass over the keys of the range.
 func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err error) {
 	var p eventPage
 	if err := s.viewHistory(&p.view); err != nil {
@@ -42,11 +43,11 @@ func (s *Store) Events(q EventQuery) (events []*mvccpb.Event, next int64, err er
 
 // read fills the page, and returns the first revision that it does not cover.
 func (p *eventPage) read(q EventQuery) (next int64, err error) {
-	if q.From < p.head.compacted() {
-		return 0, rpctypes.ErrGRPCCompacted
-	}
 	p.span, p.previous = spanOf(q.Key, q.RangeEnd), q.PrevKV
 	last := min(cmp.Or(q.To, p.head.revision()), p.head.revision())
+	if compacted := p.head.compacted(); q.From < compacted {
+		return min(compacted, max(q.From, last)+1), p.resume(q)
+	}
 	next = max(q.From, int64(p.head.Oldest))
 	if p.head.Events == 0 || next > last {
 		return max(q.From, last+1), nil
@@ -88,7 +89,7 @@ func (p *eventPage) addRevisions(next, last int64) (int64, error) {
 		return failed == nil && !full
 	})
 	if err = cmp.Or(err, failed); err == nil && !full && next <= last {
-		err = fmt.Errorf("store: revision %d is missing from the history: %w", next, wire.ErrMalformed)
+		err = lostRevision(next)
 	}
 	return next, err
 }
@@ -155,6 +156,10 @@ func (p *eventPage) addEvent(revision uint64, kind mvccpb.Event_EventType, key s
 	p.bytes += len(key) + e.size + eventOverhead
 	p.last = e
 	return nil
+}
+
+func lostRevision(revision int64) error {
+	return fmt.Errorf("store: revision %d is missing from the history: %w", revision, wire.ErrMalformed)
 }
 
 func lostVersion(key string, revision uint64) error {

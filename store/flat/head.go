@@ -26,6 +26,11 @@ type head struct {
 	retired    uint64 // bytes of all versions that were ever replaced or deleted, and of their history
 	freed      uint64 // what retired was at the last compaction
 	listPieces int    // pieces in which the present revision has its list of changes; see changeList
+
+	// If the last compaction was a Trim, a watch may resume from resumable on, and deleted covers the
+	// deletions from there to the compacted revision. Otherwise both are zero.
+	resumable int64
+	deleted   deletionCover
 }
 
 func (h *head) revision() int64 { return int64(h.Frontier) }
@@ -46,6 +51,7 @@ func (h *head) created() {
 func (h *head) startAt(revision uint64) {
 	h.Frontier, h.Start = revision, revision+1
 	h.Oldest, h.Events, h.Truncated, h.freed = revision+1, 0, true, h.retired
+	h.resumable, h.deleted = 0, ""
 }
 
 type checkpoint = replicated.Checkpoint[head]
@@ -53,6 +59,10 @@ type checkpoint = replicated.Checkpoint[head]
 func encodeCheckpoint(c *checkpoint) []byte {
 	h := &c.Head
 	b := append(make([]byte, 0, 192), formats.CheckpointFlat, flags(h.Truncated, h.overdue))
+	if h.resumable != 0 {
+		b[0] = formats.CheckpointTrimmed
+		b = wire.AppendText(binary.AppendVarint(b, h.resumable), string(h.deleted))
+	}
 	for _, n := range []uint64{
 		c.Trimmed, h.RaftIndex, h.Frontier, h.Hash, h.Oldest, h.Newest, uint64(h.Events), h.Start,
 		uint64(h.clock), uint64(h.leases.count), h.leases.sum,
@@ -65,12 +75,16 @@ func encodeCheckpoint(c *checkpoint) []byte {
 
 func decodeCheckpoint(s string) (checkpoint, error) {
 	in := wire.NewReader(s)
-	if format := in.Byte(); in.Err() == nil && format != formats.CheckpointFlat {
+	format := in.Byte()
+	if in.Err() == nil && format != formats.CheckpointFlat && format != formats.CheckpointTrimmed {
 		return checkpoint{}, fmt.Errorf("checkpoint format %d is not one of the flat key space", format)
 	}
 	c := checkpoint{Groups: 1}
 	h := &c.Head
 	readFlags(&in, &h.Truncated, &h.overdue)
+	if format == formats.CheckpointTrimmed {
+		h.resumable, h.deleted = in.Varint(), readDeletions(&in)
+	}
 	c.Trimmed, h.RaftIndex, h.Frontier, h.Hash = in.Uvarint(), in.Uvarint(), in.Uvarint(), in.Uvarint()
 	h.Oldest, h.Newest, h.Events, h.Start = in.Uvarint(), in.Uvarint(), int(in.Uvarint()), in.Uvarint()
 	h.clock, h.leases.count, h.leases.sum = int64(in.Uvarint()), int64(in.Uvarint()), in.Uvarint()

@@ -35,11 +35,12 @@ type limits struct {
 	expired int // leases, and keys, after which a clock advance stops
 	list    int // bytes of a list of changes that a record of the history holds itself
 	piece   int // bytes of a value or of a list under one key
+	deleted int // bytes of the cover of a Trim, which every checkpoint repeats
 }
 
 // Changing expired or list changes the results of commands, and changing piece the layout. Either needs
 // a new format.
-var defaultLimits = limits{events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20}
+var defaultLimits = limits{events: 1024, purge: 1024, expired: 1024, list: 16 << 10, piece: 4 << 20, deleted: 3 << 10}
 
 func baseOptions(o store.Options) replicated.Options {
 	return replicated.Options{

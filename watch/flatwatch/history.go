@@ -77,6 +77,7 @@ func (s *sharedPage) drop() {
 // read reads a page from the store.
 func (h history) read(f *filter, q hub.Query) (*page, error) {
 	query := flat.EventQuery{Key: []byte(f.group.start), From: int64(q.From), To: int64(q.To), PrevKV: f.previous, MaxBytes: q.Bytes}
+	query.NoPut = f.noPut // a page that lacks puts has only a few deletions, so it is never shared
 	if f.group.end == "" {
 		query.RangeEnd = []byte{0}
 	} else if !f.group.single() {

@@ -38,14 +38,12 @@ func New(s *flat.Store, tailBytes int) *Hub {
 
 // Watch implements flatapi.Watches.
 func (h *Hub) Watch(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
-	f, compacted := newFilter(r), h.store.Compacted()
-	if r.StartRevision > 0 && r.StartRevision < compacted {
-		return nil, &flatapi.CompactedError{Revision: compacted}
-	}
-	if r.StartRevision > 0 && r.StartRevision == compacted {
-		f.bareAt = uint64(compacted)
-	}
+	f := newFilter(r)
 	f.group = h.registry.acquire(spanOf(r.Key, r.RangeEnd))
+	if err := h.checkStart(&f, r.StartRevision); err != nil {
+		h.registry.release(f.group)
+		return nil, err
+	}
 	h.count(&f, +1)
 
 	// The store may be ahead of the hub, and the caller may have seen its revision.
@@ -60,6 +58,19 @@ func (h *Hub) Watch(r *pb.WatchCreateRequest) (flatapi.Watcher, error) {
 		return nil, flatapi.ErrWatchEnded
 	}
 	return &watcher{hub: h, inner: w, revision: revision}, nil
+}
+
+// checkStart returns an error if a watcher cannot start at a revision. It asks the store even if the tail
+// reaches back that far, so that all members give the same answer.
+func (h *Hub) checkStart(f *filter, start int64) (err error) {
+	compacted := h.store.Compacted()
+	if start <= 0 || start > compacted {
+		return nil
+	}
+	if f.bareAt = uint64(start); start < compacted {
+		_, err = h.history.page(f, hub.Query{From: f.bareAt, To: f.bareAt, Bytes: hub.PageBytes})
+	}
+	return err
 }
 
 // count records that a watcher opens or closes. The store loads previous values only while some

@@ -61,7 +61,7 @@ type filter struct {
 	group *group // of its span
 	slot  int    // its place in the group while it is live; the registry's own
 
-	// bareAt is the watcher's start if the history was compacted there, or 0. As in etcd, the events of
+	// bareAt is the watcher's start if the history was compacted there or later, or 0. As in etcd, the events of
 	// that revision have no previous values, even if the tail still has them.
 	bareAt uint64
 

@@ -63,10 +63,35 @@ func (s *Space) admit(op any) error {
 	switch {
 	case s.Corrupt():
 		return rpctypes.ErrGRPCCorrupt
+	case noSpace && s.historyFillsDisk():
+		return mustCompactError{}
 	case noSpace:
 		return rpctypes.ErrGRPCNoSpace
 	}
 	return nil
+}
+
+// historyFillsDisk reports whether the disk is full mostly of history that only a client may compact.
+func (s *Space) historyFillsDisk() bool {
+	if !s.cfg.Retention.All || !s.cfg.Disk.Low() {
+		return false
+	}
+	stats := s.Store.Stats()
+	free, lowWater := s.cfg.Disk.Free()
+	return stats.HistoryBytes > max(stats.LiveBytes, lowWater-free)
+}
+
+// mustCompactError is etcd's refusal with the way out. etcd's Go client knows that refusal by its whole text,
+// so this one is given only where deleting keys cannot help.
+type mustCompactError struct{}
+
+func (e mustCompactError) Error() string { return e.GRPCStatus().Err().Error() }
+func (mustCompactError) Unwrap() error   { return rpctypes.ErrGRPCNoSpace }
+
+// GRPCStatus returns what the client gets.
+func (mustCompactError) GRPCStatus() *status.Status {
+	return status.New(codes.ResourceExhausted, rpctypes.ErrorDesc(rpctypes.ErrGRPCNoSpace)+
+		": the history fills the disk, and --auto-compaction-retention=0 keeps it; run 'etcdctl compact REVISION'")
 }
 
 // alarms lists the alarms of both sources.

@@ -4,16 +4,26 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strconv"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/store"
 )
 
 // The history is equal on all members, because a transaction can read it. So it is shortened only by
-// Compact commands in the log: for its age, for the quota, and for a member's disk.
+// commands in the log: for its age, for the quota, and for a member's disk.
+
+// The reasons for a compaction. All but the first make room, and are logged.
+const (
+	forAge     = "age"
+	forQuota   = "quota"
+	forHistory = "history-limit"
+	forDisk    = "disk"
+)
 
 // Retention is cluster.Retention.
 type Retention struct {
@@ -35,8 +45,7 @@ const (
 	// for its old store, the received file and the new store, beside its raft log and its reserve.
 	diskShare = 16
 
-	cutTimeout     = time.Second      // for a compaction that a full disk asks for; there may be no quorum
-	reportInterval = 10 * time.Second // between two lines in the log
+	cutTimeout = time.Second // for the proposal of a compaction that a full disk asks for; there may be no quorum
 )
 
 // withDefaults returns a retention that has an age, unless it keeps all.
@@ -111,16 +120,39 @@ func (s *Space) expireHistory(ctx context.Context, r Retention, seen *timeline) 
 	if !s.Group.IsLeader() || target <= max(stats.Compacted, 1) {
 		return nil
 	}
-	return s.compact(ctx, target)
+	return s.compact(ctx, target, forAge)
 }
 
 // compact is content if another member or a client has been faster.
-func (s *Space) compact(ctx context.Context, revision int64) error {
-	_, err := s.do(ctx, &pb.CompactionRequest{Revision: revision})
+func (s *Space) compact(ctx context.Context, revision int64, reason string) (err error) {
+	var op any = &pb.CompactionRequest{Revision: revision}
+	trims := s.cfg.ClusterVersion() >= formats.ClusterContinuity
+	if trims {
+		op, err = s.Store.PlanTrim(revision, reason, ctx.Done())
+	}
+	if reason == forDisk {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, cutTimeout)
+		defer cancel()
+	}
+	if err == nil {
+		_, err = s.do(ctx, op)
+	}
+	if err == nil && !trims { // the command has no reason, so the other members cannot log it
+		s.logCut(revision, reason, s.Group.Self)
+	}
 	if errors.Is(err, rpctypes.ErrGRPCCompacted) {
 		return nil
 	}
 	return err
+}
+
+// logCut logs a compaction that a member has asked for, if it was to make room.
+func (s *Space) logCut(revision int64, reason string, member uint64) {
+	if reason != forAge {
+		s.log.Warn().Str("reason", reason).Str("askedBy", strconv.FormatUint(member, 16)).Int64("oldestRevision", revision).
+			Msg("space is short: old revisions of the v3 keys were compacted early")
+	}
 }
 
 // cutForRoom shortens the history to its share of the disk, and to what the quota leaves for it. It spares
@@ -130,9 +162,9 @@ func (s *Space) cutForRoom(ctx context.Context) error {
 		return nil
 	}
 	stats := s.Store.Stats()
-	keep, reason := s.cfg.DiskBytes/diskShare, "history-limit"
+	keep, reason := s.cfg.DiskBytes/diskShare, forHistory
 	if left := max(s.cfg.QuotaBytes-stats.LiveBytes, 0); s.cfg.QuotaBytes > 0 && left < keep {
-		keep, reason = left, "quota"
+		keep, reason = left, forQuota
 	}
 	return s.cutHistory(ctx, keep, stats.Revision-1, reason)
 }
@@ -146,11 +178,9 @@ func (s *Space) cutHistory(ctx context.Context, keep, limit int64, reason string
 		if stats.HistoryBytes <= keep || oldest >= limit {
 			return nil
 		}
-		if err := s.compact(ctx, oldest+(limit-oldest+1)/2); err != nil {
+		if err := s.compact(ctx, oldest+(limit-oldest+1)/2, reason); err != nil {
 			return err
 		}
-		s.cutLog.Warn().Str("reason", reason).Int64("oldestRevision", s.Store.Compacted()).
-			Msg("space is short: old revisions of the v3 keys were compacted early")
 	}
 }
 
@@ -172,9 +202,7 @@ type groupStore struct{ *Machine }
 func (g groupStore) Reclaim(o store.ReclaimOptions) (dropped int, err error) {
 	var cutErr error
 	if !g.Config.Retention.All {
-		ctx, cancel := context.WithTimeout(context.Background(), cutTimeout)
-		defer cancel()
-		cutErr = g.Space.cutHistory(ctx, o.HistoryBytes, g.Revision(), "disk")
+		cutErr = g.Space.cutHistory(context.Background(), o.HistoryBytes, g.Revision(), forDisk)
 	}
 	_, err = g.Machine.Reclaim(o)
 	return 0, errors.Join(cutErr, err)

@@ -41,6 +41,8 @@ type Config struct {
 	WallClock func() time.Time
 	// Admit returns why this member proposes no commands, or nil.
 	Admit func() error
+	// ClusterVersion says which commands all members know.
+	ClusterVersion func() int
 	// StoreBytes returns the disk space of the store.
 	StoreBytes func() int64
 	Disk       Disk
@@ -68,7 +70,6 @@ type Space struct {
 	aloneUntil atomic.Pointer[<-chan struct{}] // see linearize
 	raised     atomic.Uint32                   // a bit for each type of alarm that a client has activated
 	log        zerolog.Logger
-	cutLog     zerolog.Logger // for early compactions, which may be many
 }
 
 var _ flatapi.Space = (*Space)(nil)
@@ -77,7 +78,6 @@ var _ flatapi.Space = (*Space)(nil)
 func newSpace(m *Machine, c raftgroup.Config) *Space {
 	s := &Space{Store: m.Store, Hub: flatwatch.New(m.Store, m.Config.TailBytes), cfg: m.Config, log: c.Log}
 	s.Watches = s.Hub
-	s.cutLog = c.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: reportInterval})
 	s.Group, s.Proposer = raftgroup.New(c, raftgroup.Machine[flat.Command, flat.Result]{
 		Store:    groupStore{m},
 		Codec:    flat.Codec{Now: m.Config.WallClock},
@@ -93,12 +93,21 @@ func newSpace(m *Machine, c raftgroup.Config) *Space {
 
 func (s *Space) apply(raftIndex uint64, commands []flat.Command, results []flat.Result) ([]flat.Result, error) {
 	results, err := s.Store.ApplyEntry(raftIndex, commands, results)
+	if err != nil {
+		return results, err
+	}
+	own := results[len(results)-len(commands):]
 	for i := range commands {
-		if _, ok := commands[i].Op.(*pb.AlarmRequest); ok {
+		switch op := commands[i].Op.(type) {
+		case *pb.AlarmRequest:
 			s.loadAlarms()
+		case flat.Trim:
+			if own[i].Err == nil {
+				s.logCut(op.Revision, op.Reason, commands[i].Origin)
+			}
 		}
 	}
-	return results, err
+	return results, nil
 }
 
 func (s *Space) restored() {
