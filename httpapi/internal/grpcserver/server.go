@@ -35,7 +35,10 @@ const (
 	// Windows are fixed, which saves the pings that would size them. A stream's is small: it is what a
 	// client can send that nobody has reserved memory for. It grows for a message that is being read.
 	streamWindow = 64 << 10
-	connWindow   = 4 << 20
+
+	// A connection's window is renewed after each quarter. During a slow upload that is all the client hears,
+	// because its ping waits behind its data, so a larger window would make it take the server for dead.
+	connWindow = 1 << 20
 
 	readBuffer  = 16 << 10 // every connection keeps one
 	writeBuffer = 64 << 10 // from a pool, while a connection writes
