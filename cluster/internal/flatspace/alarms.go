@@ -63,9 +63,10 @@ func (s *Space) admit(op any) error {
 	switch {
 	case s.Corrupt():
 		return rpctypes.ErrGRPCCorrupt
-	case noSpace && s.historyFillsDisk():
-		return mustCompactError{}
 	case noSpace:
+		if s.historyFillsDisk() { // etcd's Go client knows the refusal by its whole text, so the advice goes to the log
+			s.adviceLog.Warn().Msg("the history of the v3 keys fills the disk, and a retention of 0 keeps it; run 'etcdctl compact REVISION'")
+		}
 		return rpctypes.ErrGRPCNoSpace
 	}
 	return nil
@@ -79,19 +80,6 @@ func (s *Space) historyFillsDisk() bool {
 	stats := s.Store.Stats()
 	free, lowWater := s.cfg.Disk.Free()
 	return stats.HistoryBytes > max(stats.LiveBytes, lowWater-free)
-}
-
-// mustCompactError is etcd's refusal with the way out. etcd's Go client knows that refusal by its whole text,
-// so this one is given only where deleting keys cannot help.
-type mustCompactError struct{}
-
-func (e mustCompactError) Error() string { return e.GRPCStatus().Err().Error() }
-func (mustCompactError) Unwrap() error   { return rpctypes.ErrGRPCNoSpace }
-
-// GRPCStatus returns what the client gets.
-func (mustCompactError) GRPCStatus() *status.Status {
-	return status.New(codes.ResourceExhausted, rpctypes.ErrorDesc(rpctypes.ErrGRPCNoSpace)+
-		": the history fills the disk, and --auto-compaction-retention=0 keeps it; run 'etcdctl compact REVISION'")
 }
 
 // alarms lists the alarms of both sources.

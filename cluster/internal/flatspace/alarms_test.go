@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
@@ -19,7 +19,7 @@ type shortDisk int64
 func (shortDisk) Low() bool                      { return true }
 func (d shortDisk) Free() (free, lowWater int64) { return 0, int64(d) }
 
-func TestRefusalSaysWhenOnlyCompactHelps(t *testing.T) {
+func TestLogSaysWhenOnlyCompactHelps(t *testing.T) {
 	m, err := Open(store.Options{Dir: t.TempDir(), MemoryBytes: 32 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -40,9 +40,10 @@ func TestRefusalSaysWhenOnlyCompactHelps(t *testing.T) {
 		if _, err := m.ApplyEntry(uint64(i+1), []flat.Command{{Op: step.op}}, nil); err != nil {
 			t.Fatal(err)
 		}
-		s := Space{Store: m.Store, cfg: Config{Disk: step.lacks, Retention: Retention{All: step.all}}}
+		var log strings.Builder
+		s := Space{Store: m.Store, adviceLog: zerolog.New(&log), cfg: Config{Disk: step.lacks, Retention: Retention{All: step.all}}}
 		err := s.admit(put)
-		if !errors.Is(err, rpctypes.ErrGRPCNoSpace) || strings.Contains(status.Convert(err).Message(), "etcdctl compact") != step.say {
+		if !errors.Is(err, rpctypes.ErrGRPCNoSpace) || strings.Contains(log.String(), "etcdctl compact") != step.say {
 			t.Errorf("step %d: %v", i, err)
 		}
 	}

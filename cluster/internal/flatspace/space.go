@@ -70,6 +70,7 @@ type Space struct {
 	aloneUntil atomic.Pointer[<-chan struct{}] // see linearize
 	raised     atomic.Uint32                   // a bit for each type of alarm that a client has activated
 	log        zerolog.Logger
+	adviceLog  zerolog.Logger // for refusals, which may be many
 }
 
 var _ flatapi.Space = (*Space)(nil)
@@ -78,6 +79,7 @@ var _ flatapi.Space = (*Space)(nil)
 func newSpace(m *Machine, c raftgroup.Config) *Space {
 	s := &Space{Store: m.Store, Hub: flatwatch.New(m.Store, m.Config.TailBytes), cfg: m.Config, log: c.Log}
 	s.Watches = s.Hub
+	s.adviceLog = c.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 	s.Group, s.Proposer = raftgroup.New(c, raftgroup.Machine[flat.Command, flat.Result]{
 		Store:    groupStore{m},
 		Codec:    flat.Codec{Now: m.Config.WallClock},
