@@ -52,20 +52,30 @@ func MountFillableDisks(run *harness.Run, c *procs.Config, kind string) ([]DiskF
 		}
 		return out, nil
 	}
-	for i := range c.Members {
-		dir := filepath.Join(c.Dir, fmt.Sprintf("disk%d", i))
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, err
-		}
-		unmount, err := mountSmall(kind, dir)
+	for range c.Members {
+		dir, err := MountNextDisk(run, c, kind, smallDiskSize)
 		if err != nil {
 			return nil, errors.Join(err, errors.New("--where powerfs needs fewer privileges"))
 		}
-		run.Defer(unmount)
-		c.DataDirs = append(c.DataDirs, filepath.Join(dir, "data"))
 		out = append(out, fileFiller{dir})
 	}
 	return out, nil
+}
+
+// MountNextDisk mounts a "tmpfs" or "ext4" of size bytes for the first member that has no data directory
+// in c yet, and returns its path.
+func MountNextDisk(run *harness.Run, c *procs.Config, kind string, size int64) (string, error) {
+	dir := filepath.Join(c.Dir, fmt.Sprintf("disk%d", len(c.DataDirs)))
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	unmount, err := mountSmall(kind, dir, size)
+	if err != nil {
+		return "", err
+	}
+	run.Defer(unmount)
+	c.DataDirs = append(c.DataDirs, filepath.Join(dir, "data"))
+	return dir, nil
 }
 
 func fillStepwise(ctx context.Context, leave func(free int64) error, enough func() bool) error {
@@ -164,10 +174,10 @@ func (ff fileFiller) fillRemainder() error {
 }
 
 // mountSmall mounts a small real file system and returns the function that unmounts it.
-func mountSmall(kind, dir string) (func(), error) {
+func mountSmall(kind, dir string, size int64) (func(), error) {
 	switch kind {
 	case "tmpfs":
-		if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d", smallDiskSize)); err != nil {
+		if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d", size)); err != nil {
 			return nil, fmt.Errorf("mount: %w", err)
 		}
 	case "ext4":
@@ -175,7 +185,7 @@ func mountSmall(kind, dir string) (func(), error) {
 		if err := os.WriteFile(image, nil, 0o600); err != nil {
 			return nil, fmt.Errorf("mount: %w", err)
 		}
-		if err := os.Truncate(image, smallDiskSize); err != nil {
+		if err := os.Truncate(image, size); err != nil {
 			return nil, fmt.Errorf("mount: %w", err)
 		}
 		for _, args := range [][]string{{"mkfs.ext4", "-q", "-F", "-m", "0", image}, {"mount", "-o", "loop", image, dir}} {

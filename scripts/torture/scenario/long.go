@@ -40,7 +40,7 @@ func (s *long) parts() []Scenario {
 		return n
 	}
 	secured := func(n *nemesis) { n.secure = s.Kind == procs.Witan }
-	return []Scenario{
+	parts := []Scenario{
 		nemesisOn(3, 4, 500*ms),
 		with(newRootWatch(), func(s *rootWatch) { s.faults, s.SnapshotCount = "kill,pause,stop", 300 }),
 		nemesisOn(3, 1, 500*ms),
@@ -66,6 +66,10 @@ func (s *long) parts() []Scenario {
 		newRollingRestart(),
 		newReportedChange(),
 	}
+	if s.Kind == procs.Witan && s.OtherBinary == "" { // earlier releases fail it
+		parts = append(parts, newSmallDisk())
+	}
+	return parts
 }
 
 func (s *long) execute(ctx context.Context, run *harness.Run) error {

@@ -32,7 +32,7 @@ func All() []Scenario {
 	return []Scenario{
 		newKill(), newFailover(), newTTL(), newLeases(), newSlow(), newRollingRestart(), newLocks(), newRootWatch(), newLitmus(),
 		newMembership(), newCoordinatorKill(), newDiskLoss(), newLeaderRemoval(), newReportedChange(),
-		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newBitRot(),
+		newPowerCut(), newFsyncError(), newDiskFull(), newCompactionDiskFull(), newSmallDisk(), newBitRot(),
 		newPartition(), newNemesis(), newSoak(),
 		newQuick(), newLong(), newMustFind(),
 	}
