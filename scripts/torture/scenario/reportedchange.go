@@ -204,7 +204,7 @@ func addLearner(ctx context.Context, c *clientv3.Client, m *procs.Member) error 
 	return nil
 }
 
-// awaitWrites waits until m has taken a write on each API.
+// awaitWrites waits until m has taken a write on each API, and has a quorum for the list of members.
 func awaitWrites(ctx context.Context, run *harness.Run, m *procs.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, run.Allow(harness.ConvergeTimeout))
 	defer cancel()
@@ -217,7 +217,10 @@ func awaitWrites(ctx context.Context, run *harness.Run, m *procs.Member) error {
 				return errors.Join(fmt.Errorf("key group %d takes no write", group), err)
 			}
 		}
-		return m.PostJSON(ctx, "/v3/kv/put", `{"key":"AA=="}`, new(struct{}))
+		return errors.Join(
+			m.PostJSON(ctx, "/v3/kv/put", `{"key":"AA=="}`, new(struct{})),
+			m.PostJSON(ctx, "/v3/cluster/member/list", `{"linearizable":true}`, new(struct{})),
+		)
 	})
 	if err == nil {
 		run.Report.CountOp(history.OK)
