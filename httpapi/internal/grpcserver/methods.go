@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/internal/flatapi"
 )
 
@@ -31,7 +32,7 @@ func (m *Methods) RegisterService(desc *grpc.ServiceDesc, service any) {
 	for _, method := range desc.Methods {
 		isRange := prefix+method.MethodName == pb.KV_Range_FullMethodName
 		m.handlers[prefix+method.MethodName] = func(c *Call) error {
-			c.unary.Context = c.ctx
+			c.unary = budget.Request{Context: c.ctx}
 			var ctx context.Context = &c.unary
 			if isRange {
 				ctx = flatapi.WithRangeWriter(ctx, (*rangeWriter)(c))

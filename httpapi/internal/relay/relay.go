@@ -69,7 +69,7 @@ func New(c Config) *Relay {
 	http2.SetUnencryptedHTTP2(true) // TLS, if any, lies below
 	rl.http2 = &http.Server{
 		Handler: http.HandlerFunc(rl.serveHTTP2), Protocols: http2, ErrorLog: c.HTTP1.ErrorLog, ConnContext: c.HTTP1.ConnContext,
-		IdleTimeout: c.Limits.IdleTimeout, MaxHeaderBytes: c.MaxHeaderBytes,
+		ReadHeaderTimeout: c.Limits.HeaderTimeout, IdleTimeout: c.Limits.IdleTimeout, MaxHeaderBytes: c.MaxHeaderBytes,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: int(min(cmp.Or(c.Limits.MaxConcurrentStreams, maxStreams), maxStreams)),
 			MaxReadFrameSize:     c.MaxFrameBytes, WriteByteTimeout: c.Limits.WriteTimeout,

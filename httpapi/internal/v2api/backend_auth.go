@@ -117,9 +117,8 @@ func (b *authBackend) refreshFile(ctx context.Context, cmd store.Command, seen u
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Code == store.CodeNotFile {
 		return cluster.Answer{}, denied()
 	}
-	if a.Event != nil {
-		updated := *a.Event
-		updated.Action, a.Event = store.ActionUpdate, &updated
+	if e := a.Event; e != nil { // the store shares it
+		a.Event = &store.Event{Action: store.ActionUpdate, Node: e.Node, Prev: e.Prev, Index: e.Index, Refresh: e.Refresh}
 	}
 	return a, err
 }

@@ -2,6 +2,7 @@ package v3api
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -116,7 +117,9 @@ func TestAbandonedReleaseKeepsLaterGrant(t *testing.T) {
 		t.Fatal(err)
 	}
 	close(hanging.wake)
-	<-ended
+	if err := <-ended; !errors.Is(err, context.Canceled) {
+		t.Errorf("the abandoned call ended with %v", err)
+	}
 	if r, err := space.Range(ctx, q.head(true), nil); err != nil || len(r.Kvs) != 1 {
 		t.Errorf("the later grant is gone: %v, %v", r, err)
 	}
