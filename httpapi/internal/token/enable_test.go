@@ -35,4 +35,7 @@ func TestRevisionBeforeEnabling(t *testing.T) {
 	apply(flatauth.Command{Op: flatauth.OpEnable})
 	expect("just before enabling again", disabled, true)
 	expect("before disabling", enabled, false)
+
+	expect("of a restored predecessor", claims{user: flatauth.Root, version: uint64(time.Now().UnixMicro())}, false)
+	expect("an issuer's huge number", claims{user: flatauth.Root, version: 1<<53 - 1}, true)
 }

@@ -30,7 +30,15 @@ type claims struct {
 // at that version, so no member has issued a token with it.
 func (c *claims) holds(t *flatauth.Table, now time.Time) bool {
 	u, exists := t.Users[c.user]
-	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && (c.expires.IsZero() || now.Before(c.expires))
+	return exists && t.Enabled && c.version >= u.Since && c.version+1 >= t.Since && !c.ofRestored(t, now) &&
+		(c.expires.IsZero() || now.Before(c.expires))
+}
+
+// ofRestored reports whether the version is that of a restored cluster, a past time in microseconds, while t
+// counts from 1. Such a token is a predecessor's that had the same key, and no new password could end it.
+func (c *claims) ofRestored(t *flatauth.Table, now time.Time) bool {
+	const earliest = 1_000_000_000_000_000 // the year 2001
+	return t.Version < earliest && earliest <= c.version && c.version <= uint64(max(now.UnixMicro(), 0))
 }
 
 // format is a kind of token.
