@@ -31,6 +31,7 @@ func Diagnose(ctx context.Context, asker Asker, members []*Member, gateways map[
 func diagnose(members []*Member, a access, gateways map[string]string) Findings {
 	f := Findings{}
 	f.checkQuorum(members)
+	f.checkSplit(members)
 	f.checkReplicas(members)
 	for _, m := range members {
 		f.checkState(m, members)
@@ -66,6 +67,22 @@ func (f *Findings) checkQuorum(members []*Member) {
 		f.add(Note, "the cluster has only one "+noun, "Three members survive the loss of one: witanctl member add.")
 	case started%2 == 0:
 		f.add(Warning, fmt.Sprintf("%d %ss survive no more failures than %d", started, noun, started-1), "Add or remove one member.")
+	}
+}
+
+// checkSplit finds a member that was forced to go on alone while the others still serve.
+func (f *Findings) checkSplit(members []*Member) {
+	for _, alone := range members {
+		if len(alone.Groups) == 0 || !slices.Equal(alone.Groups[0].Voters, []string{alone.ID}) {
+			continue
+		}
+		ledByAnother := func(m *Member) bool {
+			return m.State == StateReady && len(m.Groups) > 0 && m.Groups[0].Leader != "" && m.Groups[0].Leader != alone.ID
+		}
+		if alone.Groups[0].Leader == alone.ID && slices.ContainsFunc(members, ledByAnother) {
+			f.add(Problem, alone.label()+" serves as a cluster of its own, beside the others",
+				"Stop it and keep its data directory. Remove it from the others and add it again; see docs/backup.md.")
+		}
 	}
 }
 

@@ -135,3 +135,15 @@ func TestCheckEtcdVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestForcedMemberBesideTheOthers(t *testing.T) {
+	member := func(id, leader string, voters ...string) *Member {
+		return &Member{Identity: Identity{ID: id}, State: StateReady, Groups: []Replica{{Leader: leader, Voters: voters}}}
+	}
+	var growing, split Findings
+	growing.checkSplit([]*Member{member("a", "a", "a"), member("b", "a", "a")})
+	split.checkSplit([]*Member{member("a", "a", "a"), member("b", "b", "a", "b", "c"), member("c", "b", "a", "b", "c")})
+	if len(growing) > 0 || len(split) != 1 || !strings.HasPrefix(split[0].What, "a serves as a cluster of its own") {
+		t.Errorf("found %v in a cluster that grows, and %v in one that is split", growing, split)
+	}
+}
