@@ -126,6 +126,7 @@ func (n *Node) claimDataDir(ctx context.Context) error {
 func (n *Node) setUpMembership() {
 	shared := n.cfg.replicaConfig(n.id.MemberID, n.life)
 	shared.Post = func(member, shard uint64, parts ...[]byte) bool { return n.transport.Post(member, shard, parts...) }
+	shared.PostBulk = func(member, shard uint64, parts ...[]byte) bool { return n.transport.PostBulk(member, shard, parts...) }
 	n.metaGroup = replica.New(catalog.Meta(), shared)
 	n.meta = membership.NewState(n.id)
 	n.peers = membership.NewDirectory(n.id, n.meta, n.life)
@@ -170,6 +171,7 @@ func (n *Node) startBackground() {
 	}
 	n.wg.Go(func() { balancer.Run(ctx) })
 	n.wg.Go(func() { leadership.RemindNonVoters(ctx, n.replicas, n.meta, n.transport, n.cfg.ElectionTimeout/2) })
+	n.wg.Go(func() { leadership.Announce(ctx, n.replicas, n.meta, n.transport, n.cfg.ElectionTimeout/4) })
 	n.authLease.OnChange(n.keys.EndDeniedWatches)
 	n.wg.Go(func() { n.authLease.Run(ctx) })
 	n.wg.Go(func() { n.authLease.AskLeader(ctx) })

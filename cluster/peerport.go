@@ -14,7 +14,7 @@ func (n *Node) newTransport() *peer.Transport {
 	return peer.New(peer.Config{
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
-		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip, Receive: n.receivePost, Heartbeat: n.hearLeader,
+		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip, Receive: n.receivePost, Heartbeat: n.hearLeader, Leads: n.hearAnnouncement,
 		SnapshotRoom: func() int64 { return n.space.SnapshotRoom() }, NoRoom: n.freeGarbage, TooLarge: n.fitSnapshot,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
@@ -38,6 +38,12 @@ func (n *Node) receivePost(member uint64, c *peer.Claim, shard uint64, post []by
 func (n *Node) hearLeader(shard, leader, term uint64) {
 	if r := n.replicaOf(shard); r != nil && n.life.Reached(lifecycle.Serving) {
 		r.HearLeader(leader, term)
+	}
+}
+
+func (n *Node) hearAnnouncement(shard, leader, term uint64) {
+	if r := n.replicaOf(shard); r != nil && n.life.Reached(lifecycle.Serving) {
+		r.HearAnnouncement(leader, term)
 	}
 }
 

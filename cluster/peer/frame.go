@@ -15,6 +15,7 @@ const (
 	frameMessages byte = 1 // a raftpb.MessageBatch
 	frameChunk    byte = 2 // a raftpb.Chunk of a snapshot
 	framePost     byte = 3 // a shard as a uvarint, and a post
+	frameLead     byte = 4 // a shard and the term in which the sender leads it, 64 bits each
 
 	frameHeader = 9
 

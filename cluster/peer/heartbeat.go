@@ -22,7 +22,7 @@ func (h *Heartbeats) Send(terms map[uint64]uint64) {
 	for shard, term := range terms {
 		batch.Requests = append(batch.Requests, pb.Message{Type: pb.Heartbeat, ShardID: shard, From: cfg.Self, To: h.conn.to, Term: term})
 	}
-	_ = h.conn.SendMessageBatch(batch) // it never fails
+	h.conn.sendBatch(batch)
 }
 
 // Close closes the connection.

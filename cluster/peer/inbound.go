@@ -16,9 +16,6 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 )
 
-// idleTimeout is above the one minute after which Dragonboat closes an idle connection itself.
-const idleTimeout = 3 * time.Minute
-
 // inbound is a raft connection from another member.
 type inbound struct {
 	*caller
@@ -169,7 +166,6 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 	defer t.abandon(&in.snapshot)
 	frames := in.frames(rw.Reader)
 	for {
-		_ = in.conn.SetReadDeadline(time.Now().Add(idleTimeout))
 		kind, payload, err := readFrame(frames, &t.budget)
 		if err == nil {
 			t.traffic.add(in.from, Traffic{ReceivedBytes: uint64(frameHeader + len(payload))})
@@ -179,7 +175,7 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 			t.logEnd(in, err)
 			return
 		}
-		if kind != framePost { // a member whose raft stands still posts too
+		if kind != framePost && kind != frameLead { // a member whose raft stands still posts too
 			t.recordContact(in.from)
 		}
 	}
@@ -187,11 +183,12 @@ func (t *Transport) serve(in *inbound, rw *bufio.ReadWriter) {
 
 // frames returns the incoming bytes, beginning with those that r has buffered.
 func (in *inbound) frames(r *bufio.Reader) io.Reader {
-	if !in.keepalives {
-		return r
+	conn := in.conn
+	if in.keepalives {
+		conn = &keepaliveConn{Conn: conn}
 	}
 	early, _ := r.Peek(r.Buffered())
-	return bufio.NewReader(io.MultiReader(bytes.NewReader(early), &keepaliveConn{Conn: in.conn}))
+	return bufio.NewReader(io.MultiReader(bytes.NewReader(early), patientReader{conn}))
 }
 
 // acceptUpgrade writes the 101 response with this member's proofs.
@@ -244,6 +241,8 @@ func (t *Transport) handle(in *inbound, kind byte, payload []byte) error {
 		return t.receiveChunk(in, &chunk)
 	case framePost:
 		return t.receivePost(in, payload)
+	case frameLead:
+		return t.receiveLead(in, payload)
 	default:
 		return fmt.Errorf("peer: unknown frame kind %d", kind)
 	}

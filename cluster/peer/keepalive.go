@@ -47,6 +47,7 @@ type link struct {
 
 	mu      sync.Mutex
 	waiting bool // data was sent since the last keepalive
+	writing bool // a frame is on its way, so more keepalives are due
 }
 
 func newLink(conn net.Conn, keepalives bool) *link {
@@ -64,27 +65,42 @@ func (l *link) listen() {
 		if err != nil || !l.keepalives {
 			return
 		}
-		l.clearTimeout()
+		l.gotKeepalive()
 	}
 }
 
-// armTimeout starts the wait for a keepalive, unless one is running. Call it before each write.
-func (l *link) armTimeout() {
+// send writes a frame. That may take any time while keepalives come; without them, listen ends it.
+func (l *link) send(frame []byte) error {
+	if !l.keepalives {
+		_, err := patientWriter{l.Conn, l.SetWriteDeadline}.Write(frame)
+		return err
+	}
+	l.setWriting(true)
+	defer l.setWriting(false)
+	_, err := l.Write(frame)
+	return err
+}
+
+// setWriting starts the wait for a keepalive with a write, unless one is running.
+func (l *link) setWriting(writing bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.keepalives && !l.waiting {
+	if l.writing = writing; writing && !l.waiting {
 		l.waiting = true
 		_ = l.SetReadDeadline(time.Now().Add(keepaliveTimeout)) // Read reports a closed connection
 	}
 }
 
-// clearTimeout ends the wait. The keepalive may be for data before the latest frame; in that case
-// the next frame starts a new wait.
-func (l *link) clearTimeout() {
+// gotKeepalive ends the wait, or during a write begins it anew. The keepalive may be for data before the
+// latest frame; in that case the next frame starts a new wait.
+func (l *link) gotKeepalive() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.waiting = false
-	_ = l.SetReadDeadline(time.Time{})
+	var deadline time.Time
+	if l.waiting = l.writing; l.waiting {
+		deadline = time.Now().Add(keepaliveTimeout)
+	}
+	_ = l.SetReadDeadline(deadline)
 }
 
 func (l *link) alive() bool {

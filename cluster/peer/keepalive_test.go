@@ -129,8 +129,7 @@ func TestWithoutKeepalives(t *testing.T) {
 		t.Fatalf("answered %s %v", c.resp.Status, c.resp.Header)
 	}
 	old := &link{Conn: c.conn}
-	old.armTimeout()
-	if old.waiting {
+	if err := old.send([]byte{frameMessages}); err != nil || old.waiting {
 		t.Error("a keepalive is expected that was not promised")
 	}
 }

@@ -148,9 +148,15 @@ func (c *messageConn) drop() {
 // sends the batch again; raft tolerates duplicates. While the member is unreachable, batches are
 // dropped. It never returns an error, which would open Dragonboat's circuit breaker.
 func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
+	c.t.batches.Add(1)
+	c.sendBatch(batch)
+	return nil
+}
+
+func (c *messageConn) sendBatch(batch pb.MessageBatch) {
 	now := time.Now()
 	if batch.Requests = c.acks.filter(batch.Requests, now); len(batch.Requests) == 0 {
-		return nil
+		return
 	}
 	if c.link != nil { // the time to connect is no part of a round trip
 		c.stamp(batch.Requests, now)
@@ -169,7 +175,6 @@ func (c *messageConn) SendMessageBatch(batch pb.MessageBatch) error {
 	if cap(c.buf) > 1<<20 {
 		c.buf = nil // a burst is over; do not hold its memory
 	}
-	return nil
 }
 
 // sendOrRedial sends a frame, on a new connection if the present one turns out to be broken.
@@ -188,8 +193,7 @@ func (c *messageConn) send(frame []byte) bool {
 	if c.link == nil && !c.connect() {
 		return false
 	}
-	c.link.armTimeout()
-	if err := writeFrame(c.link, frame); err != nil {
+	if err := c.link.send(frame); err != nil {
 		c.t.cfg.Logger.Debug().Err(err).Str("member", Target(c.to)).Msg("connection to peer broke")
 		c.drop()
 		return false
@@ -250,17 +254,7 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 	n := len(pb.MustMarshalTo(&chunk, buf[frameHeader:]))
 	frame := buf[:frameHeader+n]
 	putFrameHeader(frame, frameChunk)
-	err := writeFrame(c.conn, frame)
+	_, err := patientWriter{c.conn, c.conn.SetWriteDeadline}.Write(frame)
 	c.t.traffic.sent(c.to, frame, 1, err == nil)
 	return err
-}
-
-func writeFrame(conn net.Conn, frame []byte) error {
-	if err := conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
-		return fmt.Errorf("peer: %w", err)
-	}
-	if _, err := conn.Write(frame); err != nil {
-		return fmt.Errorf("peer: send: %w", err)
-	}
-	return nil
 }

@@ -14,11 +14,17 @@ import (
 const (
 	headerPosts = "X-Witan-Posts"
 
-	maxUnsentPosts = 64 << 20    // bytes for one member; further posts are dropped
+	maxUnsentPosts = 64 << 20    // bytes in one outbox; further posts are dropped
 	outboxIdle     = time.Minute // after which an outbox closes its connection
 )
 
-// outbox holds the posts for one member until its goroutine has sent them.
+// route names an outbox. Each has a connection of its own, so bulk delays no other post on a slow link.
+type route struct {
+	member uint64
+	bulk   bool
+}
+
+// outbox holds the posts for one route until its goroutine has sent them.
 type outbox struct {
 	frames []byte        // guarded by Transport.mu
 	filled chan struct{} // has room for one signal
@@ -27,18 +33,32 @@ type outbox struct {
 // Post sends the parts, joined, to Config.Receive of another member. It does not block. It returns
 // false if that member is not known to take posts.
 func (t *Transport) Post(member, shard uint64, parts ...[]byte) bool {
+	return t.enqueue(route{member: member}, postFrame(shard, parts))
+}
+
+// PostBulk is Post for what may come in amounts that fill the link. Other posts pass it.
+func (t *Transport) PostBulk(member, shard uint64, parts ...[]byte) bool {
+	return t.enqueue(route{member: member, bulk: true}, postFrame(shard, parts))
+}
+
+func postFrame(shard uint64, parts [][]byte) []byte {
 	frame := slices.Concat(append([][]byte{binary.AppendUvarint(make([]byte, frameHeader), shard)}, parts...)...)
 	putFrameHeader(frame, framePost)
+	return frame
+}
+
+// enqueue adds a frame to an outbox, if its member takes posts.
+func (t *Transport) enqueue(to route, frame []byte) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.closed || !t.takesPosts[member] {
+	if t.closed || !t.takesPosts[to.member] {
 		return false
 	}
-	box := t.outboxes[member]
+	box := t.outboxes[to]
 	if box == nil {
 		box = &outbox{filled: make(chan struct{}, 1)}
-		t.outboxes[member] = box
-		go t.sendPosts(member, box)
+		t.outboxes[to] = box
+		go t.sendPosts(to, box)
 	}
 	if box.frames == nil {
 		box.frames = frame
@@ -53,8 +73,8 @@ func (t *Transport) Post(member, shard uint64, parts ...[]byte) bool {
 }
 
 // sendPosts empties an outbox until it is idle or the transport closes.
-func (t *Transport) sendPosts(member uint64, box *outbox) {
-	conn := messageConn{t: t, to: member, posts: true}
+func (t *Transport) sendPosts(to route, box *outbox) {
+	conn := messageConn{t: t, to: to.member, posts: true}
 	defer conn.Close()
 	idle := time.NewTimer(outboxIdle)
 	defer idle.Stop()
@@ -70,13 +90,13 @@ func (t *Transport) sendPosts(member uint64, box *outbox) {
 		t.mu.Lock()
 		frames := box.frames
 		if box.frames = nil; frames == nil && expired {
-			delete(t.outboxes, member)
+			delete(t.outboxes, to)
 			t.mu.Unlock()
 			return
 		}
 		t.mu.Unlock()
 		if frames != nil {
-			t.traffic.sent(member, frames, 1, conn.sendOrRedial(frames))
+			t.traffic.sent(to.member, frames, 1, conn.sendOrRedial(frames))
 		}
 		idle.Reset(outboxIdle)
 	}

@@ -103,7 +103,7 @@ func serveStore(t *Transport, send func(context.Context, StoreRequest, io.Writer
 	}
 }
 
-// storeWriter writes a store to a response, with a deadline for each write. It signs the response
+// storeWriter writes a store to a response, for as long as the caller reads. It signs the response
 // at the first write, so that a refused caller gets no proof.
 type storeWriter struct {
 	http.ResponseWriter
@@ -116,6 +116,5 @@ func (s *storeWriter) Write(b []byte) (int, error) {
 		s.begin()
 		s.begun = true
 	}
-	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Now().Add(writeTimeout)) // fails only without a connection
-	return s.ResponseWriter.Write(b)
+	return patientWriter{s.ResponseWriter, http.NewResponseController(s.ResponseWriter).SetWriteDeadline}.Write(b)
 }

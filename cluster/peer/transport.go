@@ -51,6 +51,8 @@ type Config struct {
 	Receive func(member uint64, c *Claim, shard uint64, post []byte) error
 	// Heartbeat is told of each valid heartbeat before raft is. It must not block, and may be nil.
 	Heartbeat func(shard, leader, term uint64)
+	// Leads gets what another member has given to AnnounceLead. It must not block, and may be nil.
+	Leads func(shard, leader, term uint64)
 	// SnapshotRoom returns how many more bytes of snapshots this member can take. nil means no limit.
 	SnapshotRoom func() int64
 	// NoRoom is called when a snapshot is refused for lack of room. It must not block, and may be nil.
@@ -97,7 +99,7 @@ type Transport struct {
 	closed   bool
 
 	takesPosts map[uint64]bool // by member, as of its latest connection
-	outboxes   map[uint64]*outbox
+	outboxes   map[route]*outbox
 
 	budget    frameBudget
 	changes   configChanges
@@ -106,6 +108,7 @@ type Transport struct {
 	repeating sync.Map // shards for which repeatTimeoutNow is running
 
 	rechecks atomic.Uint64 // calls of Recheck
+	batches  atomic.Uint64 // see RaftBatches
 }
 
 // contact is a period of uninterrupted raft traffic from one member.
@@ -135,7 +138,7 @@ func New(cfg Config) *Transport {
 		budget:   frameBudget{left: largeFrames},
 
 		takesPosts: make(map[uint64]bool),
-		outboxes:   make(map[uint64]*outbox),
+		outboxes:   make(map[route]*outbox),
 	}
 }
 

@@ -37,12 +37,14 @@ type Auth interface {
 
 // post sends the entry of b to the leader. It returns false if that member takes no posts.
 func (p *Proposer[C, R]) post(leader uint64, b *bundle[R], permitted uint64) bool {
-	kind := byte(postEntry)
-	if b.lane == &p.renewing && b.attempts > 0 {
-		kind = postOverdue
-	}
 	r := p.replica
-	return r.Post(leader, r.Shard, binary.AppendUvarint([]byte{kind}, permitted), b.entry.bytes)
+	post, kind := r.PostBulk, byte(postEntry)
+	if b.lane == &p.renewing {
+		if post = r.Post; b.attempts > 0 {
+			kind = postOverdue
+		}
+	}
+	return post(leader, r.Shard, binary.AppendUvarint([]byte{kind}, permitted), b.entry.bytes)
 }
 
 var errPost = errors.New("cluster: a member has posted a malformed message")

@@ -38,7 +38,10 @@ func (r *Replica) IsLeader() bool { return r.LeaderInfo().ID == r.Self }
 func (r *Replica) setLeader(id, term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if term >= r.leader.Term { // HearLeader may be ahead of raft
+	if term < r.leader.Term { // HearLeader may be ahead of raft
+		return
+	}
+	if r.forgotten = id == 0; !r.forgotten || !r.announced.holds(term) {
 		r.named = id
 		r.showLeaderLocked(id, term)
 	}
@@ -49,9 +52,49 @@ func (r *Replica) setLeader(id, term uint64) {
 func (r *Replica) HearLeader(id, term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if term > r.leader.Term || term == r.leader.Term && r.named == 0 {
+	if term >= r.leader.Term {
+		r.forgotten = false
+	}
+	if r.isNewsLocked(term) {
 		r.named = id
 		r.showLeaderLocked(id, term)
+	}
+}
+
+func (r *Replica) isNewsLocked(term uint64) bool {
+	return term > r.leader.Term || term == r.leader.Term && r.named == 0
+}
+
+// announcement is a leader's word that it leads in a term.
+type announcement struct {
+	term  uint64
+	until time.Time
+}
+
+func (a announcement) holds(term uint64) bool { return a.term == term && time.Now().Before(a.until) }
+
+// HearAnnouncement takes a member for the leader of a term for one election timeout, even if raft forgets it
+// because its heartbeats wait behind entries. Raft is not told, so elections are not delayed.
+func (r *Replica) HearAnnouncement(id, term uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if term < r.leader.Term {
+		return
+	}
+	if r.isNewsLocked(term) {
+		r.named, r.forgotten = id, true
+		r.showLeaderLocked(id, term)
+	}
+	r.announced = announcement{term, time.Now().Add(r.ElectionTimeout)}
+	time.AfterFunc(r.ElectionTimeout, r.expireAnnouncement)
+}
+
+func (r *Replica) expireAnnouncement() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.forgotten && !r.announced.holds(r.leader.Term) {
+		r.named = 0
+		r.showLeaderLocked(0, r.leader.Term)
 	}
 }
 

@@ -2,6 +2,8 @@ package replica
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
 
@@ -37,4 +39,30 @@ func TestLeaderChanges(t *testing.T) {
 	if got := other.LeaderInfo(); got != (LeaderInfo{}) {
 		t.Errorf("another group has changed: %+v", got)
 	}
+}
+
+func TestAnnouncementOutlastsRaftsLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := New(catalog.Meta(), Config{Self: 7, ElectionTimeout: time.Second})
+		expiry := func() { <-time.After(r.ElectionTimeout); synctest.Wait() }
+		for i, step := range []struct {
+			do     func()
+			leader uint64
+		}{
+			{func() { r.setLeader(8, 1); r.HearAnnouncement(8, 1); expiry() }, 8}, // raft still knows it
+			{func() { r.HearAnnouncement(8, 1); r.setLeader(0, 1) }, 8},
+			{expiry, 0},
+			{func() { r.HearAnnouncement(8, 1) }, 8},
+			{func() { r.setLeader(0, 2) }, 0}, // an election
+			{func() { r.HearAnnouncement(8, 1) }, 0},
+			{func() { r.HearAnnouncement(9, 3) }, 9},
+			{expiry, 0},
+			{func() { r.HearAnnouncement(9, 3); r.HearLeader(9, 3); expiry() }, 9},
+			{func() { r.DoubtLeader(true); r.HearAnnouncement(9, 3) }, 0},
+		} {
+			if step.do(); r.LeaderInfo().ID != step.leader {
+				t.Fatalf("step %d: %+v, want leader %d", i, r.LeaderInfo(), step.leader)
+			}
+		}
+	})
 }

@@ -36,8 +36,8 @@ type Config struct {
 	Tick            time.Duration   // Dragonboat's unit of time
 	Stopped         <-chan struct{} // closing it fails waiting requests with ErrStopped
 
-	// Post is peer.Transport.Post.
-	Post func(member, shard uint64, parts ...[]byte) bool
+	// Post and PostBulk are those of peer.Transport.
+	Post, PostBulk func(member, shard uint64, parts ...[]byte) bool
 }
 
 // Replica is this member's replica of one raft group. It tracks the leader from New on, and
@@ -52,8 +52,11 @@ type Replica struct {
 
 	mu      sync.Mutex // no other lock is taken under it
 	leader  LeaderInfo
-	named   uint64        // the leader that raft names; leader.ID is 0 while it is doubted
+	named   uint64        // the leader that raft names or that is announced; leader.ID is 0 while it is doubted
 	changed chan struct{} // closed and replaced when the leader or the term changes
+
+	announced announcement // the latest
+	forgotten bool         // raft knows no leader, so named rests on announced
 }
 
 // New returns the handle for a replica that Dragonboat has not started yet.
