@@ -112,6 +112,7 @@ func (s *Server) chain(guard *access.Guard, rt *route.Route, method string, h ht
 	if method == http.MethodOptions { // on any path (docs/internals/v2-contract.md §4.9)
 		h = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	}
+	h = s.pauses.RefuseAbandoned(h)
 	if rt.Streams {
 		h = clientconn.FullDuplex(h, s.bodies.Receive(h))
 	} else {

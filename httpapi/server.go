@@ -138,6 +138,7 @@ type Server struct {
 	log     zerolog.Logger
 	http    *http.Server
 	bodies  httpserver.Receiver
+	pauses  *clientconn.Pauses
 	limiter *admission.Limiter
 	memory  *budget.Budget // for large request bodies and responses
 
@@ -197,7 +198,7 @@ func newServer(c Config) *Server {
 	}
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	base, cancel := context.WithCancel(context.Background())
-	s.cancelRequests = cancel
+	s.cancelRequests, s.pauses = cancel, clientconn.WatchPauses(base)
 	handler := c.Observer.Wrap(http.HandlerFunc(s.serveHTTP))
 	s.longPolls = longpoll.New(longpoll.Config{
 		Takes:         v2api.IsPlainWatch,
@@ -216,6 +217,7 @@ func newServer(c Config) *Server {
 	clientconn.ConfigureServer(s.http)
 	s.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: s.http, Handler: s.serveCall, Logger: s.log, Observer: c.Observer, Limiter: s.limiter, Memory: memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+		Pauses: s.pauses,
 	})
 	return s
 }

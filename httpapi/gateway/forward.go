@@ -92,7 +92,7 @@ func (f *forwarder) send(req *http.Request, candidates []url.URL) (*http.Respons
 			if advised := certificateError(err); advised != nil {
 				unreachable.refusal, sent = advised, false
 			}
-			if !sent || isRepeatable(req) && !once {
+			if !sent || route.OnlyReads(req) && !once {
 				continue
 			}
 			err = &unknownOutcomeError{member: member.String(), err: err}
@@ -141,7 +141,7 @@ func (f *forwarder) attempt(req *http.Request, member url.URL) (resp *http.Respo
 		WroteHeaders: func() { head.Store(true) },
 	}
 	ctx, end := context.WithCancelCause(httptrace.WithClientTrace(req.Context(), trace))
-	e := &exchange{member: member, cancel: end, movable: isRepeatable(req)}
+	e := &exchange{member: member, cancel: end, movable: route.OnlyReads(req)}
 	f.inflight.add(e)
 	out := req.WithContext(ctx)
 	target := *req.URL

@@ -16,6 +16,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/grpcserver"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
@@ -84,6 +85,7 @@ type Gateway struct {
 	channels     *channels
 	proxy        *httputil.ReverseProxy
 	bodies       httpserver.Receiver
+	pauses       *clientconn.Pauses
 	endpoints    *endpointList
 	inflight     *inflight
 	members      *memberPoller
@@ -133,9 +135,11 @@ func Open(c Config) *Gateway {
 	g.proxy = g.newProxy()
 	g.closing, g.endWatches = context.WithCancel(context.Background())
 	g.base, g.cancelRequests = context.WithCancel(context.Background())
+	g.pauses = clientconn.WatchPauses(g.base)
 	g.http = httpserver.NewWithHTTP2(c.Observer.Wrap(g.handler()), g.base, c.Limits, g.log)
 	g.grpc = grpcserver.New(grpcserver.Config{
 		HTTP1: g.http, Handler: g.forwardCall, Logger: g.log, Observer: c.Observer, Limiter: g.limiter, Memory: g.bodies.Memory, Limits: c.Limits, BodyGrace: c.BodyGrace,
+		Pauses: g.pauses,
 	})
 	g.members = newMemberPoller(g)
 	g.work.Go(func() { g.healthLoop(g.closing) })

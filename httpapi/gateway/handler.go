@@ -38,7 +38,7 @@ func (g *Gateway) handler() http.Handler {
 			limited.ServeHTTP(w, r)
 		}
 	})
-	whole := g.bodies.Receive(serve)
+	whole := g.bodies.Receive(g.pauses.RefuseAbandoned(serve))
 	streams := clientconn.FullDuplex(serve, whole)
 	return httpserver.Hosts(g.config.Hosts).Allow(g.admit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if route.Of(r).Streams {

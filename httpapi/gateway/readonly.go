@@ -62,11 +62,3 @@ func jsonOnlyReads(method string, text []byte) bool {
 	encoded, err := proto.Marshal(request)
 	return err == nil && onlyReads(method, encoded)
 }
-
-// isRepeatable reports whether a request has no side effects, so that it can be sent to another member.
-func isRepeatable(r *http.Request) bool {
-	if method := route.Of(r).Call; method != "" && r.Method == http.MethodPost {
-		return route.OfCall(method).Effect == route.Reads
-	}
-	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
-}

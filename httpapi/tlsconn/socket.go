@@ -38,6 +38,9 @@ func newSocket(conn net.Conn) (*socket, error) {
 	return &socket{Conn: conn, raw: raw}, err
 }
 
+// SyscallConn implements syscall.Conn, for questions about the state of the socket.
+func (s *socket) SyscallConn() (syscall.RawConn, error) { return s.raw, nil }
+
 func (s *socket) Read(p []byte) (int, error) {
 	if s.paused {
 		return 0, os.ErrDeadlineExceeded // crypto/tls can go on after this error

@@ -50,7 +50,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/internal/rawvalue", "httpserver", "v2 and v3 share it"},
 	{"httpapi/internal/queryvalue", "", "v2 and v3 share it"},
 	{"httpapi/internal/search", "", "v2 and v3 share it"},
-	{"httpapi/internal/clientconn", "httpserver", "it does not know what requests mean"},
+	{"httpapi/internal/clientconn", "httpserver reply route refusal", "it serves no request"},
 	{"httpapi/internal/console", "", "its page uses only the public API"},
 	{"httpapi/internal/jsontest", "store", "it shares no code with the encoders that it checks"},
 	{"httpapi/gateway", "console grpcserver clientconn admission httpserver observe budget tlsconn reply route durable tlserror refusal", "it sees members from outside"},

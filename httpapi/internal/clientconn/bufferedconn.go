@@ -46,6 +46,9 @@ type bufferedConn struct {
 	writeTimer       time.Time // otherwise, the deadline that limitWrite has set, or zero
 }
 
+// NetConn returns the connection that was handed off.
+func (c *bufferedConn) NetConn() net.Conn { return c.Conn }
+
 // Lengths implements httpserver.Conn.
 func (c *bufferedConn) Lengths() *httpserver.LengthCounter { return &c.lengths }
 

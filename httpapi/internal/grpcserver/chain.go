@@ -40,9 +40,9 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	c.Route = route.OfCall(c.Method)
 	s.calls.Add(1)
 	s.begun.Add(1)
-	c.conn.calls.Add(1)
+	c.conn.turns.Streams.Add(1)
 	defer s.calls.Add(-1)
-	defer c.conn.calls.Add(-1)
+	defer c.conn.turns.Streams.Add(-1)
 	if w.RecvCompress() != "" {
 		// A compressed copy of a response would not count as unsent. Every client reads a plain one.
 		_ = grpc.SetSendCompressor(ctx, encoding.Identity)

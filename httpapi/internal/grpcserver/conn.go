@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/peer"
+
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 )
 
 // conn is a connection as grpc-go sees it. It adds the time limits of the client port.
@@ -29,9 +31,10 @@ type conn struct {
 	opened  atomic.Bool // opening is nil
 	moved   atomic.Bool // the relay has the connection, so grpc-go must leave it alone; set under writeMu
 	unsent  unsent
+	backlog *clientconn.Backlog // reads Conn
 
-	calls  atomic.Int64 // that are being served
-	active atomic.Bool  // bytes have moved since checkIdle last ran
+	turns  clientconn.Turns // its streams are the calls that are being served
+	active atomic.Bool      // bytes have moved since checkIdle last ran
 
 	writeMu    sync.Mutex
 	writeTimer time.Time // the socket's deadline
@@ -48,6 +51,8 @@ func newConn(s *Server, nc net.Conn, read []byte, piped bool) *conn {
 	c := &conn{Conn: nc, server: s, remote: nc.RemoteAddr().String()}
 	c.host = c.remote[:max(strings.LastIndexByte(c.remote, ':'), 0)]
 	c.tlsState = sync.OnceValue(func() *tls.ConnectionState { return tlsStateOf(nc) })
+	c.backlog = s.config.Pauses.NewBacklog(nc)
+	c.turns.Relayed.Store(piped)
 	c.opening = newOpening(c, bytes.Clone(read))
 	c.opening.over = piped
 	c.unsent.conn, c.unsent.share = c, s.config.Memory.Share()
@@ -61,7 +66,7 @@ func (c *conn) Read(p []byte) (n int, err error) {
 	if c.opening != nil {
 		n, err = c.opening.read(p)
 	} else {
-		n, err = c.Conn.Read(p)
+		n, err = c.backlog.Read(p)
 	}
 	c.active.Store(true)
 	c.server.config.Observer.ObserveCallBytes(n, 0)
@@ -88,7 +93,7 @@ func (c *conn) Write(p []byte) (int, error) {
 		_ = c.Conn.Close() // grpc-go waits for its reader to fail
 	}
 	c.active.Store(true)
-	c.unsent.written.Add(int64(n))
+	c.turns.Written.Add(int64(n))
 	c.server.config.Observer.ObserveCallBytes(0, n)
 	return n, err
 }
@@ -99,7 +104,7 @@ func (c *conn) SetDeadline(t time.Time) error { return c.Conn.SetReadDeadline(t)
 // checkIdle ends a connection without calls that has been silent for the idle timeout. (grpc-go's own
 // limit would also end one that pings.) GOAWAY comes first, so that a call that is on its way is not lost.
 func (c *conn) checkIdle() {
-	idle := !c.active.Swap(false) && c.calls.Load() == 0
+	idle := !c.active.Swap(false) && c.turns.Streams.Load() == 0
 	c.mu.Lock()
 	told := c.toldToGo
 	c.toldToGo = told || idle

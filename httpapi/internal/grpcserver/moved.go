@@ -6,6 +6,8 @@ import (
 	"net"
 
 	"golang.org/x/net/http2"
+
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 )
 
 // A connection moves from grpc-go to the relay by a replay of what the client has sent. To the client, the
@@ -43,14 +45,16 @@ func (c *conn) move(replay io.Reader) {
 	c.moved.Store(true)
 	acks := c.acks
 	c.writeMu.Unlock()
-	c.server.relay.Take(&movedConn{Conn: c.Conn, reader: io.MultiReader(replay, c.Conn), tls: c.TLSState(), acks: acks})
+	c.server.relay.Take(&movedConn{Conn: c.Conn, reader: io.MultiReader(replay, c.backlog), backlog: c.backlog, tls: c.TLSState(), acks: acks})
 }
 
 // movedConn is a connection as the relay sees it. One goroutine may write at a time.
 type movedConn struct {
 	net.Conn
-	reader io.Reader
-	tls    *tls.ConnectionState
+	reader  io.Reader
+	backlog *clientconn.Backlog
+	turns   clientconn.Turns
+	tls     *tls.ConnectionState
 
 	acks    int    // acknowledgements that grpc-go has sent, and that are yet to be dropped
 	partial []byte // until then, the part of a frame that has been written
@@ -59,9 +63,16 @@ type movedConn struct {
 // TLSState implements relay.Conn.
 func (c *movedConn) TLSState() *tls.ConnectionState { return c.tls }
 
+// Backlog implements relay.Conn.
+func (c *movedConn) Backlog() *clientconn.Backlog { return c.backlog }
+
+// Turns implements relay.Conn.
+func (c *movedConn) Turns() *clientconn.Turns { return &c.turns }
+
 func (c *movedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
 
 func (c *movedConn) Write(p []byte) (int, error) {
+	defer c.turns.Written.Add(int64(len(p)))
 	if c.acks == 0 {
 		return c.Conn.Write(p)
 	}

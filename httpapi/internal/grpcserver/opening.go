@@ -75,7 +75,7 @@ func (o *opening) read(p []byte) (int, error) {
 	}
 	o.conn.opening = nil
 	o.conn.opened.Store(true)
-	return o.conn.Conn.Read(p)
+	return o.conn.backlog.Read(p)
 }
 
 // keep notes the frame that is pending.
@@ -88,7 +88,7 @@ func (o *opening) keep(frame http2.Frame) {
 }
 
 // onlyCalls reports whether the pending request is a call from a gRPC client or a gateway. Another proxy may send
-// anything next, for another client. A wrong "no" costs only speed.
+// anything next, for another client. A wrong "no" costs only speed. It also notes whether the client is a gateway.
 func (o *opening) onlyCalls(request *http2.MetaHeadersFrame) bool {
 	var call, forwarded, gateway bool
 	for _, field := range request.RegularFields() {
@@ -101,6 +101,7 @@ func (o *opening) onlyCalls(request *http2.MetaHeadersFrame) bool {
 			forwarded = true
 		}
 	}
+	o.conn.turns.Relayed.Store(gateway)
 	return call && (!forwarded || gateway) && !o.fromHAProxy(request)
 }
 

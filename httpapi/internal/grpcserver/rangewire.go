@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"reflect"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -12,10 +11,9 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-)
 
-// pieceBytes is how much of a part a client must read within the write timeout.
-const pieceBytes = 64 << 10
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
+)
 
 var errNotRead = status.Error(codes.Unavailable, "the client has not read the response in time")
 
@@ -49,19 +47,18 @@ func (w *rangeWriter) write(prefix []byte, part *pb.RangeResponse) error {
 // of its own. The transport stream's Write does not, but has an argument whose type is internal to grpc-go.
 func (c *Call) writePart(prefix []byte, data mem.Buffer) error {
 	c.sent.Add(int64(len(prefix) + data.Len()))
-	timeout := c.conn.server.config.Limits.WriteTimeout
-	stalled := time.AfterFunc(timeout, func() { c.Abort(errNotRead) })
-	defer stalled.Stop()
+	unread := func() { c.Abort(errNotRead) }
 	write := reflect.ValueOf(c.wire).MethodByName("Write")
 	options := reflect.New(write.Type().In(2).Elem())
-	for at := 0; at < data.Len() || prefix != nil; at, prefix = at+pieceBytes, nil {
-		piece := data.Slice(at, min(at+pieceBytes, data.Len()))
+	for at := 0; at < data.Len() || prefix != nil; at, prefix = at+clientconn.PieceBytes, nil {
+		piece := data.Slice(at, min(at+clientconn.PieceBytes, data.Len()))
+		stop := c.IfUnread(unread)
 		err, _ := write.Call([]reflect.Value{reflect.ValueOf(prefix), reflect.ValueOf(mem.BufferSlice{piece}), options})[0].Interface().(error)
+		stop()
 		piece.Free()
 		if err != nil { // the stream or its connection has ended
 			return status.Error(codes.Canceled, err.Error())
 		}
-		stalled.Reset(timeout)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
+	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/internal/refusal"
 )
 
@@ -52,6 +53,12 @@ func (c *Call) RecvMsg(m any) error {
 	data, err := c.receive(share)
 	if err != nil {
 		return err
+	}
+	if !c.Route.Streams && c.Route.Effect != route.Reads {
+		if err := c.conn.backlog.Await(c.ctx); err != nil {
+			data.Free()
+			return status.FromContextError(err).Err()
+		}
 	}
 	if raw, ok := m.(*Message); ok {
 		raw.Data = data

@@ -60,6 +60,12 @@ func (c *Call) AwaitMemory() error {
 	return nil
 }
 
+// IfUnread is called before a send of at most clientconn.PieceBytes, and stop after it. In between it calls unread
+// if the client does not read the call's responses.
+func (c *Call) IfUnread(unread func()) (stop func()) {
+	return c.conn.turns.Begin(c.conn.server.config.Limits.WriteTimeout, unread).End
+}
+
 // encode returns the wire form of m.
 func (c *Call) encode(m any) (mem.Buffer, error) {
 	if raw, ok := m.(*Message); ok {

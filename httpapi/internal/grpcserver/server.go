@@ -68,6 +68,7 @@ type Config struct {
 	Observer *observe.Observer
 	Limiter  *admission.Limiter
 	Memory   *budget.Budget
+	Pauses   *clientconn.Pauses
 
 	Limits    httpserver.Limits // from Limits.WithDefaults
 	BodyGrace time.Duration     // see httpserver.Receiver
@@ -109,7 +110,7 @@ func New(c Config) *Server {
 	healthpb.RegisterHealthServer(s.checks, s.health)
 	s.relay = relay.New(relay.Config{
 		HTTP1: c.HTTP1, Calls: func(nc net.Conn, read []byte) { s.take(nc, read, true) }, Closing: s.isGone,
-		Limits: c.Limits, Memory: c.Memory, StreamWindow: streamWindow, MaxFrameBytes: maxFrameBytes, MaxHeaderBytes: int(s.maxMetadata()),
+		Limits: c.Limits, Memory: c.Memory, Pauses: c.Pauses, StreamWindow: streamWindow, MaxFrameBytes: maxFrameBytes, MaxHeaderBytes: int(s.maxMetadata()),
 	})
 	return s
 }

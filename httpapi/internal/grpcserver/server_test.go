@@ -9,12 +9,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/observe"
 )
 
@@ -22,8 +24,9 @@ import (
 func newTestServer(t *testing.T, h Handler) *Server {
 	limits := httpserver.Limits{}.WithDefaults()
 	s := New(Config{
-		HTTP1: &http.Server{Handler: http.NotFoundHandler()}, Handler: h, Observer: observe.New(observe.Config{}),
+		HTTP1: httpserver.NewWithHTTP2(http.NotFoundHandler(), t.Context(), limits, zerolog.Nop()), Handler: h, Observer: observe.New(observe.Config{}),
 		Limiter: admission.New(admission.Limits{}, func() int { return 0 }), Memory: limits.NewBudget(0), Limits: limits,
+		Pauses: clientconn.WatchPauses(t.Context()),
 	})
 	t.Cleanup(func() { _ = s.Close(context.Background()) })
 	return s

@@ -56,6 +56,9 @@ type splitConn struct {
 	moved   atomic.Bool // net/http must leave the connection alone
 }
 
+// NetConn returns the connection that was accepted.
+func (c *splitConn) NetConn() net.Conn { return c.Conn }
+
 // Lengths implements httpserver.Conn.
 func (c *splitConn) Lengths() *httpserver.LengthCounter { return &c.lengths }
 

@@ -35,13 +35,13 @@ const (
 // A client may stop reading a stream for as long as it likes, as with etcd, until its memory is needed.
 // Then its connection is closed: grpc-go cannot drop what it has queued for a single stream.
 type unsent struct {
-	conn    *conn
-	bytes   atomic.Int64 // changed under mu
-	written atomic.Int64 // to the socket since the last check
+	conn  *conn
+	bytes atomic.Int64 // changed under mu
 
 	mu       sync.Mutex
 	share    budget.Share // holds what is above the allowance
 	watching bool         // check is scheduled
+	written  int64        // to the socket, at the last check
 	stalled  time.Duration
 	closed   bool // grpc-go does not return the buffers of a closed connection
 }
@@ -79,8 +79,7 @@ func (u *unsent) add(n int) {
 	case more > 0:
 		u.share.Force(more)
 		if !u.watching {
-			u.watching, u.stalled = true, 0
-			u.written.Store(0)
+			u.watching, u.stalled, u.written = true, 0, u.conn.turns.Written.Load()
 			time.AfterFunc(stallCheck, u.check)
 		}
 	}
@@ -97,9 +96,11 @@ func (u *unsent) overdrawn() bool {
 func (u *unsent) check() {
 	config := &u.conn.server.config
 	u.mu.Lock()
-	if u.stalled += stallCheck; u.written.Swap(0) >= minProgress {
+	written := u.conn.turns.Written.Load()
+	if u.stalled += stallCheck; written-u.written >= minProgress {
 		u.stalled = 0
 	}
+	u.written = written
 	stalled, held := u.stalled, u.share.Held()
 	if u.watching = held > 0; u.watching {
 		time.AfterFunc(stallCheck, u.check)

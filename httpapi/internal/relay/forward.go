@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 	"github.com/witan-kv/witan/httpapi/internal/reply"
 	"github.com/witan-kv/witan/internal/refusal"
 )
@@ -50,7 +52,7 @@ func (rl *Relay) serveOther(w http.ResponseWriter, r *http.Request) {
 	maps.Copy(w.Header(), resp.Header)
 	w.Header().Del("Connection")
 	w.WriteHeader(resp.StatusCode)
-	if rl.copyBody(w, resp) != nil {
+	if rl.copyBody(w, r, resp) != nil {
 		panic(http.ErrAbortHandler)
 	}
 	setTrailer(w, resp.Trailer)
@@ -79,17 +81,17 @@ func (rl *Relay) serveCall(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close") // the rest of the body must not be taken for a request
 	}
 	if err != nil {
-		rl.endCall(w, unavailable(err))
+		rl.endCall(w, r, unavailable(err))
 		return
 	}
 	defer resp.Body.Close()
 	if resp.Header["Grpc-Status"] != nil { // the header is the trailer too, which HTTP/1.1 cannot express
 		resp.Header.Del("Content-Type")
-		rl.endCall(w, resp.Header)
+		rl.endCall(w, r, resp.Header)
 		return
 	}
 	maps.Copy(w.Header(), resp.Header)
-	switch err := rl.copyBody(w, resp); {
+	switch err := rl.copyBody(w, r, resp); {
 	case err == nil:
 		setTrailer(w, resp.Trailer)
 	case errors.Is(err, errClientGone):
@@ -100,8 +102,8 @@ func (rl *Relay) serveCall(w http.ResponseWriter, r *http.Request) {
 }
 
 // endCall ends a call without a response.
-func (rl *Relay) endCall(w http.ResponseWriter, trailer http.Header) {
-	_ = rl.send(w, nil) // the client may be gone
+func (rl *Relay) endCall(w http.ResponseWriter, r *http.Request, trailer http.Header) {
+	_ = rl.send(w, r, nil) // the client may be gone
 	setTrailer(w, trailer)
 }
 
@@ -133,14 +135,14 @@ func outgoing(ctx context.Context, r *http.Request, body io.ReadCloser) *http.Re
 var errClientGone = errors.New("the client does not read")
 
 // copyBody sends the body of resp as it comes. The header of a stream goes at once.
-func (rl *Relay) copyBody(w http.ResponseWriter, resp *http.Response) error {
-	if resp.ContentLength < 0 && rl.send(w, nil) != nil {
+func (rl *Relay) copyBody(w http.ResponseWriter, r *http.Request, resp *http.Response) error {
+	if resp.ContentLength < 0 && rl.send(w, r, nil) != nil {
 		return errClientGone
 	}
 	for buffer := make([]byte, copyBytes); ; {
 		n, err := resp.Body.Read(buffer)
 		switch {
-		case n > 0 && rl.send(w, buffer[:n]) != nil:
+		case n > 0 && rl.send(w, r, buffer[:n]) != nil:
 			return errClientGone
 		case errors.Is(err, io.EOF):
 			return nil
@@ -150,12 +152,20 @@ func (rl *Relay) copyBody(w http.ResponseWriter, resp *http.Response) error {
 	}
 }
 
-// send gives the client the write timeout to take p. No deadline stays: in HTTP/2 it would end a silent stream.
-func (rl *Relay) send(w http.ResponseWriter, p []byte) error {
+// send writes p, and fails if the client does not read the response to r.
+func (rl *Relay) send(w http.ResponseWriter, r *http.Request, p []byte) error {
 	client := http.NewResponseController(w)
-	_ = client.SetWriteDeadline(time.Now().Add(rl.config.Limits.WriteTimeout)) // if that fails, the write does
+	var turns *clientconn.Turns
+	if conn, shared := httpserver.ConnOf(r).(Conn); shared {
+		turns = conn.Turns()
+	} else {
+		turns = new(clientconn.Turns) // in HTTP/1.1 there is no turn to wait for
+	}
+	defer turns.Begin(rl.config.Limits.WriteTimeout, func() {
+		_ = client.SetWriteDeadline(time.Unix(1, 0)) // if that fails, the write does
+	}).End()
 	_, err := w.Write(p)
-	return errors.Join(err, client.Flush(), client.SetWriteDeadline(time.Time{}))
+	return errors.Join(err, client.Flush())
 }
 
 // closingBody is the body of a request of HTTP/2 that holds memory until it is closed.

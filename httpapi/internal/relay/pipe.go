@@ -8,8 +8,10 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/clientconn"
 )
 
 // Conn is a connection of HTTP/2.
@@ -18,6 +20,12 @@ type Conn interface {
 
 	// TLSState returns nil for a plain connection.
 	TLSState() *tls.ConnectionState
+
+	// Backlog returns what the connection is read through.
+	Backlog() *clientconn.Backlog
+
+	// Turns returns the counters of the connection. The relay counts the streams.
+	Turns() *clientconn.Turns
 }
 
 // client is all that a server learns from a connection. It is also its own context key.
@@ -49,6 +57,15 @@ type (
 )
 
 func (p pipeConn) RemoteAddr() net.Addr { return p.client.address }
+
+// SetWriteDeadline heeds only a deadline that interrupts. A server cannot see that its response waits its turn on
+// the client's connection. The relay can, and closes the pipe if the response is not read.
+func (p pipeConn) SetWriteDeadline(t time.Time) error {
+	if time.Until(t) > 0 {
+		t = time.Time{}
+	}
+	return p.Conn.SetWriteDeadline(t)
+}
 
 func (p securePipeConn) ConnectionState() tls.ConnectionState {
 	state := *p.client.tls

@@ -44,6 +44,7 @@ type Config struct {
 
 	Limits httpserver.Limits
 	Memory *budget.Budget
+	Pauses *clientconn.Pauses
 
 	// What the server of gRPC has told a client in its settings of HTTP/2.
 	StreamWindow, MaxFrameBytes, MaxHeaderBytes int
@@ -84,11 +85,11 @@ func New(c Config) *Relay {
 	}
 	rl.toHTTP = &http.Transport{DialContext: rl.dialHTTP, DisableCompression: true, DisableKeepAlives: true}
 
-	next := c.HTTP1.Handler
+	next, calls := c.HTTP1.Handler, c.Pauses.RefuseAbandoned(http.HandlerFunc(rl.serveCall))
 	c.HTTP1.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// No script in a browser can set TE.
 		if isCall(r) && r.Header.Get("Te") == "trailers" && route.Of(r) == route.NotFound {
-			rl.serveCall(w, r)
+			calls.ServeHTTP(w, r)
 		} else {
 			next.ServeHTTP(w, r)
 		}
@@ -119,7 +120,13 @@ func (rl *Relay) Take(nc Conn) {
 }
 
 func (rl *Relay) serveHTTP2(w http.ResponseWriter, r *http.Request) {
-	r.TLS = httpserver.ConnOf(r).(Conn).TLSState()
+	conn := httpserver.ConnOf(r).(Conn)
+	if conn.Backlog().Await(r.Context()) != nil {
+		return // the client has left
+	}
+	conn.Turns().Streams.Add(1)
+	defer conn.Turns().Streams.Add(-1)
+	r.TLS = conn.TLSState()
 	if isCall(r) {
 		rl.serveCall(w, r)
 	} else {

@@ -121,3 +121,11 @@ const (
 	Unhealthy                 // Refused, with the field that health checks written for etcd expect
 	NotReady                  // a failed probe
 )
+
+// OnlyReads reports whether the method and path of r show that it has no side effects.
+func OnlyReads(r *http.Request) bool {
+	if method := Of(r).Call; method != "" && r.Method == http.MethodPost {
+		return OfCall(method).Effect == Reads
+	}
+	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions
+}

@@ -97,7 +97,7 @@ func (w *snapshotWriter) finish() error {
 
 // send sends the first n pending bytes. At least more bytes follow the pending ones.
 func (w *snapshotWriter) send(n, more int) error {
-	defer time.AfterFunc(w.patience, w.giveUp).Stop()
+	defer w.limitSend()()
 	err := w.stream.Send(&pb.SnapshotResponse{
 		Header: w.header, Blob: w.pending[:n], RemainingBytes: uint64(len(w.pending) - n + more),
 		Version: cluster.VersionsOf(etcdversion.V3).Storage,
@@ -107,8 +107,19 @@ func (w *snapshotWriter) send(n, more int) error {
 	return err
 }
 
-// giveUp interrupts a send. A gRPC client can stall one stream while it keeps reading its connection.
-func (w *snapshotWriter) giveUp() {
-	stream := w.stream.(*grpc.GenericServerStream[pb.SnapshotRequest, pb.SnapshotResponse]).ServerStream
-	stream.(*guardedStream).call.end(errSnapshotStalled)
+// sharedStream is a stream that may have to wait its turn on a connection. See grpcserver.Call.
+type sharedStream interface {
+	IfUnread(unread func()) (stop func())
+}
+
+// limitSend interrupts a send that the client does not read, until stop. A gRPC client can stall one stream while
+// it keeps reading its connection.
+func (w *snapshotWriter) limitSend() (stop func()) {
+	stream := w.stream.(*grpc.GenericServerStream[pb.SnapshotRequest, pb.SnapshotResponse]).ServerStream.(*guardedStream)
+	giveUp := func() { stream.call.end(errSnapshotStalled) }
+	if shared, ok := stream.ServerStream.(sharedStream); ok {
+		return shared.IfUnread(giveUp)
+	}
+	timer := time.AfterFunc(w.patience, giveUp)
+	return func() { timer.Stop() }
 }
