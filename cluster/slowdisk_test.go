@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/permit"
 	"github.com/witan-kv/witan/store"
 )
@@ -182,5 +184,40 @@ func TestWaitingWriteDoesNotLandLate(t *testing.T) {
 	mustPut(t, n, "/after", "")
 	if exists(t, n, "/abandoned") || exists(t, n, "/denied") {
 		t.Error("a write has landed without a caller or a permission")
+	}
+}
+
+func TestUsersChangeDuringAStall(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Members: 3})
+	slow, leader := c.Nodes[0], c.Nodes[1]
+	enableFlatAuth(t, slow)
+	space := spaceOf(t, slow)
+	lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
+	if err != nil {
+		t.Fatal(err)
+	}
+	clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
+	var enforced atomic.Uint64
+	defer slow.OnAuthChange(func() {
+		table, _ := slow.LocalFlatAuth()
+		enforced.Store(table.Version)
+	})()
+
+	stall(t, slow)
+	for _, op := range []flatauth.Op{flatauth.OpAddUser, flatauth.OpDeleteUser} {
+		want, err := leader.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: op, User: "other"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := slow.FlatAuth(t.Context())
+		if err != nil || got.Encode() != want.Encode() || !bytes.Equal(got.TokenKey, want.TokenKey) {
+			t.Fatalf("after %s: %v, %v", op, got, err)
+		}
+		clustertest.Eventually(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
+		permitted := permit.With(t.Context(), func() error { return nil })
+		if renewed, err := space.LeaseKeepAlive(permitted, lease.ID); err != nil || renewed[0].TTL != 600 {
+			t.Fatalf("renewed %v, %v", renewed, err)
+		}
 	}
 }

@@ -71,7 +71,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"cluster/internal/healthlog", "membership replica lifecycle peer datadir shell", "it only observes"},
 	{"cluster/internal/leadership", "membership replica peer", "it knows no keys"},
 	{"cluster/internal/upgrade", "membership peer", "it needs only the meta group and the handshake"},
-	{"cluster/internal/authlease", "membership replica lifecycle auth flatauth", "it needs only the meta group"},
+	{"cluster/internal/authlease", "membership replica lifecycle auth flatauth stored", "it needs only the meta group"},
 	{"cluster/internal/membership", "replica raftlog datadir lifecycle peer auth flatauth stored catalog", "it knows no keys"},
 	{"cluster/internal/added", "flatspace raftgroup catalog store store/flat stored", "it says what a kind of group brings, and starts none"},
 	{"cluster/internal/flatspace", "raftgroup proposal replica store store/flat flatwatch flatapi", "it knows no members, and leaves the meaning of requests to the store"},

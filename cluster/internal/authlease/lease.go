@@ -58,6 +58,12 @@ type Lease struct {
 	epoch time.Time
 	end   atomic.Int64 // expiry of the lease, in nanoseconds since epoch
 
+	copied  atomic.Pointer[membership.AuthTables] // the newest that a leader has posted; may be nil
+	fetched atomic.Int64                          // when they were last asked for, in nanoseconds since epoch
+
+	// enforceMu serializes the calls of enforcers, and the writes of copied. It comes before their locks.
+	enforceMu sync.Mutex
+
 	// changeMu serializes this member's changes, which would otherwise outdate each other. It is
 	// held during proposals, so it comes before all other locks.
 	changeMu sync.Mutex
@@ -110,7 +116,7 @@ func (l *Lease) LocalVersion() (version uint64, current bool) {
 // them unless current is true.
 func (l *Lease) Local() (t membership.AuthTables, current bool) {
 	end := l.end.Load() // load this first: a lease does not cover a table that was read earlier
-	t = l.state.Auth()
+	t = l.tables()
 	return t, !t.Enabled() || time.Since(l.epoch) < time.Duration(end)
 }
 
@@ -134,6 +140,12 @@ func (l *Lease) OnChange(enforce func()) (remove func()) {
 	return func() { l.enforcers.Delete(&enforce) }
 }
 
+func (l *Lease) enforceLocked() {
+	for enforce := range l.enforcers.Range {
+		(*enforce.(*func()))()
+	}
+}
+
 // Run keeps the lease alive while auth is enabled, until ctx ends. After a change, whether by a log entry
 // or by a snapshot, it calls the functions of OnChange, and then confirms the change. A renewal or
 // confirmation that fails is repeated in the next round.
@@ -147,9 +159,9 @@ func (l *Lease) Run(ctx context.Context) {
 		changed := l.state.Changed()
 		t := l.state.Auth()
 		if t.Version() != enforced {
-			for enforce := range l.enforcers.Range {
-				(*enforce.(*func()))()
-			}
+			l.enforceMu.Lock()
+			l.enforceLocked()
+			l.enforceMu.Unlock()
 			enforced = t.Version()
 		}
 		var again <-chan time.Time
