@@ -22,9 +22,10 @@ const (
 )
 
 const (
-	dialTimeout  = 2 * time.Second
-	writeTimeout = 10 * time.Second
-	redialPause  = 100 * time.Millisecond
+	dialTimeout    = 2 * time.Second
+	writeTimeout   = 10 * time.Second
+	arrivalTimeout = time.Minute
+	redialPause    = 100 * time.Millisecond
 )
 
 var errNoAddress = errors.New("peer: the member has no known address")
@@ -256,5 +257,20 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 	putFrameHeader(frame, frameChunk)
 	_, err := patientWriter{c.conn, c.conn.SetWriteDeadline}.Write(frame)
 	c.t.traffic.sent(c.to, frame, 1, err == nil)
+	if err == nil && chunk.IsLastChunk() {
+		c.awaitArrival()
+	}
 	return err
+}
+
+// awaitArrival waits until the receiver has read all chunks, which it shows by closing the connection. On a
+// slow link they stay in buffers for long, and raft would meanwhile send the snapshot again.
+func (c *snapshotConn) awaitArrival() {
+	conn, ok := c.conn.(interface{ CloseWrite() error })
+	if !ok || conn.CloseWrite() != nil {
+		return
+	}
+	defer context.AfterFunc(c.t.ctx, c.Close)()
+	_ = c.conn.SetReadDeadline(time.Now().Add(arrivalTimeout))
+	_, _ = c.conn.Read(make([]byte, 1)) // raft finds out by itself if they were lost
 }

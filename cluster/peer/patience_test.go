@@ -64,3 +64,26 @@ func TestSlowLinkIsNotDead(t *testing.T) {
 		})
 	}
 }
+
+// halfCloser is a connection that can end one direction, like TCP's.
+type halfCloser struct{ net.Conn }
+
+func (halfCloser) CloseWrite() error { return nil }
+
+func TestSnapshotIsSentWhenItHasArrived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		defer near.Close()
+		go func() { _, _ = io.Copy(io.Discard, far) }() // the buffers on the way
+		conn := snapshotConn{t: &Transport{ctx: t.Context()}, conn: halfCloser{near}}
+		sent := make(chan error, 1)
+		go func() { sent <- conn.SendChunk(pb.Chunk{ChunkCount: pb.LastChunkCount}) }()
+		if synctest.Wait(); len(sent) > 0 {
+			t.Error("the snapshot counts as sent before the receiver has it")
+		}
+		far.Close()
+		if synctest.Wait(); len(sent) == 0 || <-sent != nil {
+			t.Error("the snapshot does not count as sent")
+		}
+	})
+}
