@@ -72,19 +72,26 @@ func (n *Node) catchUpOnce(ctx context.Context) error {
 	return n.updateIdentity(func(id *datadir.Identity) { id.Published = true })
 }
 
-// untilRefused returns a context that also ends when this member fails or is removed, with the
-// reason as its cause.
+// untilRefused returns a context that also ends when this member fails, is removed, or must open
+// again to make room for a snapshot, with the reason as its cause.
 func (n *Node) untilRefused(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watching := make(chan struct{})
+	reopenAt, mayReopen := n.reopenAfter()
 	go func() {
 		defer close(watching)
-		select {
-		case <-n.life.Removed():
-			cancel(n.members.RemovedError())
-		case err := <-n.life.Failed():
-			cancel(err)
-		case <-ctx.Done():
+		for ctx.Err() == nil {
+			select {
+			case <-n.life.Removed():
+				cancel(n.members.RemovedError())
+			case err := <-n.life.Failed():
+				cancel(err)
+			case <-n.noRoom:
+				if mayReopen && time.Now().After(reopenAt) {
+					cancel(errNoSnapshotRoom)
+				}
+			case <-ctx.Done():
+			}
 		}
 	}()
 	return ctx, func() { cancel(nil); <-watching }

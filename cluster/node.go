@@ -40,6 +40,9 @@ type Node struct {
 	raftUsage datadir.Usage
 	diskSize  uint64 // at the start
 
+	noRoom          chan struct{} // see makeRoom
+	replaceOutdated bool          // the last attempt to open ended with errNoSnapshotRoom
+
 	// Raft.
 	nh        *raftlog.Host
 	metaGroup *replica.Replica
@@ -81,6 +84,7 @@ func newNode(cfg Config) *Node {
 		keys:         new(keyspace.Keyspace),
 		latency:      metrics.NewLatencies(),
 		failedDials:  healthlog.NewFailedDials(),
+		noRoom:       make(chan struct{}),
 		stop:         func() {},
 	}
 	n.closeOnce = sync.OnceValue(n.close)

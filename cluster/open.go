@@ -27,8 +27,12 @@ import (
 // URLs. Only ctx limits that wait; it has no effect afterwards. If the cluster can now gain the flat key
 // space, Open waits a moment for that too. The caller must close the Node.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
+	replaceOutdated := false
 	for {
-		n, err := open(ctx, cfg)
+		n, err := open(ctx, cfg, replaceOutdated)
+		if replaceOutdated = err == errNoSnapshotRoom; replaceOutdated { //nolint:errorlint // not if Close has failed too
+			continue
+		}
 		again, discardErr := discardRefusedFounder(&cfg, err)
 		if !again || discardErr != nil {
 			return n, errors.Join(err, discardErr)
@@ -37,7 +41,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 }
 
 // open makes one attempt to take a member through the phases of its start.
-func open(ctx context.Context, cfg Config) (_ *Node, err error) {
+func open(ctx context.Context, cfg Config, replaceOutdated bool) (_ *Node, err error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
@@ -48,11 +52,12 @@ func open(ctx context.Context, cfg Config) (_ *Node, err error) {
 		cfg.WallClock = time.Now
 	}
 	n := newNode(cfg)
+	n.replaceOutdated = replaceOutdated
 	defer func() {
 		if err == nil {
 			return
 		}
-		if closeErr := n.Close(); !errors.Is(closeErr, err) { // Close repeats a disk error
+		if closeErr := n.Close(); closeErr != nil && !errors.Is(closeErr, err) { // Close repeats a disk error
 			err = errors.Join(err, closeErr)
 		}
 	}()

@@ -15,7 +15,7 @@ func (n *Node) newTransport() *peer.Transport {
 		Cluster: n.id.ClusterID, Self: n.id.MemberID, Groups: n.id.Groups, Founding: n.peers.Founding, Dialer: n.cfg.dialer(),
 		URLs: n.cfg.AdvertisePeerURLs, Addresses: n.peers.Addresses, Announce: n.peers.Announce, Dialed: n.failedDials.Record,
 		Release: n.release, RoundTrip: n.latency.ObserveRoundTrip, Receive: n.receivePost, Heartbeat: n.hearLeader, Leads: n.hearAnnouncement,
-		SnapshotRoom: func() int64 { return n.space.SnapshotRoom() }, NoRoom: n.freeGarbage, TooLarge: n.fitSnapshot,
+		SnapshotRoom: func() int64 { return n.space.SnapshotRoom() }, NoRoom: n.makeRoom, TooLarge: n.fitSnapshot,
 		Silence:  silenceTicks * n.cfg.timing().Tick,
 		Origin:   peer.Origin{Instance: n.id.Instance, Boots: n.id.Boots},
 		Instance: n.peers.Instance, Admit: n.peers.Admit, Refused: n.refusals.Refused, Replicas: n.peerHandler,

@@ -183,7 +183,7 @@ func (n *Node) storeConfig() *groupstore.Config {
 	return &groupstore.Config{
 		DataDir: n.cfg.DataDir, Identity: n.id, EventHistory: n.cfg.EventHistory,
 		MemoryLimit: n.cfg.MemoryLimit, BeforeWrite: n.space.BeforeWrite, Headroom: n.space.Room, StoreRoom: n.space.StoreRoom,
-		Logger: n.cfg.Logger,
+		Logger: n.cfg.Logger, ReplaceOutdated: n.replaceOutdated && !n.life.Reached(lifecycle.OpeningLog),
 	}
 }
 

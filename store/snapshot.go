@@ -52,6 +52,11 @@ func (snap *Snapshot) Close() { snap.base.Close() }
 // Restore must not run concurrently with Apply. It returns ErrStopped if stop is closed.
 func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error { return s.base.Restore(r, stop) }
 
+// CheckSnapshot verifies the snapshot in r, and returns what Applied would after Restore. It changes nothing.
+func (s *Store) CheckSnapshot(r io.Reader) (applied uint64, err error) {
+	return s.base.CheckSnapshot(r)
+}
+
 // Lineage identifies the initial state of the tree, to which the raft log is applied: a backup,
 // or the data of a surviving member. It is "" if the tree started empty.
 func (s *Store) Lineage() string { return s.engine.Head().Lineage }

@@ -311,6 +311,7 @@ func TestBadSnapshots(t *testing.T) {
 		r.apply(set(fmt.Sprintf("/d%d/k%d", i%3, i), fmt.Sprint(i)))
 	}
 	good := snapshotOf(t, r)
+	goodApplied := r.Applied()
 	foreign := newReplica(t, t.TempDir(), store.Options{Group: 1, Groups: 4, FirstIndex: 3})
 	bad := map[string][]byte{
 		"empty":            {},
@@ -333,6 +334,12 @@ func TestBadSnapshots(t *testing.T) {
 		if err := r.Restore(bytes.NewReader(b), nil); !errors.Is(err, store.ErrBadSnapshot) {
 			t.Errorf("%s: %v", name, err)
 		}
+		if _, err := r.CheckSnapshot(bytes.NewReader(b)); !errors.Is(err, store.ErrBadSnapshot) {
+			t.Errorf("check, %s: %v", name, err)
+		}
+	}
+	if applied, err := r.CheckSnapshot(bytes.NewReader(good)); err != nil || applied != goodApplied {
+		t.Errorf("the good snapshot is at %d, want %d: %v", applied, goodApplied, err)
 	}
 	if diff := cmp.Diff(want, r.dump()); diff != "" {
 		t.Errorf("a bad snapshot changed the store: %s", diff)

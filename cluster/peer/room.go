@@ -53,7 +53,7 @@ func (t *Transport) receiveChunk(in *inbound, c *pb.Chunk) error {
 func (t *Transport) refuseSnapshot(in *inbound) {
 	if t.AllowLog(in.from) {
 		t.cfg.Logger.Warn().Str("member", Target(in.from)).Int64("received", in.snapshot.partial).
-			Msg("a snapshot was refused: the disk needs free space of twice its size; this member stays behind and tries again")
+			Msg("a snapshot was refused: the disk needs free space of twice its size; this member tries again, and at its start replaces outdated stores")
 	}
 	t.abandon(&in.snapshot)
 	if t.cfg.NoRoom != nil {

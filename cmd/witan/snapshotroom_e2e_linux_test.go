@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -32,6 +33,33 @@ func TestE2ESnapshotWaitsForRoom(t *testing.T) {
 	free()
 	m.await(t)
 	if _, value := get(t, m.url+"/v2/keys/k299?raw=true"); value != last {
+		t.Errorf("the last value is %.100s", value)
+	}
+}
+
+// TestE2EOutdatedStoreGivesWay has the keys shrink while a member is away. Its disk has room for the snapshot
+// only without its old store.
+func TestE2EOutdatedStoreGivesWay(t *testing.T) {
+	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), smallDisk(t)}
+	flags := []string{"--snapshot-count", "20", "--event-history", "10"}
+	members := startMembers(t, settings, dirs, flags...)
+	for i := range 500 {
+		putWhenAccepted(t, members[2], fmt.Sprint("/k", i), incompressible())
+	}
+	members[2].stop(t, syscall.SIGTERM)
+	var last string
+	for i := range 500 {
+		if last = "small"; i >= 350 {
+			last = incompressible()
+		}
+		putWhenAccepted(t, members[0], fmt.Sprint("/k", i), last)
+	}
+	fillDisk(t, dirs[2], 30<<20)
+
+	m := launch(t, dirs[2], slices.Concat(settings[2], flags)...)
+	m.awaitLog(t, "an outdated store takes the room")
+	m.await(t)
+	if _, value := get(t, m.url+"/v2/keys/k499?raw=true"); value != last {
 		t.Errorf("the last value is %.100s", value)
 	}
 }

@@ -205,3 +205,8 @@ func (snap *Snapshot) Close() { snap.base.Close() }
 // Restore durably replaces the content of the store with the snapshot in r. It must not run concurrently
 // with ApplyEntry.
 func (s *Store) Restore(r io.Reader, stop <-chan struct{}) error { return s.base.Restore(r, stop) }
+
+// CheckSnapshot verifies the snapshot in r, and returns what Applied would after Restore. It changes nothing.
+func (s *Store) CheckSnapshot(r io.Reader) (applied uint64, err error) {
+	return s.base.CheckSnapshot(r)
+}

@@ -7,6 +7,7 @@ package added
 
 import (
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/witan-kv/witan/cluster/internal/catalog"
@@ -43,6 +44,7 @@ type Machine interface {
 	raftgroup.Store
 	Digest() (raftIndex, index, hash uint64)
 	StartLineage(lineage string) error
+	CheckSnapshot(r io.Reader) (applied uint64, err error)
 	ClearCorrupt() error
 	Close() error
 

@@ -20,6 +20,7 @@ type Store interface {
 	Applied() uint64
 	Lineage() string
 	Restore(r io.Reader, stop <-chan struct{}) error
+	CheckSnapshot(r io.Reader) (applied uint64, err error)
 	ClearCorrupt() error
 	Close() error
 }
@@ -34,6 +35,9 @@ type Config struct {
 	Headroom     func() int64 // see datadir.Space.Room; may be nil
 	StoreRoom    func() int64 // see datadir.Space; may be nil
 	Logger       zerolog.Logger
+
+	// ReplaceOutdated makes OpenOrRebuild look for a newer and smaller store. It needs StoreRoom.
+	ReplaceOutdated bool
 }
 
 // Options returns the options of a group's store. That of an added group is alone in its key space.

@@ -36,6 +36,12 @@ func (s *fakeStore) Lineage() string     { return s.lineage }
 func (s *fakeStore) ClearCorrupt() error { s.cleared = true; return nil }
 func (s *fakeStore) Close() error        { s.closed = true; return nil }
 
+func (*fakeStore) CheckSnapshot(r io.Reader) (uint64, error) {
+	var sent fakeStore
+	err := sent.Restore(r, nil)
+	return sent.applied, err
+}
+
 func (s *fakeStore) Restore(r io.Reader, stop <-chan struct{}) error {
 	text, err := io.ReadAll(r)
 	if err != nil {

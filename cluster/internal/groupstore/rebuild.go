@@ -21,6 +21,7 @@ const (
 )
 
 var (
+	errNoPeers   = errors.New("cluster: no other member is known")
 	errNoneReady = errors.New("cluster: none was ready in time")
 	errSilent    = errors.New("it has sent nothing for too long")
 )
@@ -51,6 +52,9 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, f
 		if err := c.bypassSnapshot(ctx, r, from, st); err != nil {
 			return none, errors.Join(err, st.Close())
 		}
+		if c.ReplaceOutdated {
+			return replaceOutdated(ctx, c, r, from, st, open)
+		}
 	}
 	if !errors.Is(err, store.ErrDamaged) || !r.Started {
 		return st, err
@@ -65,8 +69,16 @@ func OpenOrRebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, f
 	if err := store.Quarantine(o.Dir); err != nil {
 		return none, err
 	}
+	return rebuild(ctx, c, r, from, open)
+}
+
+// rebuild opens the empty store that store.Quarantine has left, and fills it from another member.
+func rebuild[S Store](ctx context.Context, c *Config, r datadir.Replica, from Peers, open func(store.Options) (S, error)) (S, error) {
+	var none S
+	o := c.Options(r.Entry)
 	o.MustExist, o.Rebuild = true, true
-	if st, err = open(o); err != nil {
+	st, err := open(o)
+	if err != nil {
 		return none, err
 	}
 	if err := c.fetch(ctx, r, from, st); err != nil {
@@ -102,7 +114,7 @@ func (p Peers) fetch(ctx context.Context, group int, st Store) error {
 	retrying, cancel := context.WithDeadlineCause(ctx, deadline, errNoneReady)
 	defer cancel()
 	urls := slices.Clone(p.URLs)
-	failure := errors.New("cluster: no other member is known")
+	failure := errNoPeers
 	for {
 		for _, u := range slices.Clone(urls) {
 			if retrying.Err() != nil {

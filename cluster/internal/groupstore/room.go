@@ -34,6 +34,11 @@ func (c *Config) bypassSnapshot(ctx context.Context, r datadir.Replica, from Pee
 	}
 	log := c.Logger.With().Str("component", "cluster").Any("group", r.Label()).Logger()
 	log.Warn().Int64("size", size).Int64("room", room).Msg("the disk has no room to install a received snapshot; the store is fetched from another member")
+	return c.fetchBeside(ctx, r, from, st, room)
+}
+
+// fetchBeside replaces the content of st with another member's, if that has at most room bytes.
+func (c *Config) fetchBeside(ctx context.Context, r datadir.Replica, from Peers, st Store, room int64) error {
 	// After a crash, a store that is ahead of its log must not be taken for a rollback.
 	if err := store.MarkCorrupt(datadir.StoreDir(c.DataDir, r.Entry), "it was being replaced by another member's"); err != nil {
 		return err

@@ -53,12 +53,9 @@ func (s *Store[H]) switchTo(db *mvcc.DB, c Checkpoint[H], seq uint64) error {
 
 // importSnapshot creates a database in dir from the snapshot in r. It syncs only at the end.
 func (s *Store[H]) importSnapshot(dir string, r io.Reader, interrupted func() error) (err error) {
-	in, c, err := s.openSnapshot(r)
+	in, c, err := s.openOwnSnapshot(r)
 	if err != nil {
 		return err
-	}
-	if c.Group != s.opt.Group || c.Groups != s.opt.Groups {
-		return fmt.Errorf("it is of group %d of %d: %w", c.Group, c.Groups, snapshot.ErrInvalid)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
@@ -76,6 +73,30 @@ func (s *Store[H]) importSnapshot(dir string, r io.Reader, interrupted func() er
 		return err
 	}
 	return importer.Commit(s.machine.Encode(&c))
+}
+
+// CheckSnapshot verifies the snapshot in r as Restore does, and returns its raft index. It changes nothing.
+func (s *Store[H]) CheckSnapshot(r io.Reader) (raftIndex uint64, err error) {
+	in, c, err := s.openOwnSnapshot(r)
+	if err != nil {
+		return 0, fmt.Errorf("store: snapshot: %w", err)
+	}
+	for head := c.Head.base(); ; {
+		if _, err := in.Next(head.Frontier); errors.Is(err, io.EOF) {
+			return head.RaftIndex, nil
+		} else if err != nil {
+			return 0, fmt.Errorf("store: snapshot: %w", err)
+		}
+	}
+}
+
+// openOwnSnapshot is openSnapshot for a snapshot that must be of this store's group.
+func (s *Store[H]) openOwnSnapshot(r io.Reader) (*snapshot.Reader, Checkpoint[H], error) {
+	in, c, err := s.openSnapshot(r)
+	if err == nil && (c.Group != s.opt.Group || c.Groups != s.opt.Groups) {
+		err = fmt.Errorf("it is of group %d of %d: %w", c.Group, c.Groups, snapshot.ErrInvalid)
+	}
+	return in, c, err
 }
 
 // openSnapshot reads the header of a snapshot and decodes its checkpoint.

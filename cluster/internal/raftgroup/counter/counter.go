@@ -148,6 +148,13 @@ type snapshot state
 func (s snapshot) WriteTo(w io.Writer, _ <-chan struct{}) error { return json.NewEncoder(w).Encode(s) }
 func (snapshot) Close()                                         {}
 
+// CheckSnapshot returns the raft index of a snapshot.
+func (*Store) CheckSnapshot(r io.Reader) (applied uint64, err error) {
+	var sent state
+	err = json.NewDecoder(r).Decode(&sent)
+	return sent.RaftIndex, err
+}
+
 // Restore replaces the state with a snapshot.
 func (s *Store) Restore(r io.Reader, _ <-chan struct{}) error {
 	var restored state
