@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 func changeAuth(t *testing.T, n *cluster.Node, op auth.Op, name string) *auth.Table {
@@ -29,49 +30,53 @@ func expectAuth(t *testing.T, n *cluster.Node, want *auth.Table) {
 
 func TestAuthChangesHoldEverywhere(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	var writers sync.WaitGroup
-	for i, n := range c.Nodes {
-		writers.Go(func() {
-			if _, _, err := n.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	writers.Wait()
-	changeAuth(t, c.Nodes[0], auth.OpCreateUser, auth.Root)
-	enabled := changeAuth(t, c.Nodes[1], auth.OpEnable, "")
-	if len(enabled.Roles) != 4 {
-		t.Errorf("a concurrent change is lost: %v", enabled.RoleNames())
-	}
-	for _, n := range c.Nodes {
-		expectAuth(t, n, enabled)
-	}
-
-	// When a change is acknowledged, a member that has not applied it no longer trusts its table.
-	lagging, other := c.Nodes[0], c.Nodes[1]
-	if s := lagging.Status(); s.Meta.Leader == s.ID {
-		lagging, other = other, lagging
-	}
-	thaw := lagging.FreezeMeta()
-	_, revoked, err := other.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "role0"})
-	_, current := lagging.LocalAuth()
-	thaw()
-	if err != nil || current {
-		t.Fatalf("the change: %v; the member without it trusts its table: %v", err, current)
-	}
-	expectAuth(t, lagging, revoked)
-
-	// Neither a late proposal nor a second SeedAuth restores the role.
-	for _, entry := range []string{
-		`{"op":"authChange","nonce":"1","authVersion":1,"auth":{"op":"createRole","name":"role0"}}`,
-		`{"op":"authSeed","authSeed":` + enabled.Encode() + `}`,
-	} {
-		if err := other.ProposeRaw(-1, []byte(entry)); err != nil {
-			t.Fatal(err)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		var writers sync.WaitGroup
+		for i, n := range c.Nodes {
+			writers.Go(func() {
+				if _, _, err := n.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpCreateRole, Name: fmt.Sprint("role", i)}); err != nil {
+					t.Error(err)
+				}
+			})
 		}
-	}
-	expectAuth(t, other, revoked)
+		writers.Wait()
+		changeAuth(t, c.Nodes[0], auth.OpCreateUser, auth.Root)
+		enabled := changeAuth(t, c.Nodes[1], auth.OpEnable, "")
+		if len(enabled.Roles) != 4 {
+			t.Errorf("a concurrent change is lost: %v", enabled.RoleNames())
+		}
+		for _, n := range c.Nodes {
+			expectAuth(t, n, enabled)
+		}
+
+		// When a change is acknowledged, a member that has not applied it no longer trusts its table.
+		lagging, other, cutOff := c.Nodes[0], c.Nodes[1], c.Host(0)
+		if s := lagging.Status(); s.Meta.Leader == s.ID {
+			lagging, other, cutOff = other, lagging, c.Host(1)
+		}
+		for i := range c.Nodes {
+			c.Host(i).SetLink(cutOff, simtest.Link{Cut: true})
+		}
+		_, revoked, err := other.ChangeAuth(t.Context(), &auth.Command{Op: auth.OpDeleteRole, Name: "role0"})
+		_, current := lagging.LocalAuth()
+		simtest.Of(t).Heal()
+		if err != nil || current {
+			t.Fatalf("the change: %v; the member without it trusts its table: %v", err, current)
+		}
+		expectAuth(t, lagging, revoked)
+
+		// Neither a late proposal nor a second SeedAuth restores the role.
+		for _, entry := range []string{
+			`{"op":"authChange","nonce":"1","authVersion":1,"auth":{"op":"createRole","name":"role0"}}`,
+			`{"op":"authSeed","authSeed":` + enabled.Encode() + `}`,
+		} {
+			if err := other.ProposeRaw(-1, []byte(entry)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expectAuth(t, other, revoked)
+	})
 }
 
 func TestAuthSurvivesRestoreAndForce(t *testing.T) {

@@ -78,7 +78,8 @@ type Config struct {
 	ListenPeerURLs      []string
 	AdvertisePeerURLs   []string
 	AdvertiseClientURLs []string
-	PeerTLS             peer.TLS // nil if no member has an https peer URL
+	PeerTLS             peer.TLS     // nil if no member has an https peer URL
+	PeerNetwork         peer.Network // nil is the system's
 
 	Groups       int // key groups; fixed when the cluster is made (docs/internals/design.md §3)
 	EventHistory int // events kept per group for watchers that ask for the past
@@ -107,6 +108,8 @@ type Config struct {
 	Now func() time.Time
 	// WallClock gives the time that is stored with each write of the v3 API. nil means time.Now.
 	WallClock func() time.Time
+	// SyncDelay is called in each write to the raft log. A test sleeps in it, for a slow disk. It may be nil.
+	SyncDelay func()
 
 	Logger zerolog.Logger
 	// Version is the etcd version that the member claims. Empty means the cluster's: see

@@ -15,9 +15,6 @@ func (n *Node) ProposeRaw(group int, entry []byte) error {
 	return nil
 }
 
-// FreezeMeta keeps this member from applying the meta group's log until thaw is called.
-func (n *Node) FreezeMeta() (thaw func()) { return n.meta.Freeze() }
-
 // RootReadWait is how long a plain read of the root waits for the other groups.
 const RootReadWait = rootReadWait
 
@@ -38,6 +35,3 @@ func (n *Node) StopLastGroup() error {
 	groups := n.groups.all()
 	return n.nh.StopShard(groups[len(groups)-1].Shard)
 }
-
-// StallLog makes writes to the raft log hang until resume is called.
-func (n *Node) StallLog() (resume func()) { return n.nh.Stall() }

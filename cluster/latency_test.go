@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -14,169 +13,122 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/peer"
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
+// setRoundTrip delays the links between all members.
+func setRoundTrip(c *clustertest.Cluster, d time.Duration) {
+	for from := range c.Nodes {
+		for to := range c.Nodes {
+			c.Host(from).SetLink(c.Host(to), simtest.Link{Delay: d / 2})
+		}
+	}
+}
+
 // A follower's ReadIndex takes two round trips, which is longer than its first attempt here.
 func TestReadOverSlowNetwork(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for a slow network")
-	}
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-	for i := range c.Nodes {
-		cfg := c.Config(i)
-		cfg.Heartbeat, cfg.ElectionTimeout = 200*time.Millisecond, 3*time.Second
-		delayPeerPort(t, cfg, 300*time.Millisecond)
-	}
-	c.Restart(0, 1, 2)
-	mustPut(t, c.Nodes[0], "/k", "v")
-	for _, n := range c.Nodes {
-		mustGet(t, n, cluster.Read{Key: store.ParseKey("/k"), Quorum: true})
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		for i := range c.Nodes {
+			cfg := c.Config(i)
+			cfg.Heartbeat, cfg.ElectionTimeout = 200*time.Millisecond, 3*time.Second
+		}
+		setRoundTrip(c, 300*time.Millisecond)
+		c.Restart(0, 1, 2)
+		mustPut(t, c.Nodes[0], "/k", "v")
+		for _, n := range c.Nodes {
+			mustGet(t, n, cluster.Read{Key: store.ParseKey("/k"), Quorum: true})
+		}
+	})
 }
 
 // A member that answers within the election timeout is not taken for absent. If it were, the new
 // member would found a cluster of its own, or would never become a voter.
 func TestJoinOverSlowNetwork(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes dozens of slow round trips")
-	}
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 2})
-	for i := range c.Nodes {
-		cfg := c.Config(i)
-		cfg.Heartbeat, cfg.ElectionTimeout = 500*time.Millisecond, 10*time.Second
-		delayPeerPort(t, cfg, 1050*time.Millisecond)
-	}
-	c.Config(0).InitialCluster = c.Config(0).InitialCluster[:1]
-	c.Config(1).Join = cluster.JoinAuto
-	c.Restart(0)
-	c.Restart(1)
-	if got, want := c.Nodes[1].ClusterID(), c.Nodes[0].ClusterID(); got != want {
-		t.Errorf("the new member is in cluster %x, want %x", got, want)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
+		for i := range c.Nodes {
+			cfg := c.Config(i)
+			cfg.Heartbeat, cfg.ElectionTimeout = 500*time.Millisecond, 10*time.Second
+		}
+		setRoundTrip(c, 1050*time.Millisecond)
+		c.Config(0).InitialCluster = c.Config(0).InitialCluster[:1]
+		c.Config(1).Join = cluster.JoinAuto
+		c.Restart(0)
+		c.Restart(1)
+		if got, want := c.Nodes[1].ClusterID(), c.Nodes[0].ClusterID(); got != want {
+			t.Errorf("the new member is in cluster %x, want %x", got, want)
+		}
+	})
 }
 
 // A follower may not know yet of the addition that the leader has confirmed.
 func TestJoinBesideStaleMember(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	stale := c.Config(2).InitialCluster[2]
-	var before []peer.Member
-	for _, m := range c.Nodes[2].Members() {
-		before = append(before, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
-	}
-	cfg := *c.Config(0)
-	cfg.Name, cfg.DataDir, cfg.Join = "new", t.TempDir(), cluster.JoinExisting
-	cfg.ListenPeerURLs = []string{"http://" + freeport.Address(t)}
-	cfg.AdvertisePeerURLs = cfg.ListenPeerURLs
-	cfg.InitialCluster = []cluster.Peer{stale, cfg.InitialCluster[0], cfg.InitialCluster[1], {Name: "new", URLs: cfg.ListenPeerURLs}}
-	if _, err := c.Nodes[0].AddMember(t.Context(), cfg.AdvertisePeerURLs); err != nil {
-		t.Fatal(err)
-	}
-	// Replay the member's earlier answer, since a real delay would be a matter of timing.
-	c.Stop(2)
-	l, err := net.Listen("tcp", strings.TrimPrefix(stale.URLs[0], "http://"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	routes := http.NewServeMux()
-	routes.HandleFunc("/members", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(before) })
-	server := httptest.Server{Listener: l, Config: &http.Server{Handler: routes}}
-	server.Start()
-	defer server.Close()
-
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	n, err := cluster.Open(ctx, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	mustPut(t, n, "/k", "v")
-}
-
-// delayPeerPort puts a proxy at a member's advertised peer URL that adds to every round trip.
-func delayPeerPort(t *testing.T, cfg *cluster.Config, roundTrip time.Duration) {
-	t.Helper()
-	target := freeport.Address(t)
-	cfg.ListenPeerURLs = []string{"http://" + target}
-	l, err := net.Listen("tcp", strings.TrimPrefix(cfg.AdvertisePeerURLs[0], "http://"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			client, err := l.Accept()
-			if err != nil {
-				return
-			}
-			member, err := net.Dial("tcp", target)
-			if err != nil {
-				client.Close()
-				continue
-			}
-			go copyDelayed(member, client, roundTrip/2)
-			go copyDelayed(client, member, roundTrip/2)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		stale := c.Config(2).InitialCluster[2]
+		var before []peer.Member
+		for _, m := range c.Nodes[2].Members() {
+			before = append(before, peer.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs})
 		}
-	}()
-}
-
-// copyDelayed copies until from ends, and then closes to. The delay does not limit the throughput.
-func copyDelayed(to, from net.Conn, delay time.Duration) {
-	type packet struct {
-		data []byte
-		due  time.Time
-	}
-	packets := make(chan packet, 1024)
-	defer close(packets)
-	go func() {
-		defer to.Close()
-		for p := range packets {
-			time.Sleep(time.Until(p.due))
-			_, _ = to.Write(p.data) // the other direction notices a closed connection
+		cfg := *c.Config(0)
+		cfg.Name, cfg.DataDir, cfg.Join = "new", t.TempDir(), cluster.JoinExisting
+		cfg.ListenPeerURLs = []string{"http://" + c.Host(0).FreeAddress()}
+		cfg.AdvertisePeerURLs = cfg.ListenPeerURLs
+		cfg.InitialCluster = []cluster.Peer{stale, cfg.InitialCluster[0], cfg.InitialCluster[1], {Name: "new", URLs: cfg.ListenPeerURLs}}
+		if _, err := c.Nodes[0].AddMember(t.Context(), cfg.AdvertisePeerURLs); err != nil {
+			t.Fatal(err)
 		}
-	}()
-	for {
-		buf := make([]byte, 4096)
-		n, err := from.Read(buf)
+		// Replay the member's earlier answer, since a real delay would be a matter of timing.
+		c.Stop(2)
+		l, err := c.Host(2).Listen(t.Context(), strings.TrimPrefix(stale.URLs[0], "http://"))
 		if err != nil {
-			return
+			t.Fatal(err)
 		}
-		packets <- packet{buf[:n], time.Now().Add(delay)}
-	}
+		routes := http.NewServeMux()
+		routes.HandleFunc("/members", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(before) })
+		server := httptest.Server{Listener: l, Config: &http.Server{Handler: routes}}
+		server.Start()
+		defer server.Close()
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		n, err := cluster.Open(ctx, cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer n.Close()
+		mustPut(t, n, "/k", "v")
+	})
 }
 
 // Under constant quorum reads a leader always has one pending, and Dragonboat then sends no heartbeat to a
 // non-voter. A new member must catch up all the same.
 func TestJoinUnderConstantReads(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes dozens of slow round trips")
-	}
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 2})
-	for i := range c.Nodes {
-		cfg := c.Config(i)
-		cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, time.Second
-		delayPeerPort(t, cfg, 100*time.Millisecond)
-	}
-	c.Restart(0, 1)
-	ctx, cancel := context.WithCancel(t.Context())
-	var reads sync.WaitGroup
-	defer reads.Wait()
-	defer cancel()
-	for _, n := range c.Nodes {
-		reads.Go(func() {
-			for pace := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-pace {
-				reads.Go(func() { _ = n.Healthy(ctx) })
-			}
-		})
-	}
-	c.JoinLearner(0)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
+		for i := range c.Nodes {
+			cfg := c.Config(i)
+			cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, time.Second
+		}
+		setRoundTrip(c, 100*time.Millisecond)
+		c.Restart(0, 1)
+		ctx, cancel := context.WithCancel(t.Context())
+		var reads sync.WaitGroup
+		defer reads.Wait()
+		defer cancel()
+		for _, n := range c.Nodes {
+			reads.Go(func() {
+				for pace := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-pace {
+					reads.Go(func() { _ = n.Healthy(ctx) })
+				}
+			})
+		}
+		c.JoinLearner(0)
+	})
 }

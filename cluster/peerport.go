@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"net"
 
@@ -122,11 +123,18 @@ func (c *Config) listenForPeers(p Port) (net.Listener, error) {
 	if p.HTTPS && c.PeerTLS == nil {
 		return nil, peer.ErrNoTLS
 	}
-	l, err := net.Listen("tcp", p.Address)
+	l, err := c.listen(p.Address)
 	if err != nil || !p.HTTPS {
 		return l, err
 	}
 	return c.PeerTLS.Listen(l, p.HTTP), nil
 }
 
-func (c *Config) dialer() peer.Dialer { return peer.Dialer{TLS: c.PeerTLS} }
+func (c *Config) listen(address string) (net.Listener, error) {
+	if c.PeerNetwork != nil {
+		return c.PeerNetwork.Listen(context.Background(), address)
+	}
+	return net.Listen("tcp", address)
+}
+
+func (c *Config) dialer() peer.Dialer { return peer.Dialer{TLS: c.PeerTLS, Network: c.PeerNetwork} }

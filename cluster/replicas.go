@@ -108,6 +108,7 @@ func (n *Node) startRaft() (err error) {
 		QueueBytes:    n.cfg.raftQueueBytes(),
 		Applied:       func(shard uint64) uint64 { return n.groups.byShard(shard).store.Applied() },
 		BeforeWrite:   n.space.BeforeWrite,
+		SyncDelay:     n.cfg.SyncDelay,
 		Halt:          n.halt,
 		Latency:       n.latency.Fsync,
 		Logger:        n.cfg.Logger,

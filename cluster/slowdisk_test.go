@@ -16,15 +16,9 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/permit"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
-
-// stall makes the next write to a member's raft log hang, until resume is called or the test ends.
-func stall(t *testing.T, n *cluster.Node) (resume func()) {
-	resume = sync.OnceFunc(n.StallLog())
-	t.Cleanup(resume)
-	return resume
-}
 
 func withTTL(key string, ttl int64, refresh bool) store.Command {
 	return store.Command{Op: store.OpSet, Key: store.ParseKey(key), HasTTL: true, TTL: ttl, Refresh: refresh}
@@ -53,51 +47,53 @@ func TestRenewalsPassAStalledDisk(t *testing.T) {
 	for role, leader := range map[string]int{"leader": 0, "follower": 1} {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 1 + leader})
-			slow, other := c.Nodes[0], c.Nodes[1]
-			enableFlatAuth(t, slow)
-			space := spaceOf(t, slow)
-			lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
-			if err != nil {
-				t.Fatal(err)
-			}
-			mustDo(t, slow, withTTL("/held", 600, false))
-			clustertest.Eventually(t, "a member leads all groups", c.Nodes[leader].LeadAll)
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 1 + leader})
+				slow, other := c.Nodes[0], c.Nodes[1]
+				enableFlatAuth(t, slow)
+				space := spaceOf(t, slow)
+				lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
+				if err != nil {
+					t.Fatal(err)
+				}
+				mustDo(t, slow, withTTL("/held", 600, false))
+				clustertest.Eventually(t, "a member leads all groups", c.Nodes[leader].LeadAll)
 
-			resume := stall(t, slow)
-			ctx, leave := context.WithCancel(t.Context())
-			var writers sync.WaitGroup
-			for i := range 1100 { // more than may be pending
-				writers.Go(func() {
-					_, _ = slow.Do(ctx, store.Command{Op: store.OpCreate, Key: store.ParseKey("/held"), Value: fmt.Sprint(i)}, 0)
+				resume := c.Host(0).StallDisk()
+				ctx, leave := context.WithCancel(t.Context())
+				var writers sync.WaitGroup
+				for i := range 1100 { // more than may be pending
+					writers.Go(func() {
+						_, _ = slow.Do(ctx, store.Command{Op: store.OpCreate, Key: store.ParseKey("/held"), Value: fmt.Sprint(i)}, 0)
+					})
+				}
+				mustDo(t, other, withTTL("/timer", 2, false)) // it outlasts a lease on the users and roles
+				var last cluster.Answer
+				clustertest.Eventually(t, "the timer has expired", func() bool {
+					over := !exists(t, other, "/timer")
+					if _, err := slow.FlatAuth(t.Context()); err != nil {
+						t.Fatalf("users and roles: %v", err)
+					}
+					renewed, err := space.LeaseKeepAlive(t.Context(), lease.ID, lease.ID^1)
+					if err != nil || renewed[0].TTL != 600 || renewed[1].TTL != 0 {
+						t.Fatalf("renewed %v, %v", renewed, err)
+					}
+					if last = mustDo(t, slow, withTTL("/held", 500, true)); !last.Event.Refresh || last.Event.Node.TTL != 500 {
+						t.Fatalf("refreshed %+v", last.Event.Node)
+					}
+					return over
 				})
-			}
-			mustDo(t, other, withTTL("/timer", 2, false)) // it outlasts a lease on the users and roles
-			var last cluster.Answer
-			clustertest.Eventually(t, "the timer has expired", func() bool {
-				over := !exists(t, other, "/timer")
-				if _, err := slow.FlatAuth(t.Context()); err != nil {
-					t.Fatalf("users and roles: %v", err)
-				}
-				renewed, err := space.LeaseKeepAlive(t.Context(), lease.ID, lease.ID^1)
-				if err != nil || renewed[0].TTL != 600 || renewed[1].TTL != 0 {
-					t.Fatalf("renewed %v, %v", renewed, err)
-				}
-				if last = mustDo(t, slow, withTTL("/held", 500, true)); !last.Event.Refresh || last.Event.Node.TTL != 500 {
-					t.Fatalf("refreshed %+v", last.Event.Node)
-				}
-				return over
-			})
-			leave()
-			writers.Wait()
+				leave()
+				writers.Wait()
 
-			if _, err := slow.Get(ctx, cluster.Read{Key: store.ParseKey("/held")}); !errors.Is(err, context.Canceled) {
-				t.Errorf("a plain read does not wait for the acknowledged refresh: %v", err)
-			}
-			resume()
-			if got := mustGet(t, slow, cluster.Read{Key: store.ParseKey("/held")}).Event.Node; got.ModifiedIndex < last.Event.Index {
-				t.Errorf("read index %d after a refresh at %d", got.ModifiedIndex, last.Event.Index)
-			}
+				if _, err := slow.Get(ctx, cluster.Read{Key: store.ParseKey("/held")}); !errors.Is(err, context.Canceled) {
+					t.Errorf("a plain read does not wait for the acknowledged refresh: %v", err)
+				}
+				resume()
+				if got := mustGet(t, slow, cluster.Read{Key: store.ParseKey("/held")}).Event.Node; got.ModifiedIndex < last.Event.Index {
+					t.Errorf("read index %d after a refresh at %d", got.ModifiedIndex, last.Event.Index)
+				}
+			})
 		})
 	}
 }
@@ -105,119 +101,125 @@ func TestRenewalsPassAStalledDisk(t *testing.T) {
 // The advances that queue up during a slow fsync cover time from before the renewal.
 func TestRenewalDoesNotOvertakeTheClock(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-	var readings atomic.Int64 // two groups read the time twenty times a second
-	c.Config(0).Now = func() time.Time { readings.Add(1); return time.Now() }
-	for i := range 3 {
-		c.Config(i).ElectionTimeout = 2 * time.Second
-	}
-	c.Restart(0, 1, 2)
-	leader, follower := c.Nodes[0], c.Nodes[1]
-	clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
-	mustDo(t, follower, withTTL("/held", 600, false))
-	afterReadings := func(n int64) {
-		n += readings.Load()
-		clustertest.Eventually(t, "the clock was read", func() bool { return readings.Load() >= n })
-	}
-	afterReadings(8)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		var readings atomic.Int64 // two groups read the time twenty times a second
+		c.Config(0).Now = func() time.Time { readings.Add(1); return time.Now() }
+		for i := range 3 {
+			c.Config(i).ElectionTimeout = 2 * time.Second
+		}
+		c.Restart(0, 1, 2)
+		leader, follower := c.Nodes[0], c.Nodes[1]
+		clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
+		mustDo(t, follower, withTTL("/held", 600, false))
+		afterReadings := func(n int64) {
+			n += readings.Load()
+			clustertest.Eventually(t, "the clock was read", func() bool { return readings.Load() >= n })
+		}
+		afterReadings(8)
 
-	resume := stall(t, leader)
-	afterReadings(36)
-	sent := time.Now()
-	renewed := make(chan error)
-	go func() {
-		_, err := follower.Do(t.Context(), withTTL("/held", 2, true), 0)
-		renewed <- err
-	}()
-	afterReadings(4)
-	resume()
-	if err := <-renewed; err != nil {
-		t.Fatal(err)
-	}
-	clustertest.Eventually(t, "the key has expired", func() bool { return !exists(t, follower, "/held") })
-	if lasted := time.Since(sent); lasted < 2*time.Second {
-		t.Errorf("a TTL of 2 s has ended after %v", lasted)
-	}
+		resume := c.Host(0).StallDisk()
+		afterReadings(36)
+		sent := time.Now()
+		renewed := make(chan error)
+		go func() {
+			_, err := follower.Do(t.Context(), withTTL("/held", 2, true), 0)
+			renewed <- err
+		}()
+		afterReadings(4)
+		resume()
+		if err := <-renewed; err != nil {
+			t.Fatal(err)
+		}
+		clustertest.Eventually(t, "the key has expired", func() bool { return !exists(t, follower, "/held") })
+		if lasted := time.Since(sent); lasted < 2*time.Second {
+			t.Errorf("a TTL of 2 s has ended after %v", lasted)
+		}
+	})
 }
 
 func TestWaitingWriteDoesNotLandLate(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	n := c.Nodes[0]
-	done := make(chan error, 1)
-	put := func(ctx context.Context, key string) {
-		_, err := n.Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey(key)}, 0)
-		done <- err
-	}
-
-	// The follower's disk does not hold a write back.
-	clustertest.Eventually(t, "a member leads all groups", c.Nodes[1].LeadAll)
-	resume := stall(t, n)
-	mustPut(t, c.Nodes[1], "/before", "")
-	go put(t.Context(), "/forwarded")
-	clustertest.Eventually(t, "the leader has the write", func() bool { return exists(t, c.Nodes[1], "/forwarded") })
-	resume()
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-
-	// Without a leader, one caller leaves and another loses its permission.
-	c.Stop(1)
-	c.Stop(2)
-	clustertest.Eventually(t, "there is no leader", func() bool { return n.Status().Groups[0].Leader == 0 })
-	ctx, leave := context.WithCancel(t.Context())
-	go put(permit.With(ctx, func() error { leave(); return nil }), "/abandoned")
-	if err := <-done; !errors.Is(err, context.Canceled) {
-		t.Errorf("the caller has left: %v", err)
-	}
-	var attempts atomic.Int64
-	go put(permit.With(t.Context(), func() error {
-		if attempts.Add(1) > 1 {
-			return errors.New("denied")
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		n := c.Nodes[0]
+		done := make(chan error, 1)
+		put := func(ctx context.Context, key string) {
+			_, err := n.Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey(key)}, 0)
+			done <- err
 		}
-		return nil
-	}), "/denied")
-	if err := <-done; !errors.Is(err, cluster.ErrTimeout) {
-		t.Errorf("the permission is gone after the first attempt: %v", err)
-	}
-	c.Restart(1, 2)
-	mustPut(t, n, "/after", "")
-	if exists(t, n, "/abandoned") || exists(t, n, "/denied") {
-		t.Error("a write has landed without a caller or a permission")
-	}
+
+		// The follower's disk does not hold a write back.
+		clustertest.Eventually(t, "a member leads all groups", c.Nodes[1].LeadAll)
+		resume := c.Host(0).StallDisk()
+		mustPut(t, c.Nodes[1], "/before", "")
+		go put(t.Context(), "/forwarded")
+		clustertest.Eventually(t, "the leader has the write", func() bool { return exists(t, c.Nodes[1], "/forwarded") })
+		resume()
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+
+		// Without a leader, one caller leaves and another loses its permission.
+		c.Stop(1)
+		c.Stop(2)
+		clustertest.Eventually(t, "there is no leader", func() bool { return n.Status().Groups[0].Leader == 0 })
+		ctx, leave := context.WithCancel(t.Context())
+		go put(permit.With(ctx, func() error { leave(); return nil }), "/abandoned")
+		if err := <-done; !errors.Is(err, context.Canceled) {
+			t.Errorf("the caller has left: %v", err)
+		}
+		var attempts atomic.Int64
+		go put(permit.With(t.Context(), func() error {
+			if attempts.Add(1) > 1 {
+				return errors.New("denied")
+			}
+			return nil
+		}), "/denied")
+		if err := <-done; !errors.Is(err, cluster.ErrTimeout) {
+			t.Errorf("the permission is gone after the first attempt: %v", err)
+		}
+		c.Restart(1, 2)
+		mustPut(t, n, "/after", "")
+		if exists(t, n, "/abandoned") || exists(t, n, "/denied") {
+			t.Error("a write has landed without a caller or a permission")
+		}
+	})
 }
 
 func TestUsersChangeDuringAStall(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	slow, leader := c.Nodes[0], c.Nodes[1]
-	enableFlatAuth(t, slow)
-	space := spaceOf(t, slow)
-	lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
-	if err != nil {
-		t.Fatal(err)
-	}
-	clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
-	var enforced atomic.Uint64
-	defer slow.OnAuthChange(func() {
-		table, _ := slow.LocalFlatAuth()
-		enforced.Store(table.Version)
-	})()
-
-	stall(t, slow)
-	for _, op := range []flatauth.Op{flatauth.OpAddUser, flatauth.OpDeleteUser} {
-		want, err := leader.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: op, User: "other"}, nil)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		slow, leader := c.Nodes[0], c.Nodes[1]
+		enableFlatAuth(t, slow)
+		space := spaceOf(t, slow)
+		lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := slow.FlatAuth(t.Context())
-		if err != nil || got.Encode() != want.Encode() || !bytes.Equal(got.TokenKey, want.TokenKey) {
-			t.Fatalf("after %s: %v, %v", op, got, err)
+		clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
+		var enforced atomic.Uint64
+		defer slow.OnAuthChange(func() {
+			table, _ := slow.LocalFlatAuth()
+			enforced.Store(table.Version)
+		})()
+
+		c.Host(0).StallDisk()
+		for _, op := range []flatauth.Op{flatauth.OpAddUser, flatauth.OpDeleteUser} {
+			want, err := leader.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: op, User: "other"}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := slow.FlatAuth(t.Context())
+			if err != nil || got.Encode() != want.Encode() || !bytes.Equal(got.TokenKey, want.TokenKey) {
+				t.Fatalf("after %s: %v, %v", op, got, err)
+			}
+			clustertest.Eventually(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
+			permitted := permit.With(t.Context(), func() error { return nil })
+			if renewed, err := space.LeaseKeepAlive(permitted, lease.ID); err != nil || renewed[0].TTL != 600 {
+				t.Fatalf("renewed %v, %v", renewed, err)
+			}
 		}
-		clustertest.Eventually(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
-		permitted := permit.With(t.Context(), func() error { return nil })
-		if renewed, err := space.LeaseKeepAlive(permitted, lease.ID); err != nil || renewed[0].TTL != 600 {
-			t.Fatalf("renewed %v, %v", renewed, err)
-		}
-	}
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -124,14 +125,16 @@ func TestRenewalsPassWritesOnASlowLink(t *testing.T) {
 
 func TestStalledLeaderIsNotAnnounced(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	clustertest.Eventually(t, "a member leads all groups", c.Nodes[0].LeadAll)
-	mustPut(t, c.Nodes[1], "/before", "")
-	stall(t, c.Nodes[0])
-	ctx, leave := context.WithCancel(t.Context())
-	var writer sync.WaitGroup
-	writer.Go(func() { _, _ = c.Nodes[0].Do(ctx, withTTL("/stalled", 600, false), 0) })
-	clustertest.Eventually(t, "there is no leader", func() bool { return c.Nodes[1].Status().Groups[0].Leader == 0 })
-	leave()
-	writer.Wait()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2})
+		clustertest.Eventually(t, "a member leads all groups", c.Nodes[0].LeadAll)
+		mustPut(t, c.Nodes[1], "/before", "")
+		c.Host(0).StallDisk()
+		ctx, leave := context.WithCancel(t.Context())
+		var writer sync.WaitGroup
+		writer.Go(func() { _, _ = c.Nodes[0].Do(ctx, withTTL("/stalled", 600, false), 0) })
+		clustertest.Eventually(t, "there is no leader", func() bool { return c.Nodes[1].Status().Groups[0].Leader == 0 })
+		leave()
+		writer.Wait()
+	})
 }

@@ -1,4 +1,6 @@
 // Package clustertest runs whole clusters in one process for tests.
+//
+// In a test of internal/simtest they run on its fake clock and network, and otherwise in real time on loopback.
 package clustertest
 
 import (
@@ -17,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // startTimeout limits every wait. It is long because of race-detector builds on busy machines, where
@@ -70,16 +73,11 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 	tb.Helper()
 	c := &Cluster{tb: tb}
 	dir := tb.TempDir()
-	var peers []cluster.Peer
-	for i := range max(o.Members, 1) {
-		url := "http://" + freeport.Address(tb)
-		peers = append(peers, cluster.Peer{Name: fmt.Sprintf("m%d", i), URLs: []string{url}})
-	}
-	for i, p := range peers {
+	peers := make([]cluster.Peer, max(o.Members, 1))
+	for i := range peers {
 		cfg := cluster.DefaultConfig()
-		cfg.Name, cfg.DataDir, cfg.InitialCluster = p.Name, filepath.Join(dir, p.Name), peers
-		cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = p.URLs, p.URLs
-		cfg.AdvertiseClientURLs = []string{fmt.Sprintf("http://127.0.0.1:%d", 1000+i)}
+		c.place(&cfg, dir)
+		peers[i], cfg.InitialCluster = cluster.Peer{Name: cfg.Name, URLs: cfg.AdvertisePeerURLs}, peers
 		cfg.Groups = max(o.Groups, 1)
 		if o.EventHistory > 0 {
 			cfg.EventHistory = o.EventHistory
@@ -87,7 +85,9 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if o.SnapshotCount > 0 {
 			cfg.SnapshotCount = o.SnapshotCount
 		}
-		cfg.Heartbeat, cfg.ElectionTimeout, cfg.RequestTimeout = electionTimeout/10, electionTimeout, requestTimeout
+		if simtest.Of(tb) == nil {
+			cfg.Heartbeat, cfg.ElectionTimeout, cfg.RequestTimeout = electionTimeout/10, electionTimeout, requestTimeout
+		}
 		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
 		c.configs = append(c.configs, cfg)
 	}
@@ -95,6 +95,33 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 	tb.Cleanup(c.stopAll)
 	return c
 }
+
+// place gives the next member a name, a directory in dir, addresses, and in simulated time a host.
+func (c *Cluster) place(cfg *cluster.Config, dir string) {
+	i := len(c.configs)
+	if w := simtest.Of(c.tb); w != nil {
+		host := w.NewHost()
+		cfg.PeerNetwork, cfg.SyncDelay = host, host.Sync
+	}
+	cfg.Name = fmt.Sprintf("m%d", i)
+	cfg.DataDir = filepath.Join(dir, cfg.Name)
+	cfg.AdvertiseClientURLs = []string{fmt.Sprintf("http://127.0.0.1:%d", 1000+i)}
+	c.newPeerURL(cfg)
+}
+
+func (c *Cluster) newPeerURL(cfg *cluster.Config) {
+	var address string
+	if host, ok := cfg.PeerNetwork.(*simtest.Host); ok {
+		address = host.FreeAddress()
+	} else {
+		address = freeport.Address(c.tb)
+	}
+	cfg.ListenPeerURLs = []string{"http://" + address}
+	cfg.AdvertisePeerURLs = cfg.ListenPeerURLs
+}
+
+// Host returns the machine of a member in simulated time, whose links and disk a test can slow down.
+func (c *Cluster) Host(i int) *simtest.Host { return c.configs[i].PeerNetwork.(*simtest.Host) }
 
 // Stop closes member i.
 func (c *Cluster) Stop(i int) {
@@ -154,13 +181,8 @@ func (c *Cluster) join(add func(context.Context, cluster.PeerURLs) (cluster.Memb
 // next returns the configuration for a new member that joins the running ones.
 func (c *Cluster) next() cluster.Config {
 	cfg := c.configs[0]
-	i := len(c.configs)
-	url := "http://" + freeport.Address(c.tb)
-	cfg.Name, cfg.Join = fmt.Sprintf("m%d", i), cluster.JoinExisting
-	cfg.DataDir = filepath.Join(filepath.Dir(cfg.DataDir), cfg.Name)
-	cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{url}, []string{url}
-	cfg.AdvertiseClientURLs = []string{fmt.Sprintf("http://127.0.0.1:%d", 1000+i)}
-	cfg.InitialCluster = nil
+	c.place(&cfg, filepath.Dir(cfg.DataDir))
+	cfg.Join, cfg.InitialCluster = cluster.JoinExisting, nil
 	for _, n := range c.Nodes {
 		if n == nil {
 			continue
@@ -170,7 +192,7 @@ func (c *Cluster) next() cluster.Config {
 		}
 		break
 	}
-	cfg.InitialCluster = append(cfg.InitialCluster, cluster.Peer{Name: cfg.Name, URLs: []string{url}})
+	cfg.InitialCluster = append(cfg.InitialCluster, cluster.Peer{Name: cfg.Name, URLs: cfg.AdvertisePeerURLs})
 	return cfg
 }
 
@@ -199,6 +221,9 @@ func Eventually(tb testing.TB, what string, condition func() bool) {
 }
 
 func (c *Cluster) stopAll() {
+	if w := simtest.Of(c.tb); w != nil {
+		w.Heal() // a member cannot close on a stalled disk
+	}
 	var wg sync.WaitGroup
 	for _, n := range c.Nodes {
 		if n != nil {
@@ -223,9 +248,8 @@ func all(n int) []int {
 // Move gives a stopped member other peer URLs and returns them.
 func (c *Cluster) Move(i int) []string {
 	c.tb.Helper()
-	urls := []string{"http://" + freeport.Address(c.tb)}
-	c.configs[i].ListenPeerURLs, c.configs[i].AdvertisePeerURLs = urls, urls
-	return urls
+	c.newPeerURL(&c.configs[i])
+	return c.configs[i].AdvertisePeerURLs
 }
 
 // MoveData renames the data directory of a stopped member.

@@ -20,6 +20,12 @@ type TLS interface {
 	Client(ctx context.Context, conn net.Conn, host string) (net.Conn, error)
 }
 
+// Network makes the TCP connections between members. Tests have one in memory.
+type Network interface {
+	Listen(ctx context.Context, address string) (net.Listener, error)
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
 // ErrNoTLS refuses an https URL where no TLS was configured.
 var ErrNoTLS = errors.New("https needs TLS settings")
 
@@ -27,15 +33,26 @@ var ErrNoTLS = errors.New("https needs TLS settings")
 var ErrScheme = errors.New("wrong scheme")
 
 // Dialer connects to peer ports. The zero Dialer reaches http URLs only.
-type Dialer struct{ TLS TLS }
+type Dialer struct {
+	TLS     TLS
+	Network Network // nil is the system's
+}
+
+func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	if d.Network != nil {
+		return d.Network.Dial(ctx, address)
+	}
+	return (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext(ctx, "tcp", address)
+}
 
 func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
 	secure := u.Scheme == "https"
 	if secure && d.TLS == nil {
 		return nil, ErrNoTLS
 	}
-	tcp := net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
-	conn, err := tcp.DialContext(ctx, "tcp", u.Host)
+	conn, err := d.connect(ctx, u.Host)
 	if err != nil || !secure {
 		return conn, err
 	}
@@ -50,12 +67,10 @@ func (d Dialer) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
 
 // do sends a request. With https it follows no redirect, which could lead to http.
 func (d Dialer) do(req *http.Request) (*http.Response, error) {
-	if req.URL.Scheme != "https" {
+	if req.URL.Scheme != "https" && d.Network == nil {
 		return http.DefaultClient.Do(req)
 	}
-	once := &http.Transport{
-		DisableKeepAlives: true,
-		DialTLSContext:    func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, req.URL) },
-	}
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return d.dial(ctx, req.URL) }
+	once := &http.Transport{DisableKeepAlives: true, DialContext: dial, DialTLSContext: dial}
 	return once.RoundTrip(req)
 }

@@ -11,7 +11,7 @@ type Heartbeats struct{ conn messageConn }
 
 // HeartbeatsTo returns the Heartbeats for a member. The caller closes them.
 func (t *Transport) HeartbeatsTo(member uint64) *Heartbeats {
-	return &Heartbeats{messageConn{t: t, to: member}}
+	return &Heartbeats{messageConn{ctx: t.ctx, t: t, to: member}}
 }
 
 // Send sends a heartbeat for each shard of terms, or drops them if the member cannot be reached. This

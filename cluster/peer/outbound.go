@@ -31,7 +31,8 @@ const (
 var errNoAddress = errors.New("peer: the member has no known address")
 
 // dial opens a raft connection to a member, trying its peer URLs in turn. A caller that asks for
-// keepalives must read them.
+// keepalives must read them. The connection ends with ctx, so that a member which closes does not wait
+// for a slow link.
 func (t *Transport) dial(ctx context.Context, member uint64, keepalives bool) (*outbound, error) {
 	urls := t.cfg.Addresses(member)
 	if len(urls) == 0 {
@@ -60,7 +61,14 @@ type outbound struct {
 	net.Conn
 	keepalives bool
 	claim      *Claim
-	room       int64 // see headerRoom
+	room       int64       // see headerRoom
+	release    func() bool // from the context of its dial
+}
+
+// Close implements net.Conn.
+func (o *outbound) Close() error {
+	o.release()
+	return o.Conn.Close()
 }
 
 func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keepalives bool) (*outbound, error) {
@@ -77,7 +85,8 @@ func (t *Transport) dialURL(ctx context.Context, member uint64, raw string, keep
 		c.conn.Close()
 		return nil, fmt.Errorf("peer: %s: %w", raw, err)
 	}
-	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header)}, c.conn.SetDeadline(time.Time{})
+	release := context.AfterFunc(ctx, func() { c.conn.Close() })
+	return &outbound{c.conn, c.resp.Header.Get(headerKeepalive) != "", claim, parseRoom(c.resp.Header), release}, c.conn.SetDeadline(time.Time{})
 }
 
 // checkUpgrade checks the response to an upgrade request, and the proofs of the responding member.
@@ -122,6 +131,7 @@ func (t *Transport) checkExpulsion(ctx context.Context, peerURL string, expelled
 // messageConn sends message batches to one member. Dragonboat calls it from
 // one goroutine.
 type messageConn struct {
+	ctx     context.Context // ends its dials and writes
 	t       *Transport
 	to      uint64
 	posts   bool  // it carries posts, and no raft messages
@@ -218,7 +228,7 @@ func (c *messageConn) connect() bool {
 	if time.Now().Before(c.nextAt) {
 		return false
 	}
-	conn, err := c.t.dial(c.t.ctx, c.to, true)
+	conn, err := c.t.dial(c.ctx, c.to, true)
 	if c.t.cfg.Dialed != nil {
 		c.t.cfg.Dialed(c.to, err)
 	}
@@ -231,7 +241,7 @@ func (c *messageConn) connect() bool {
 		conn.Close()
 		return false
 	}
-	c.link, c.claim = newLink(conn.Conn, conn.keepalives), conn.claim
+	c.link, c.claim = newLink(conn, conn.keepalives), conn.claim
 	return true
 }
 
@@ -239,8 +249,7 @@ func (c *messageConn) connect() bool {
 type snapshotConn struct {
 	t    *Transport
 	to   uint64
-	conn net.Conn
-	room int64 // see headerRoom
+	conn *outbound
 	sent int64 // bytes of the snapshot
 }
 
@@ -266,11 +275,10 @@ func (c *snapshotConn) SendChunk(chunk pb.Chunk) error {
 // awaitArrival waits until the receiver has read all chunks, which it shows by closing the connection. On a
 // slow link they stay in buffers for long, and raft would meanwhile send the snapshot again.
 func (c *snapshotConn) awaitArrival() {
-	conn, ok := c.conn.(interface{ CloseWrite() error })
+	conn, ok := c.conn.Conn.(interface{ CloseWrite() error })
 	if !ok || conn.CloseWrite() != nil {
 		return
 	}
-	defer context.AfterFunc(c.t.ctx, c.Close)()
 	_ = c.conn.SetReadDeadline(time.Now().Add(arrivalTimeout))
 	_, _ = c.conn.Read(make([]byte, 1)) // raft finds out by itself if they were lost
 }

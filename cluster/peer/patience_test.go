@@ -40,7 +40,7 @@ func TestSlowLinkIsNotDead(t *testing.T) {
 				defer l.close()
 				send := func() error { return l.send(frame) }
 				if kind == "snapshot" {
-					conn := snapshotConn{t: &Transport{}, conn: near}
+					conn := snapshotConn{t: &Transport{}, conn: &outbound{Conn: near}}
 					send = func() error { return conn.SendChunk(pb.Chunk{Data: data}) }
 				}
 				sent := make(chan error, 1)
@@ -75,7 +75,7 @@ func TestSnapshotIsSentWhenItHasArrived(t *testing.T) {
 		near, far := net.Pipe()
 		defer near.Close()
 		go func() { _, _ = io.Copy(io.Discard, far) }() // the buffers on the way
-		conn := snapshotConn{t: &Transport{ctx: t.Context()}, conn: halfCloser{near}}
+		conn := snapshotConn{t: &Transport{ctx: t.Context()}, conn: &outbound{Conn: halfCloser{near}}}
 		sent := make(chan error, 1)
 		go func() { sent <- conn.SendChunk(pb.Chunk{ChunkCount: pb.LastChunkCount}) }()
 		if synctest.Wait(); len(sent) > 0 {

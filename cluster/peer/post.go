@@ -74,7 +74,7 @@ func (t *Transport) enqueue(to route, frame []byte) bool {
 
 // sendPosts empties an outbox until it is idle or the transport closes.
 func (t *Transport) sendPosts(to route, box *outbox) {
-	conn := messageConn{t: t, to: to.member, posts: true}
+	conn := messageConn{ctx: t.ctx, t: t, to: to.member, posts: true}
 	defer conn.Close()
 	idle := time.NewTimer(outboxIdle)
 	defer idle.Stop()

@@ -28,9 +28,9 @@ func parseRoom(h http.Header) int64 {
 // count calls Config.TooLarge when the snapshot passes three quarters of the receiver's room. That is
 // early because the room may shrink during the transfer.
 func (c *snapshotConn) count(chunk *pb.Chunk) {
-	before, mark := c.sent, c.room-c.room/4
+	before, mark := c.sent, c.conn.room-c.conn.room/4
 	if c.sent += int64(len(chunk.Data)); before < mark && c.sent >= mark && c.t.cfg.TooLarge != nil {
-		c.t.cfg.TooLarge(chunk.ShardID, c.room)
+		c.t.cfg.TooLarge(chunk.ShardID, c.conn.room)
 	}
 }
 

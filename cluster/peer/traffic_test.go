@@ -13,7 +13,7 @@ func TestRoundTripsAreTimedUnseenByRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var trips []time.Duration
 		tr := New(Config{Origin: Origin{Boots: 2}, RoundTrip: func(_ uint64, took time.Duration) { trips = append(trips, took) }})
-		c := &messageConn{t: tr}
+		c := &messageConn{ctx: t.Context(), t: tr}
 		heartbeats := []pb.Message{{Type: pb.Heartbeat, Hint: 7, HintHigh: 30}, {Type: pb.Heartbeat}, {Type: pb.Heartbeat}} // the first confirms a read
 		time.Sleep(time.Hour)
 		c.stamp(heartbeats, time.Now())

@@ -184,12 +184,12 @@ func (t *Transport) Close() error {
 // GetConnection implements raftio.ITransport. It does not dial until the first message is sent. An
 // error here would open Dragonboat's circuit breaker, which avoids the target for up to a minute
 // even if it is back.
-func (t *Transport) GetConnection(_ context.Context, target string) (raftio.IConnection, error) {
+func (t *Transport) GetConnection(ctx context.Context, target string) (raftio.IConnection, error) {
 	id, err := parseTarget(target)
 	if err != nil {
 		return nil, fmt.Errorf("peer: target %q: %w", target, err)
 	}
-	return &messageConn{t: t, to: id}, nil
+	return &messageConn{ctx: ctx, t: t, to: id}, nil
 }
 
 // GetSnapshotConnection implements raftio.ITransport.
@@ -202,7 +202,7 @@ func (t *Transport) GetSnapshotConnection(ctx context.Context, target string) (r
 	if err != nil {
 		return nil, err
 	}
-	return &snapshotConn{t: t, to: id, conn: conn.Conn, room: conn.room}, nil
+	return &snapshotConn{t: t, to: id, conn: conn}, nil
 }
 
 // Alive reports whether raft traffic from a member has arrived within Config.Silence, and since

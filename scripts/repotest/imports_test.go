@@ -61,7 +61,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
-	{"cluster/clustertest", "cluster offline freeport", "tests use the public API"},
+	{"cluster/clustertest", "cluster offline freeport simtest", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth numbering", "it needs no Node"},
@@ -127,6 +127,8 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/pemfile", "", "it knows only the formats"},
 	{"internal/tlserror", "", "it only explains"},
+	{"internal/simtest", "memnet", "it knows nothing of witan"},
+	{"internal/memnet", "", "it knows only connections"},
 	{"internal/freeport", "", "it knows only sockets"},
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},

@@ -142,12 +142,6 @@ func (s *State) notifyLocked() {
 	s.changed = make(chan struct{})
 }
 
-// Freeze blocks all methods but Auth until thaw is called. Tests use it to make a replica lag.
-func (s *State) Freeze() (thaw func()) {
-	s.mu.Lock()
-	return s.mu.Unlock
-}
-
 // NewStateMachine is the sm.CreateStateMachineFunc that starts the meta group.
 func (s *State) NewStateMachine(_, _ uint64) sm.IStateMachine { return s }
 

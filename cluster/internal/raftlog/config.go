@@ -29,6 +29,8 @@ type Config struct {
 	// BeforeWrite is called before each write to the log, before a file is created, and when the
 	// disk is full. It may free some space.
 	BeforeWrite func()
+	// SyncDelay is called in each write to the log, and counts as its time. It may be nil.
+	SyncDelay func()
 	// Halt is called when the log cannot be written. If it returns, Dragonboat gets the error, and
 	// panics if a replica is running.
 	Halt func(error)

@@ -3,7 +3,6 @@ package raftlog
 import (
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lni/dragonboat/v4/raftio"
@@ -25,17 +24,25 @@ type lazyCommitLog struct {
 	applied     func(shard uint64) uint64
 	halt        func(error)
 	beforeWrite func()
+	syncDelay   func() // may be nil
 	slow        *slowDisk
 	delay       time.Duration // maxCommitDelay, except in tests
 
 	// mu is held during writes, because the wrapped store allows only one writer.
 	// Lock order: mu, then the lock that beforeWrite takes or slowDisk.mu.
-	mu       sync.Mutex
+	mu       turn
 	written  map[raftio.NodeInfo]raftpb.State
 	deferred map[raftio.NodeInfo]raftpb.State // newer than written
 	timer    *time.Timer                      // set while something is deferred
 	closed   bool
 }
+
+// turn is a mutex that may be held during a wait for time. A goroutine that waits for a sync.Mutex would stop
+// the fake clock of a test.
+type turn chan struct{}
+
+func (t turn) Lock()   { t <- struct{}{} }
+func (t turn) Unlock() { <-t }
 
 // maxCommitDelay is the longest that a commit index is deferred. It limits the loss of a recovery
 // from one survivor, which keeps only the entries that this member knows to be committed.
@@ -50,6 +57,8 @@ func newLazyCommitLog(db raftio.ILogDB, c *Config) *lazyCommitLog {
 		applied:     c.Applied,
 		halt:        c.Halt,
 		beforeWrite: c.BeforeWrite,
+		syncDelay:   c.SyncDelay,
+		mu:          make(turn, 1),
 		slow:        &slowDisk{log: c.Logger.With().Str("component", "cluster").Logger(), latency: c.Latency},
 		delay:       maxCommitDelay,
 		written:     map[raftio.NodeInfo]raftpb.State{},
@@ -163,6 +172,9 @@ func (l *lazyCommitLog) guard(write func() error) (err error) {
 	l.beforeWrite()
 	begun := time.Now()
 	defer func() { now := time.Now(); l.slow.observe(now, now.Sub(begun)) }()
+	if l.syncDelay != nil {
+		l.syncDelay()
+	}
 	return write()
 }
 
@@ -213,11 +225,4 @@ func (l *lazyCommitLog) Close() error {
 		err = closeErr
 	}
 	return err
-}
-
-// Stall blocks writes to the log until resume is called, as a slow fsync does. It is for tests.
-func (h *Host) Stall() (resume func()) {
-	l := h.log.ILogDB.(*lazyCommitLog)
-	l.mu.Lock()
-	return l.mu.Unlock
 }

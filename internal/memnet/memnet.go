@@ -1,0 +1,226 @@
+// Package memnet is a TCP network in memory, whose links can be slow or cut.
+//
+// Its goroutines wait only on channels and timers, so it runs on the fake clock of testing/synctest.
+package memnet
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// MinDelay is the delay of a link that asks for less. Without a delay, hosts that keep each other busy
+// would never let a fake clock advance.
+const MinDelay = time.Millisecond
+
+// Link is the state of the way from one host to another. The zero Link is healthy.
+type Link struct {
+	Delay          time.Duration
+	BytesPerSecond int  // shared by all connections; 0 means no limit
+	Cut            bool // data and new connections wait, as TCP's do, and nobody is told
+}
+
+// way is a Link in use.
+type way struct {
+	Link
+	busyUntil time.Time // when the data written so far has left
+}
+
+// arrival returns when n bytes that are written now arrive.
+func (w *way) arrival(n int) time.Time {
+	sent := time.Now()
+	if w.BytesPerSecond > 0 {
+		if w.busyUntil.After(sent) {
+			sent = w.busyUntil
+		}
+		sent = sent.Add(time.Duration(n) * time.Second / time.Duration(w.BytesPerSecond))
+		w.busyUntil = sent
+	}
+	return sent.Add(max(w.Delay, MinDelay))
+}
+
+// Network connects hosts, which are IP addresses. It is safe for concurrent use.
+type Network struct {
+	mu        sync.Mutex // guards the network and all its connections; nothing waits under it
+	listeners map[netip.AddrPort]*listener
+	ways      map[[2]netip.Addr]*way
+	lastPort  uint16
+	relinked  signal
+}
+
+// New returns a network with healthy links.
+func New() *Network {
+	return &Network{listeners: map[netip.AddrPort]*listener{}, ways: map[[2]netip.Addr]*way{}}
+}
+
+// SetLink changes the way from one host to another, also for open connections. The way back stays.
+func (n *Network) SetLink(from, to netip.Addr, l Link) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.wayLocked(from, to).Link = l
+	n.relinked.raise()
+}
+
+// Heal makes all links healthy.
+func (n *Network) Heal() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, w := range n.ways {
+		*w = way{}
+	}
+	n.relinked.raise()
+}
+
+func (n *Network) wayLocked(from, to netip.Addr) *way {
+	w := n.ways[[2]netip.Addr{from, to}]
+	if w == nil {
+		w = new(way)
+		n.ways[[2]netip.Addr{from, to}] = w
+	}
+	return w
+}
+
+// FreeAddress returns an address of host that the network has not given out lately.
+func (n *Network) FreeAddress(host netip.Addr) netip.AddrPort {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.freeAddressLocked(host)
+}
+
+func (n *Network) freeAddressLocked(host netip.Addr) netip.AddrPort {
+	const firstPort = 10000
+	for {
+		n.lastPort = max(n.lastPort+1, firstPort)
+		if a := netip.AddrPortFrom(host, n.lastPort); n.listeners[a] == nil {
+			return a
+		}
+	}
+}
+
+// Listen listens at an address. Port 0 asks for a free port.
+func (n *Network) Listen(at netip.AddrPort) (net.Listener, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if at.Port() == 0 {
+		at = n.freeAddressLocked(at.Addr())
+	}
+	if n.listeners[at] != nil {
+		return nil, opError("listen", at, os.NewSyscallError("bind", syscall.EADDRINUSE))
+	}
+	l := &listener{network: n, at: at}
+	n.listeners[at] = l
+	return l, nil
+}
+
+// Dial connects a host to a listener. That takes one round trip.
+func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) (net.Conn, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	out, back := n.wayLocked(from, to.Addr()), n.wayLocked(to.Addr(), from)
+	answered := time.Now().Add(max(out.Delay, MinDelay) + max(back.Delay, MinDelay))
+	for ctx.Err() == nil && (out.Cut || back.Cut || time.Now().Before(answered)) {
+		n.waitLocked(ctx.Done(), answered)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, opError("dial", to, err)
+	}
+	l := n.listeners[to]
+	if l == nil {
+		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
+	}
+	local, up, down := n.freeAddressLocked(from), &pipe{way: out}, &pipe{way: back}
+	l.backlog = append(l.backlog, &conn{network: n, local: to, remote: local, in: up, out: down})
+	l.changed.raise()
+	return &conn{network: n, local: local, remote: to, in: down, out: up}, nil
+}
+
+// waitLocked releases the lock until wake is closed, a link changes, or the earliest future time has come.
+func (n *Network) waitLocked(wake <-chan struct{}, times ...time.Time) {
+	var soonest time.Duration
+	for _, t := range times {
+		if d := time.Until(t); d > 0 && (soonest == 0 || d < soonest) {
+			soonest = d
+		}
+	}
+	var due <-chan time.Time
+	if soonest > 0 {
+		timer := time.NewTimer(soonest)
+		defer timer.Stop()
+		due = timer.C
+	}
+	relinked := n.relinked.next()
+	n.mu.Unlock()
+	defer n.mu.Lock()
+	select {
+	case <-wake:
+	case <-relinked:
+	case <-due:
+	}
+}
+
+// signal wakes all goroutines that wait for a change. Network.mu guards it.
+type signal struct{ waiting chan struct{} }
+
+func (s *signal) next() <-chan struct{} {
+	if s.waiting == nil {
+		s.waiting = make(chan struct{})
+	}
+	return s.waiting
+}
+
+func (s *signal) raise() {
+	if s.waiting != nil {
+		close(s.waiting)
+		s.waiting = nil
+	}
+}
+
+func opError(op string, at netip.AddrPort, err error) error {
+	return &net.OpError{Op: op, Net: "tcp", Addr: net.TCPAddrFromAddrPort(at), Err: err}
+}
+
+type listener struct {
+	network *Network
+	at      netip.AddrPort
+	backlog []*conn
+	closed  bool
+	changed signal
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	l.network.mu.Lock()
+	defer l.network.mu.Unlock()
+	for !l.closed && len(l.backlog) == 0 {
+		l.network.waitLocked(l.changed.next())
+	}
+	if l.closed {
+		return nil, opError("accept", l.at, net.ErrClosed)
+	}
+	c := l.backlog[0]
+	l.backlog = l.backlog[1:]
+	return c, nil
+}
+
+// Close implements net.Listener.
+func (l *listener) Close() error {
+	l.network.mu.Lock()
+	defer l.network.mu.Unlock()
+	if l.closed {
+		return opError("close", l.at, net.ErrClosed)
+	}
+	l.closed = true
+	delete(l.network.listeners, l.at)
+	for _, c := range l.backlog {
+		c.closeLocked()
+	}
+	l.changed.raise()
+	return nil
+}
+
+// Addr implements net.Listener.
+func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.at) }
