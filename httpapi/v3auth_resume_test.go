@@ -136,6 +136,10 @@ func TestLoginAtALaggingMember(t *testing.T) {
 	lag()
 	root.addUser("new")
 	behind.logIn("new", "pw")
+	lag()
+	if behind.logIn("new", "pw"); lagging.old.Load() == nil {
+		t.Error("the login of a known user has waited for the member to catch up")
+	}
 }
 
 func TestV2KeepsTheSamePassword(t *testing.T) {

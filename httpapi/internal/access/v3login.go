@@ -41,6 +41,16 @@ func (g *Guard) LogInV3(ctx context.Context, name, secret string) (token string,
 	return g.config.Tokens.Issue(t.v3, name) // if the password has changed meanwhile, the token is void
 }
 
+// KnowsV3User reports whether v3's auth is enabled on this member, and has the user.
+func (g *Guard) KnowsV3User(ctx context.Context, name string) (bool, error) {
+	t, err := g.currentBoth(ctx)
+	if err != nil {
+		return false, err
+	}
+	_, exists := t.v3.Users[name]
+	return t.v3.Enabled && exists, nil
+}
+
 // logInV2Root is LogInV3 while v3 has auth disabled. Everybody but v2's root is told so, and etcd's
 // clients then go on without a token.
 func (g *Guard) logInV2Root(ctx context.Context, table *auth.Table, name, secret string) (token string, _ error) {

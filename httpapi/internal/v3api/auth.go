@@ -22,7 +22,12 @@ type authService struct {
 func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	// A client may know of a change that is not acknowledged yet: another member has ended its stream. Told
 	// here that auth is off, it would go on without a token. The list of members is in the same log as the users.
-	if n, ok := s.member.(node); ok {
+	// A known user does not wait for it: etcd's Go client logs in for each stream, also for its renewals.
+	known, err := s.config.Guard.KnowsV3User(ctx, r.Name)
+	if err != nil {
+		return nil, err
+	}
+	if n, ok := s.member.(node); ok && !known {
 		if _, err := n.CurrentMembers(ctx); err != nil {
 			return nil, err
 		}
