@@ -18,7 +18,7 @@ const maxRenewals = 512
 // beat on the wall clock, and share a round with those of other streams and members. The first renewal of a
 // stream, and a renewal that follows an answer within periodic, have a caller that waits and go at once.
 const (
-	beat     = 50 * time.Millisecond
+	beat     = 100 * time.Millisecond
 	periodic = 2 * beat
 )
 
