@@ -26,6 +26,8 @@ const lingering = 5 * time.Minute
 
 // World is the hosts of one simulated test. It is safe for concurrent use.
 type World struct {
+	Client *Host // of the test's own clients
+
 	network *memnet.Network
 
 	mu    sync.Mutex
@@ -40,7 +42,9 @@ func Run(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(began))
-		worlds.Store(t, &World{network: memnet.New(), last: netip.MustParseAddr("127.128.0.0")})
+		w := &World{network: memnet.New(), last: netip.MustParseAddr("127.128.0.0")}
+		w.Client = w.NewHost()
+		worlds.Store(t, w)
 		t.Cleanup(func() {
 			time.Sleep(lingering)
 			worlds.Delete(t)
@@ -64,6 +68,16 @@ func (w *World) NewHost() *Host {
 	h := &Host{world: w, ip: w.last, resumed: make(chan struct{})}
 	w.hosts = append(w.hosts, h)
 	return h
+}
+
+// Partition cuts the links between the hosts of two sides, in both directions, until Heal.
+func Partition(side, other []*Host) {
+	for _, a := range side {
+		for _, b := range other {
+			a.SetLink(b, Link{Cut: true})
+			b.SetLink(a, Link{Cut: true})
+		}
+	}
 }
 
 // Heal makes all links and disks healthy.

@@ -61,7 +61,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
-	{"cluster/clustertest", "cluster offline freeport simtest", "tests use the public API"},
+	{"cluster/clustertest", "cluster offline simtest freeport poll", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth numbering", "it needs no Node"},
@@ -105,7 +105,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/wire", "", "it knows only bytes"},
 
 	{"openapi", "", "it is a document"},
-	{"openapi/client/...", "openapi/client/... internal/service freeport", "a program that imports the client gets nothing of the server"},
+	{"openapi/client/...", "openapi/client/... internal/service freeport poll launch", "a program that imports the client gets nothing of the server"},
 	{"openapi/openapitest", "openapi", "it compares traffic with the document"},
 	{"internal/doctor", "internal/service shell tlserror", "witanctl and members share it, and it knows only public answers"},
 	{"internal/refusal", "", "it knows no wire format"},
@@ -127,8 +127,10 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"internal/dirglob", "", "it knows only file names"},
 	{"internal/pemfile", "", "it knows only the formats"},
 	{"internal/tlserror", "", "it only explains"},
-	{"internal/simtest", "memnet", "it knows nothing of witan"},
+	{"internal/simtest", "memnet freeport", "it knows nothing of witan"},
 	{"internal/memnet", "", "it knows only connections"},
+	{"internal/poll", "", "it only waits"},
+	{"internal/launch", "poll", "it knows only processes"},
 	{"internal/freeport", "", "it knows only sockets"},
 
 	{"scripts/torture", "scenario report", "it only reads the command line"},
@@ -138,7 +140,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"scripts/torture/harness", "report scripts/torture/internal/... scripts/internal/...", "all scenarios share it"},
 	{"scripts/torture/report", "check history procs", "it only presents results"},
 	{"scripts/torture/internal/...", "history secure", "it does not know how a run is organised"},
-	{"scripts/internal/procs", "links secure freeport", "bench, conformance and torture share it"},
+	{"scripts/internal/procs", "links secure freeport launch", "bench, conformance and torture share it"},
 	{"scripts/bench", "procs freeport store/backup", "it sees the server from outside, and fills large stores from a backup"},
 	{"scripts/...", "openapi/... procs freeport", "scripts see the server from outside"},
 }
