@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -402,9 +403,7 @@ func TestBackupEnds(t *testing.T) {
 	b = take()
 	closed := make(chan struct{})
 	go func() { r.close(); close(closed) }()
-	for errors.Is(r.Err(), nil) { // Close begins
-		time.Sleep(time.Millisecond)
-	}
+	poll.Until(t, "Close has begun", func() bool { return r.Err() != nil })
 	if err := b.WriteTo(io.Discard, nil); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("closed: %v", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
 )
 
@@ -116,7 +117,7 @@ func populated(t *testing.T, killed bool) (o Options, dump []byte, hash uint64) 
 	if killed {
 		// Badger would remove the log of a full memtable while it is being copied. It empties that
 		// log first, so only the last log is a spare one if it is empty.
-		waitFor(t, func() bool {
+		poll.Until(t, "Badger has removed the logs of full memtables", func() bool {
 			logs, err := filepath.Glob(filepath.Join(o.Dir, "db-1", "*.mem"))
 			if err != nil || len(logs) != 2 {
 				return len(logs) == 1
@@ -168,15 +169,6 @@ func TestManifestGoneAfterPowerCut(t *testing.T) {
 	}
 	if !errors.Is(err, ErrDamaged) {
 		t.Errorf("opened with %v", err)
-	}
-}
-
-func waitFor(t *testing.T, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("waited for nothing")
-		}
 	}
 }
 
@@ -243,7 +235,7 @@ func TestScrubFindsBitRot(t *testing.T) {
 		f.Close()
 	}
 	pollFor(s, time.Minute)
-	waitFor(t, func() bool { return s.Err() != nil })
+	poll.Until(t, "the store has failed", func() bool { return s.Err() != nil })
 	if err := s.Close(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("close: %v", err)
 	}
@@ -338,7 +330,7 @@ func TestLostTableStopsTheStore(t *testing.T) {
 	// A compaction builds a table that never appears in the manifest.
 	db.Opts().Logger.Debugf("[%d] LOG Compact. Added %d keys.", 9, uint64(1))
 	db.Opts().Logger.Debugf("[Compactor: %d] Compaction for level: %d DONE", 9, 0)
-	waitFor(t, func() bool { return s.Err() != nil })
+	poll.Until(t, "the store has failed", func() bool { return s.Err() != nil })
 	for _, key := range []string{"/a/b", "/"} {
 		if _, _, err := s.Get(ParseKey(key), false); err == nil {
 			t.Errorf("%s can still be read", key)

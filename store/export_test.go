@@ -1,6 +1,18 @@
 package store
 
-import "errors"
+import (
+	"errors"
+	"testing"
+)
+
+// SmallIfShort gives the short tests small memtables, unless o sets the memory. Clearing full-sized ones
+// would be half of their work. Without -short the same tests run with the product's sizes.
+func (o Options) SmallIfShort() Options {
+	if testing.Short() && o.MemoryBytes == 0 {
+		o.MemoryBytes = 64 << 20
+	}
+	return o
+}
 
 // Spread is how far apart the deadlines of keys may be that were written at one
 // reading of the group clock.

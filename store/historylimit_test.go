@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func TestLimitHistoryBoundsTheSnapshot(t *testing.T) {
@@ -47,17 +49,17 @@ func TestLimitHistoryBoundsTheSnapshot(t *testing.T) {
 		t.Errorf("%d of 100 events are left, although none has replaced a value", events)
 	}
 	set(10, 10)
-	waitFor(t, func() bool { return cut(120) < live+90*value })
+	poll.Until(t, "the history has shrunk", func() bool { return cut(120) < live+90*value })
 	if _, oldest := s.HistorySize(); oldest != 121 {
 		t.Errorf("the history begins at %d, and was to be dropped up to 120", oldest)
 	}
-	waitFor(t, func() bool { return cut(math.MaxUint64) < live+limit })
+	poll.Until(t, "the history has shrunk", func() bool { return cut(math.MaxUint64) < live+limit })
 	if events, _ := s.HistorySize(); events < limit/value/4 {
 		t.Errorf("only %d events are left", events)
 	}
 	// A removal writes nearly nothing, and moves all values into the history.
 	mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d"), Dir: true, Recursive: true})
-	waitFor(t, func() bool { return cut(math.MaxUint64) < limit })
+	poll.Until(t, "the history has shrunk", func() bool { return cut(math.MaxUint64) < limit })
 }
 
 func TestRemoveUnfinished(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // dataBytes returns the size of the tables and the value logs of a closed store.
@@ -70,9 +72,7 @@ func TestReclaimFreesSpace(t *testing.T) {
 			if tc.remove {
 				mustApply(t, s, Command{Op: OpDelete, Key: ParseKey("/d"), Dir: true, Recursive: true})
 			}
-			for !s.Swept() {
-				time.Sleep(sweepPause)
-			}
+			poll.Until(t, "the removed nodes are swept", s.Swept)
 			tree := dumpOf(t, s)
 			_, _, hash := s.Digest()
 			if dropped := mustReclaim(t, s, 2*written, math.MaxUint64); dropped != 0 {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 )
@@ -28,11 +29,7 @@ func fill(r *replica, dir string, nodes int) {
 // awaitSwept waits until nothing is left of removed directories.
 func awaitSwept(t *testing.T, r *replica) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !r.Swept(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("what was removed is not swept")
-		}
-	}
+	poll.Until(t, "the removed nodes are swept", r.Swept)
 }
 
 // savedNodes takes a backup and returns its number of nodes.

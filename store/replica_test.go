@@ -67,7 +67,7 @@ func (r *replica) must(err error) {
 
 // open opens the store and replays the log entries that it lacks.
 func (r *replica) open() {
-	s, err := store.Open(r.opt)
+	s, err := store.Open(r.opt.SmallIfShort())
 	r.must(err)
 	r.Store = s
 	for i := s.Applied(); i < uint64(len(r.log)); i++ {

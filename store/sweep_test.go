@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
 
@@ -88,7 +89,7 @@ func TestSweepKeepsRewrittenKeys(t *testing.T) {
 		}
 		s.deleteMasked(m, found)
 		s.base.Go(s.runSweeper)
-		waitFor(t, s.Swept)
+		poll.Until(t, "the removed nodes are swept", s.Swept)
 		if e, _, refused := s.Get(ParseKey("/d"), true); refused != nil || len(e.Node.Nodes) != 1 || e.Node.Nodes[0].Value != large {
 			t.Errorf("flushed %v: /d does not hold exactly the rewritten key: %v", flushed, refused)
 		}

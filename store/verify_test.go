@@ -20,7 +20,7 @@ import (
 // filled creates a closed store with files, directories, a TTL and a history.
 func filled(t *testing.T) Options {
 	t.Helper()
-	o := Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3}
+	o := Options{Dir: t.TempDir(), Groups: 1, FirstIndex: 3}.SmallIfShort()
 	s := openFor(t, o)
 	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a/b"), Value: "1"})
 	mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/a/c"), Value: "2", HasTTL: true, TTL: 100})

@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/witan-kv/witan/internal/envelope"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // The journal has several parts, and is replaced. A flush still writes only what has changed.
@@ -140,9 +140,5 @@ func TestSpaceComesBackAfterCompaction(t *testing.T) {
 	if stats := r.Stats(); stats.HistoryBytes != 0 {
 		t.Errorf("after the compaction: %+v", stats)
 	}
-	for deadline := time.Now().Add(time.Minute); valueLogBytes() > full/10; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d of %d bytes are left", valueLogBytes(), full)
-		}
-	}
+	poll.Until(t, "a tenth of the value logs is left", func() bool { return valueLogBytes() <= full/10 })
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/pb"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // noise returns incompressible bytes, so that the size of the tables is predictable.
@@ -65,7 +67,7 @@ func (w *written) compare(t *testing.T, d *testDB) {
 // a random delay.
 func waitForCompaction(t *testing.T, d *testDB) {
 	t.Helper()
-	waitFor(t, func() bool {
+	poll.Until(t, "Badger has compacted", func() bool {
 		m, err := readManifest(d.dir)
 		must(t, err)
 		return slices.ContainsFunc(m.sets, isCompaction)
@@ -95,7 +97,7 @@ func loseTable(t *testing.T, d *testDB, w *written, tables int) {
 	t.Helper()
 	release := blockCompactions(d.compactions)
 	w.megabytes(t, d, 48)
-	waitFor(t, func() bool { // until the logs of full memtables are removed, not only emptied
+	poll.Until(t, "Badger has removed the logs of full memtables", func() bool { // and not only emptied them
 		logs, err := filepath.Glob(filepath.Join(d.dir, "*.mem"))
 		return err == nil && logs[0] == memtablePath(d.dir, newestMemtable(d.dir))
 	})
@@ -323,7 +325,7 @@ func TestCompactionsLoseNothing(t *testing.T) {
 		must(t, err)
 		return maps.Equal(files, filesOf(live))
 	}
-	waitFor(t, func() bool { return nothingElse(d.dir) })
+	poll.Until(t, "no other files are left", func() bool { return nothingElse(d.dir) })
 	w.megabytes(t, d, 20) // some are compacted while it is closed
 	d.mustClose()
 	if logs, err := filepath.Glob(filepath.Join(dir, "*.mem")); err != nil || len(logs) > 0 {

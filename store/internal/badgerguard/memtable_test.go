@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // unflushed returns the directory of a database whose process died before Badger had written the
@@ -22,7 +24,7 @@ func unflushed(t *testing.T) (dir string, w written) {
 		w.megabytes(t, d, 1)
 	}
 	w.megabytes(t, d, 1)
-	waitFor(t, func() bool { return d.newestTable() > 0 })
+	poll.Until(t, "a table is written", func() bool { return d.newestTable() > 0 })
 	dir = copied(t, d.dir)
 	must(t, os.Truncate(manifestPath(dir), manifestMagic))
 	must(t, os.Remove(tablePath(dir, d.newestTable())))

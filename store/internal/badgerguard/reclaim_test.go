@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func limitedTo(room int64) Limits {
@@ -38,7 +40,7 @@ func (d *testDB) flush() {
 	if done, err := d.Rotate(math.MaxInt64); !done || err != nil {
 		d.t.Fatalf("not rotated: %v", err)
 	}
-	waitFor(d.t, func() bool { return !d.flushing() })
+	poll.Until(d.t, "the flush has ended", func() bool { return !d.flushing() })
 }
 
 func (d *testDB) compact(room int64) (complete bool) {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 const testLogSize = 1 << 20 // the smallest that Badger accepts
@@ -34,7 +36,7 @@ func large(fill string) string { return strings.Repeat(fill, 60_000/len(fill)) }
 // compactLikeBadger compacts level 0 without regard for the memtable.
 func (d *testDB) compactLikeBadger() {
 	d.t.Helper()
-	waitFor(d.t, func() bool { return !d.flushing() })
+	poll.Until(d.t, "the flush has ended", func() bool { return !d.flushing() })
 	c := d.newCompactor(limitedTo(math.MaxInt64))
 	c.routine = true
 	must(d.t, c.drainLevelZero())
@@ -80,7 +82,7 @@ func TestReplacedValuesAreCollected(t *testing.T) {
 			d.set(numbered(n), large(numbered(n)))
 		}
 		must(t, d.CollectValueLog())
-		waitFor(t, func() bool { return !d.flushing() })
+		poll.Until(t, "the flush has ended", func() bool { return !d.flushing() })
 		if len(d.tablesOf(0)) >= d.Badger.Opts().NumLevelZeroTables {
 			d.compactLikeBadger()
 		}
@@ -181,7 +183,7 @@ func TestRewriteWaitsForLevelZero(t *testing.T) {
 		d.set(numbered(n), large("k"))
 	}
 	rewrites := func() bool {
-		waitFor(t, func() bool { return !d.flushing() })
+		poll.Until(t, "the flush has ended", func() bool { return !d.flushing() })
 		done, err := d.RewriteValueLog(0.01, math.MaxInt64)
 		must(t, err)
 		return done
