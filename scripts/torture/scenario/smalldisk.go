@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/harness"
 	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
 	"github.com/witan-kv/witan/scripts/torture/workload"
 )
 
@@ -130,6 +131,7 @@ func (s *smallDisk) overwriteWithout(ctx context.Context, run *harness.Run, away
 		if err := run.Retry(ctx, harness.HealTimeout, func(ctx context.Context) error { return set(ctx, key, value) }); err != nil {
 			return run.NotHealed(ctx, err)
 		}
+		run.Report.CountOp(history.OK)
 	}
 	if err := run.Heal(ctx); err != nil {
 		return run.NotHealed(ctx, away.WithLog(err))
