@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/scripts/torture/harness"
 )
 
@@ -21,9 +21,10 @@ func TestPollerKeepsChanges(t *testing.T) {
 	run.Endpoints.Add(server.URL)
 	p := &MemberPoller{driver: NewDriver(run), starts: map[int]int{}, last: map[string]int{}}
 	pollUntil := func(answers int) { // a single poll may time out on a busy machine
-		for end := time.Now().Add(time.Minute); p.asked < answers && time.Now().Before(end); {
+		poll.Until(t, "the member has answered", func() bool {
 			p.poll(t.Context(), 0)
-		}
+			return p.asked >= answers
+		})
 	}
 	pollUntil(3)
 	p.Restarted(0)
