@@ -111,7 +111,7 @@ func (r *Run) NotHealed(ctx context.Context, err error) error {
 // ClientURLs returns the client URLs of the current members.
 func (r *Run) ClientURLs() []string {
 	var out []string
-	for _, m := range r.Cluster.Members {
+	for _, m := range r.Subject.Members() {
 		out = append(out, m.Client)
 	}
 	return out

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -53,19 +52,17 @@ type samples struct {
 // sampleHashes samples every replica and reports whether the replicas of each group are at the same
 // raft index.
 func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
+	digests, err := r.Subject.Digests(ctx)
+	s.digests = append(s.digests, digests...)
+	if err != nil {
+		return false, err
+	}
 	positions := map[int]map[uint64]bool{}
-	for _, m := range r.Cluster.Members {
-		groups, err := m.StoreGroups(ctx)
-		if err != nil {
-			return false, err
+	for _, d := range digests {
+		if positions[d.Group] == nil {
+			positions[d.Group] = map[uint64]bool{}
 		}
-		for _, g := range groups {
-			s.digests = append(s.digests, check.Digest{Member: m.Name, Group: g.Group, RaftIndex: g.RaftIndex, Hash: g.Hash})
-			if positions[g.Group] == nil {
-				positions[g.Group] = map[uint64]bool{}
-			}
-			positions[g.Group][g.RaftIndex] = true
-		}
+		positions[d.Group][d.RaftIndex] = true
 	}
 	together := len(positions) >= r.Config.StoreGroups()
 	for _, p := range positions {
@@ -79,7 +76,7 @@ func (r *Run) sampleHashes(ctx context.Context, s *samples) (bool, error) {
 func (r *Run) sampleListings(ctx context.Context, s *samples) (bool, error) {
 	indexes := map[uint64]bool{}
 	for _, url := range r.ClientURLs() {
-		c := api.NewClient(url, HealTimeout)
+		c := r.Endpoints.NewClient(url, HealTimeout)
 		l, err := c.List(ctx, "/", false)
 		c.Close()
 		if err != nil {

@@ -28,6 +28,8 @@ type Run struct {
 
 	Cluster   *procs.Cluster // nil until Boot
 	Endpoints *Endpoints     // nil until Boot
+	// Subject is the cluster as the workloads see it. It stands for Cluster, unless a simulation replaces it.
+	Subject Subject
 	// LeftPaused is a member that Heal skips. Only a run that must fail sets it.
 	LeftPaused *procs.Member
 
@@ -39,10 +41,12 @@ type Run struct {
 // NewRun returns a run of the named scenario. It starts nothing.
 func NewRun(scenario string, c Config, progress io.Writer) *Run {
 	setup := report.Setup{Scenario: scenario, Kind: c.Kind, Seed: c.Seed, Members: c.Members, Groups: c.Groups}
-	return &Run{
+	r := &Run{
 		Config: c, History: history.NewRecorder(), Report: report.New(setup), Progress: progress,
 		evidence: map[string]func() error{},
 	}
+	r.Subject = processes{r}
+	return r
 }
 
 // Round returns the n-th run on the cluster of r. It shares the clock, and has a history, a report, a seed
@@ -52,6 +56,9 @@ func (r *Run) Round(n int, progress io.Writer) (*Run, error) {
 	c.Seed, c.Dir = c.Seed+uint64(n), filepath.Join(c.Dir, fmt.Sprint("round-", n))
 	round := NewRun(fmt.Sprint("round ", n), c, progress)
 	round.Cluster, round.Endpoints, round.History, round.borrowed = r.Cluster, r.Endpoints, r.History.Next(), true
+	if r.Cluster == nil {
+		round.Subject = r.Subject
+	}
 	return round, os.Mkdir(c.Dir, 0o700)
 }
 

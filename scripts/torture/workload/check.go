@@ -7,7 +7,6 @@ import (
 
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -25,7 +24,7 @@ const (
 // must have stopped. loadTime is how long they ran, and sets the number of operations that a
 // conclusive run needs.
 func (d *Driver) Check(ctx context.Context, watchers []*Watcher, loadTime time.Duration) error {
-	if err := d.Heal(ctx); err != nil {
+	if err := d.Subject.Heal(ctx); err != nil {
 		return d.NotHealed(ctx, err)
 	}
 	if err := d.CheckV3(ctx); err != nil {
@@ -90,7 +89,7 @@ func (d *Driver) writeMarkers(ctx context.Context, m *Client, name string) (uint
 func (d *Driver) listings(ctx context.Context) ([]history.Listing, error) {
 	var out []history.Listing
 	for _, url := range d.ClientURLs() {
-		c := api.NewClient(url, harness.HealTimeout)
+		c := d.Endpoints.NewClient(url, harness.HealTimeout)
 		err := d.Retry(ctx, harness.HealTimeout, func(ctx context.Context) error {
 			at := d.Now()
 			l, err := c.List(ctx, "/", true)

@@ -148,7 +148,7 @@ func (c *Client) connect() {
 		if !c.pinned && c.endpoints.URL(c.member) == "" {
 			c.member = c.endpoints.Next(c.member)
 		}
-		c.http = api.NewClient(c.endpoints.URL(c.member), c.Timeout)
+		c.http = c.endpoints.NewClient(c.endpoints.URL(c.member), c.Timeout)
 		c.http.Corruption = c.corruption
 	}
 }

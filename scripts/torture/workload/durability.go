@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/scripts/torture/harness"
-	"github.com/witan-kv/witan/scripts/torture/internal/api"
 	"github.com/witan-kv/witan/scripts/torture/internal/check"
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
@@ -45,7 +44,7 @@ func (d *Driver) StartDurabilityWriters(ctx context.Context, round int) (stop fu
 // CheckDurable lists the tree and verifies that it reflects every acknowledged write. firstOp is
 // the position in the history at which the current cluster began.
 func (d *Driver) CheckDurable(ctx context.Context, round, firstOp int) error {
-	c := api.NewClient(d.ClientURLs()[round%d.Config.Members], harness.StartTimeout)
+	c := d.Endpoints.NewClient(d.ClientURLs()[round%d.Config.Members], harness.StartTimeout)
 	defer c.Close()
 	at := d.Now()
 	l, err := c.List(ctx, "/", true)

@@ -39,7 +39,7 @@ func (d *Driver) PutLeases(ctx context.Context, m *procs.Member, from, to int, m
 	var done sync.WaitGroup
 	for s := range leaseWriters {
 		done.Go(func() {
-			c := api.NewClient(m.Client, harness.StartTimeout)
+			c := d.Endpoints.NewClient(m.Client, harness.StartTimeout)
 			defer c.Close()
 			for i := s; i < len(leases) && errs[s] == nil; i += leaseWriters {
 				leases[i], errs[s] = d.putLease(ctx, c, from+i, maxTTL)
@@ -91,7 +91,7 @@ func (d *Driver) StartRefreshers(ctx context.Context, m *procs.Member) (stop fun
 
 func (d *Driver) refresh(ctx context.Context, m *procs.Member, i int) (check.Lease, error) {
 	rng := d.Rand(1<<36 + uint64(i))
-	c := api.NewClient(m.Client, DefaultTimeout)
+	c := d.Endpoints.NewClient(m.Client, DefaultTimeout)
 	defer c.Close()
 	l := check.Lease{Key: fmt.Sprintf("/lease%d/refreshed%d", i%16, i), TTL: refreshTTL, Call: d.Now()}
 	a, err := c.Do(ctx, api.Request{Method: http.MethodPut, Key: l.Key, Form: url.Values{"ttl": {"1"}, "value": {"x"}}})

@@ -202,7 +202,7 @@ func nextEvent(ctx context.Context, c *Client, key string, from uint64) (history
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()
 	if c.http == nil {
-		c.http = api.NewClient(c.endpoints.URL(c.member), c.Timeout)
+		c.http = c.endpoints.NewClient(c.endpoints.URL(c.member), c.Timeout)
 	}
 	var got history.Event
 	err := c.http.Watch(ctx, api.Watch{Key: key, From: from}, nil, func(e history.Event) bool { got = e; return true })

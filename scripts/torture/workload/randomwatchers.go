@@ -76,7 +76,7 @@ func (r *randomWatchers) watch(ctx context.Context, rng *rand.Rand, id int, w ch
 	req := api.Watch{Key: w.Key, From: w.From, Recursive: w.Recursive, Stream: r.driver.Config.Kind == procs.Witan && rng.IntN(3) > 0}
 	w.Watcher = fmt.Sprintf("random %d@m%d", id, at)
 	most, slow := 1+rng.IntN(2*indexSpread), id == 0
-	c := api.NewClient(r.driver.Endpoints.URL(at), time.Second)
+	c := r.driver.Endpoints.NewClient(r.driver.Endpoints.URL(at), time.Second)
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, harness.Between(rng, 200*time.Millisecond, 4*time.Second))
 	defer cancel()

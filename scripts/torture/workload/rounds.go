@@ -48,7 +48,7 @@ func (d *Driver) Empty(ctx context.Context, stopped time.Duration) error {
 }
 
 func (d *Driver) emptyTree(ctx context.Context) error {
-	c := api.NewClient(d.ClientURLs()[0], harness.HealTimeout)
+	c := d.Endpoints.NewClient(d.ClientURLs()[0], harness.HealTimeout)
 	defer c.Close()
 	for {
 		l, err := c.List(ctx, "/", true)

@@ -116,7 +116,7 @@ func (c *v3Client) call(ctx context.Context, do func(context.Context, *api.V3) e
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.timeout)
 	defer cancel()
 	if c.conn == nil {
-		c.conn, err = api.DialV3(ctx, c.load.driver.Endpoints.URL(c.member), c.load.driver.tokens[c.user])
+		c.conn, err = c.load.driver.Endpoints.DialV3(ctx, c.load.driver.Endpoints.URL(c.member), c.load.driver.tokens[c.user])
 	}
 	if err == nil {
 		err = do(ctx, c.conn)

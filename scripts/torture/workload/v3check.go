@@ -51,7 +51,7 @@ func (d *Driver) CheckV3(ctx context.Context) error {
 // readMembers lists all keys through every member, and compares their hashes at a revision.
 func (l *v3Load) readMembers(ctx context.Context, revision int64) error {
 	var hashes []check.V3Hash
-	for _, m := range l.driver.Cluster.Members {
+	for _, m := range l.driver.Subject.Members() {
 		c := l.newClient(v3Root)
 		read := func(ctx context.Context, conn *api.V3) error {
 			listing, err := conn.List(ctx, "", 0)

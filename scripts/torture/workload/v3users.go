@@ -66,7 +66,7 @@ func (d *Driver) BootSecure(ctx context.Context, c procs.Config) error {
 
 // asRoot calls do with a new connection to the first member.
 func (d *Driver) asRoot(ctx context.Context, do func(context.Context, *api.V3) error) error {
-	conn, err := api.DialV3(ctx, d.ClientURLs()[0], d.tokens[v3Root])
+	conn, err := d.Endpoints.DialV3(ctx, d.ClientURLs()[0], d.tokens[v3Root])
 	if err != nil {
 		return err
 	}

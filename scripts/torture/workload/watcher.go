@@ -143,7 +143,7 @@ func (w *Watcher) run(ctx context.Context) {
 	var client *api.Client
 	for ctx.Err() == nil {
 		if client == nil {
-			client = api.NewClient(w.endpoints.URL(w.member), time.Second)
+			client = w.endpoints.NewClient(w.endpoints.URL(w.member), time.Second)
 			client.Corruption = w.corruption
 		}
 		if w.watchOnce(ctx, client) {

@@ -56,16 +56,32 @@ type Client struct {
 	conns     atomic.Int64 // atomic, because a dial may outlive its request
 }
 
-// NewClient returns a client of the member at base.
+// Dialer connects clients to a HOST:PORT. The nil Dialer uses the system's network.
+type Dialer func(ctx context.Context, address string) (net.Conn, error)
+
+func (d Dialer) dial(ctx context.Context, address string) (net.Conn, error) {
+	if d == nil {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}
+	return d(ctx, address)
+}
+
+// NewClient is [Dialer.NewClient] on the system's network.
 func NewClient(base string, timeout time.Duration) *Client {
+	return Dialer(nil).NewClient(base, timeout)
+}
+
+// NewClient returns a client of the member at base.
+func (d Dialer) NewClient(base string, timeout time.Duration) *Client {
 	c := &Client{Base: base, Timeout: timeout}
 	c.transport = &http.Transport{MaxConnsPerHost: 1, MaxIdleConnsPerHost: 1, DisableCompression: true}
 	if strings.HasPrefix(base, "https:") {
 		c.transport.TLSClientConfig, c.transport.TLSHandshakeTimeout = secure.ClientTLS(), timeout
 	}
-	dial := (&net.Dialer{Timeout: timeout}).DialContext
-	c.transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
+	c.transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		conn, err := d.dial(ctx, address)
 		if err != nil {
 			return nil, errors.Join(ErrNotSent, err)
 		}

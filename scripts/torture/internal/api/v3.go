@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -22,6 +23,9 @@ import (
 	"github.com/witan-kv/witan/scripts/torture/internal/history"
 )
 
+// dialTimeout bounds the opening of a connection for a call in JSON.
+const dialTimeout = 10 * time.Second
+
 // V3 is a connection to the v3 API of one member, as one user. It repeats no request that was sent.
 type V3 struct {
 	pb.KVClient
@@ -32,11 +36,17 @@ type V3 struct {
 
 	base, token string
 	conn        *grpc.ClientConn
+	http        *http.Client // for the calls in JSON
+}
+
+// DialV3 is [Dialer.DialV3] on the system's network.
+func DialV3(ctx context.Context, base, token string) (*V3, error) {
+	return Dialer(nil).DialV3(ctx, base, token)
 }
 
 // DialV3 connects to the member with a client URL. Every request carries token, unless that is empty. The
 // caller must close the connection.
-func DialV3(ctx context.Context, base, token string) (*V3, error) {
+func (d Dialer) DialV3(ctx context.Context, base, token string) (*V3, error) {
 	scheme, address, _ := strings.Cut(base, "://")
 	transport := insecure.NewCredentials()
 	if scheme == "https" {
@@ -44,7 +54,7 @@ func DialV3(ctx context.Context, base, token string) (*V3, error) {
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(transport), grpc.WithPerRPCCredentials(bearer(token)), grpc.WithDisableRetry(), grpc.WithNoProxy(),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(256<<20)))
+		grpc.WithContextDialer(d.dial), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(256<<20)))
 	if err != nil {
 		return nil, err
 	}
@@ -57,12 +67,15 @@ func DialV3(ctx context.Context, base, token string) (*V3, error) {
 	}
 	return &V3{
 		pb.NewKVClient(conn), pb.NewLeaseClient(conn), pb.NewWatchClient(conn), pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn),
-		base, token, conn,
+		base, token, conn, d.NewClient(base, dialTimeout).http,
 	}, nil
 }
 
 // Close closes the connection.
-func (c *V3) Close() { _ = c.conn.Close() }
+func (c *V3) Close() {
+	_ = c.conn.Close()
+	c.http.CloseIdleConnections()
+}
 
 // V3Outcome is Outcome for the error of a gRPC call.
 func V3Outcome(err error) history.Outcome {
@@ -151,7 +164,7 @@ func (c *V3) post(ctx context.Context, path string, request, answer any) error {
 	if c.token != "" {
 		req.Header.Set("Authorization", c.token)
 	}
-	resp, err := secure.HTTPClient().Do(req)
+	resp, err := c.http.Do(req)
 	if err != nil {
 		return err
 	}
