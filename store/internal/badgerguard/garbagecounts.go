@@ -1,13 +1,14 @@
 package badgerguard
 
 import (
+	"bufio"
 	"encoding/binary"
 	"errors"
+	"io"
 	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 )
 
 // garbageCounts is Badger's table of the bytes of garbage that compactions have found in each value log.
@@ -37,14 +38,21 @@ const (
 // The counts are not needed, because RecountValueLog restores them.
 func dropDamagedCounts(dir string) error {
 	path := filepath.Join(dir, countsFile)
-	table, err := os.ReadFile(path)
+	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
+	defer f.Close()
+	table := bufio.NewReader(f) // the file has a megabyte, and nearly all of it lies behind the end
 	var last uint64
-	for pair := range slices.Chunk(table[:len(table)/countSize*countSize], countSize) {
+	for pair := make([]byte, countSize); ; {
+		if _, err := io.ReadFull(table, pair); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			break
+		} else if err != nil {
+			return err
+		}
 		log, count := binary.BigEndian.Uint64(pair), binary.BigEndian.Uint64(pair[8:])
 		if log == 0 {
 			return nil
