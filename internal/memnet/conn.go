@@ -32,10 +32,11 @@ type pipe struct {
 type segment struct {
 	data    []byte
 	arrives time.Time
+	heals   int // of the way, when it was written
 }
 
 func (p *pipe) add(data []byte) {
-	p.segments = append(p.segments, segment{bytes.Clone(data), p.way.arrival(len(data))})
+	p.segments = append(p.segments, segment{bytes.Clone(data), p.way.arrival(len(data)), p.way.heals})
 	p.unread += len(data)
 	p.changed.raise()
 }
@@ -51,6 +52,9 @@ func (p *pipe) end() {
 func (p *pipe) take(b []byte) (n int, next time.Time, ended bool) {
 	for now := time.Now(); !p.way.Cut && len(p.segments) > 0 && n < len(b); {
 		s := &p.segments[0]
+		if s.heals != p.way.heals {
+			s.arrives = now
+		}
 		if s.arrives.After(now) || len(s.data) == 0 {
 			return n, s.arrives, !s.arrives.After(now)
 		}

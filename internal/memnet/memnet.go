@@ -28,6 +28,7 @@ type Link struct {
 type way struct {
 	Link
 	busyUntil time.Time // when the data written so far has left
+	heals     int       // how often the network was healed
 }
 
 // arrival returns when n bytes that are written now arrive.
@@ -65,12 +66,12 @@ func (n *Network) SetLink(from, to netip.Addr, l Link) {
 	n.relinked.raise()
 }
 
-// Heal makes all links healthy.
+// Heal makes all links healthy. Data that is on its way arrives now, however long a narrow link would have taken.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, w := range n.ways {
-		*w = way{}
+		*w = way{heals: w.heals + 1}
 	}
 	n.relinked.raise()
 }

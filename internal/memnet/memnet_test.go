@@ -41,6 +41,7 @@ func TestLinks(t *testing.T) {
 		"healthy": {Link{}, MinDelay},
 		"far":     {Link{Delay: time.Second}, time.Second},
 		"narrow":  {Link{BytesPerSecond: 1000}, 100*time.Second + MinDelay},
+		"clogged": {Link{BytesPerSecond: 1}, time.Hour},
 		"cut":     {Link{Cut: true}, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
