@@ -1,0 +1,25 @@
+package launch
+
+import (
+	"strings"
+	"sync"
+	"testing"
+)
+
+var kept sync.Map // the names of the top-level tests that have called KeepInShort
+
+// SkipIfShort is the rule for tests with real servers: under -short they are skipped, except for KeepInShort.
+func SkipIfShort(tb testing.TB) {
+	tb.Helper()
+	if !testing.Short() {
+		return
+	}
+	top, _, _ := strings.Cut(tb.Name(), "/")
+	if _, ok := kept.Load(top); !ok {
+		tb.Skip("it starts processes, and -short is set")
+	}
+}
+
+// KeepInShort lets a top-level test and its subtests start processes under -short. It is for the few tests that
+// are the short run of the real binaries.
+func KeepInShort(tb testing.TB) { kept.Store(tb.Name(), true) }
