@@ -10,9 +10,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // site simulates the members a, b and c as listeners behind proxies.
@@ -141,11 +143,12 @@ func (e *end) silent() {
 // await waits until ok accepts the counts of a direction.
 func (s *site) await(from, to, what string, ok func(Counts) bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !ok(s.Counts(Pair{from, to})); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("%s to %s: no %s: %+v", from, to, what, s.Counts(Pair{from, to}))
+	poll.UntilNil(s.t, func() error {
+		if c := s.Counts(Pair{from, to}); !ok(c) {
+			return fmt.Errorf("%s to %s: no %s: %+v", from, to, what, c)
 		}
-	}
+		return nil
+	})
 }
 
 func TestPasses(t *testing.T) {
@@ -246,23 +249,19 @@ func TestLayers(t *testing.T) {
 	}
 }
 
-// TestDelay checks that each packet is delayed, and that the delays do not add up.
+// TestDelay checks that delayed packets arrive in order, and at once when the rule ends.
 func TestDelay(t *testing.T) {
 	const delay, jitter, packets = 200 * time.Millisecond, 50 * time.Millisecond, 300
 	s := newSite(t)
 	a, b := s.pair("1a", "b")
 	remove := s.AddLayer(Layer{{"a", "b"}: {Delay: delay, Jitter: jitter}})
 	var all strings.Builder
-	begin := time.Now()
 	for i := range packets {
 		text := fmt.Sprintf("packet %d;", i)
 		a.send(text)
 		all.WriteString(text)
 	}
 	b.expect(all.String())
-	if took := time.Since(begin); took < delay-jitter || took > packets*delay/2 {
-		t.Errorf("%d packets took %v", packets, took)
-	}
 	b.send("prompt")
 	a.expect("prompt")
 	if n := s.Counts(Pair{"b", "a"}).Delayed; n != 0 {
@@ -276,9 +275,34 @@ func TestDelay(t *testing.T) {
 	late := s.Counts(Pair{"a", "b"}).Delayed
 	a.send("first,")
 	s.await("a", "b", "delay", func(c Counts) bool { return c.Delayed == late+6 })
+	b.silent()
 	remove()
 	a.send("second")
 	b.expect("first,second")
+}
+
+// TestDelaysDoNotAddUp feeds a pump on a fake clock. Its connection is an orphan, which counts what is delivered.
+func TestDelaysDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const delay, jitter, packets = 200 * time.Millisecond, 50 * time.Millisecond, 300
+		n := New()
+		n.AddNames(map[string]string{"1a": "a"})
+		n.AddLayer(Layer{{"a", "b"}: {Delay: delay, Jitter: jitter}})
+		c := newConn(n, "b", "", nil)
+		c.id.Store(new("1a"))
+		c.orphan.Store(true)
+		begin := time.Now()
+		for range packets {
+			c.up.submit(packet{data: []byte{0}})
+		}
+		close(c.up.queue)
+		time.Sleep(delay - jitter - 1)
+		early := n.Counts(Pair{"a", "b"}).Dropped
+		c.up.done.Wait()
+		if all, took := n.Counts(Pair{"a", "b"}).Dropped, time.Since(begin); early != 0 || all != packets || took > delay+jitter {
+			t.Errorf("%d packets came early, and %d within %v", early, all, took)
+		}
+	})
 }
 
 // TestRate shares a throttled link between two connections.

@@ -7,38 +7,43 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // TestSlotsAreShared has two listeners with one slot between them.
 func TestSlotsAreShared(t *testing.T) {
-	limit := make(Slots, 1)
-	first, second := limitedLoopback(t, limit), limitedLoopback(t, limit)
-
-	dial(t, first)
-	held := accepted(t, first)
-	dial(t, second)
-	arrived := make(chan net.Conn, 1)
-	go func() {
-		if conn, err := second.Accept(); err == nil {
-			arrived <- conn
+	simtest.Run(t, func(t *testing.T) {
+		limit, network := make(Slots, 1), simtest.NetworkOf(t)
+		dialed := func() net.Listener {
+			l := limit.wrap(simtest.Listen(t, network))
+			conn, err := network.Dial(t.Context(), l.Addr().String())
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _, _ = conn.Close(), l.Close() })
+			return l
 		}
-	}()
-	select {
-	case <-arrived:
-		t.Fatal("a second connection was accepted with one slot")
-	case <-time.After(50 * time.Millisecond): // nothing to wait for: it must not happen
-	}
-	_ = held.Close()
-	_ = held.Close() // gives back one slot, not two
-	select {
-	case conn := <-arrived:
+		held, second := accepted(t, dialed()), dialed()
+		arrived := make(chan net.Conn, 1)
+		go func() {
+			if conn, err := second.Accept(); err == nil {
+				arrived <- conn
+			}
+		}()
+		if time.Sleep(time.Hour); len(arrived) > 0 {
+			t.Fatal("a second connection was accepted with one slot")
+		}
+
+		_ = held.Close()
+		_ = held.Close() // gives back one slot, not two
+		poll.Until(t, "the slot is given back", func() bool { return len(arrived) > 0 })
 		if len(limit) != 1 {
 			t.Errorf("%d slots taken, want 1", len(limit))
 		}
-		_ = conn.Close()
-	case <-time.After(time.Minute):
-		t.Fatal("the slot was not given back")
-	}
+		_ = (<-arrived).Close()
+	})
 }
 
 func TestCloseEndsAnAcceptWithoutASlot(t *testing.T) {
