@@ -1,21 +1,29 @@
 package client_test
 
 import (
+	"flag"
 	"log"
 	"os"
 	"slices"
 	"sync"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var examples exampleTB
 
 // serverURL returns the URL of the server that the examples share. The first call starts it.
-var serverURL = sync.OnceValue(func() string { return witantest.Start(&examples).URL })
+var serverURL = sync.OnceValue(func() string {
+	launch.KeepInShort(&examples)
+	return witantest.Start(&examples).URL
+})
 
 func TestMain(m *testing.M) {
+	if flag.Parse(); testing.Short() && flag.Lookup("test.skip").Value.String() == "" {
+		_ = flag.Set("test.skip", "^Example") // they start a server, and cannot skip themselves
+	}
 	defer examples.close()
 	m.Run()
 }
@@ -27,6 +35,7 @@ type exampleTB struct {
 }
 
 func (*exampleTB) Helper()                           {}
+func (*exampleTB) Name() string                      { return "Example" }
 func (*exampleTB) Failed() bool                      { return false }
 func (*exampleTB) Fatal(args ...any)                 { log.Panic(args...) }
 func (*exampleTB) Fatalf(format string, args ...any) { log.Panicf(format, args...) }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/launch"
 )
 
 // builds maps the name of a command to a function that builds it once.
@@ -16,8 +18,10 @@ var builds sync.Map
 
 // Binary returns the path of cmd/NAME, built into bin/test once per process.
 // If $WITANTEST_BIN is a directory that has NAME, that file is used instead.
+// Under -short it skips the test.
 func Binary(t testing.TB, name string) string {
 	t.Helper()
+	launch.SkipIfShort(t)
 	if dir := os.Getenv("WITANTEST_BIN"); dir != "" {
 		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
 			return path
@@ -82,7 +86,7 @@ func Program(t testing.TB, name string) string {
 		}
 	}
 	if os.Getenv("CI") != "" {
-		t.Fatalf("%s is not installed; add its package to .ci/run", name)
+		t.Fatalf("%s is missing; .ci/run must install or build it", name)
 	}
 	t.Skipf("SKIPPED: %s is not installed", name)
 	return ""

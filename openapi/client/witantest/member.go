@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // Member is one server process. Its methods are not safe for concurrent use.
@@ -20,11 +22,9 @@ type Member struct {
 	PeerURL string
 	DataDir string
 
-	t       testing.TB
-	argv    []string
-	logFile string
-	process *os.Process
-	exited  chan struct{}
+	t     testing.TB
+	argv  []string
+	child *launch.Child // nil before the first start
 }
 
 // Cluster is the members of one cluster.
@@ -89,16 +89,8 @@ func startCluster(t testing.TB, program string, size int, flags []string) Cluste
 }
 
 func newMember(t testing.TB, program, name string) *Member {
-	dir := t.TempDir()
-	m := &Member{Name: name, URL: "http://" + FreeAddr(t), DataDir: filepath.Join(dir, "data"), t: t, logFile: filepath.Join(dir, "log")}
+	m := &Member{Name: name, URL: "http://" + FreeAddr(t), DataDir: filepath.Join(t.TempDir(), "data"), t: t}
 	m.argv = []string{program, "--name", name, "--data-dir", m.DataDir, "--listen-client-urls", m.URL}
-	t.Cleanup(func() {
-		m.Kill()
-		if t.Failed() {
-			log := m.Log()
-			t.Logf("the log of %s ends:\n%s", name, log[max(0, len(log)-2000):])
-		}
-	})
 	return m
 }
 
@@ -106,62 +98,38 @@ func newMember(t testing.TB, program, name string) *Member {
 // ports, and further flags. It does not wait; see [Member.AwaitHealthy].
 func (m *Member) Restart(flags ...string) {
 	m.t.Helper()
-	m.Kill()
 	m.argv = append(m.argv, flags...)
-	log, err := os.OpenFile(m.logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	defer log.Close()
 	cmd := exec.Command(m.argv[0], m.argv[1:]...) //nolint:gosec // the arguments come from tests
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, processAttributes()
-	if err := cmd.Start(); err != nil {
-		m.t.Fatal(err)
+	if m.child == nil {
+		m.child = launch.ForTest(m.t, cmd)
+	} else {
+		m.child.Restart(m.t, cmd)
 	}
-	exited := make(chan struct{})
-	m.process, m.exited = cmd.Process, exited
-	go func() {
-		_ = cmd.Wait()
-		close(exited)
-	}()
 }
 
 // AwaitHealthy waits until the member's /health answers with 200.
 func (m *Member) AwaitHealthy() {
 	m.t.Helper()
 	probe := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	Eventually(m.t, m.Name+" is healthy", func() bool {
-		select {
-		case <-m.exited:
-			m.t.Fatalf("%s has exited", m.Name)
-		default:
-		}
+	m.child.Await(m.t, m.Name+" is healthy", func() bool {
 		resp, err := probe.Get(m.URL + "/health")
 		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	})
 }
 
 // Kill ends the member with SIGKILL and waits until it is gone.
-func (m *Member) Kill() {
-	if m.process != nil {
-		_ = m.process.Kill()
-		<-m.exited
-	}
-}
+func (m *Member) Kill() { m.child.Kill() }
 
 // Signal sends a signal to the member.
 func (m *Member) Signal(sig os.Signal) {
 	m.t.Helper()
-	if err := m.process.Signal(sig); err != nil {
+	if err := m.child.Signal(sig); err != nil {
 		m.t.Fatal(err)
 	}
 }
 
 // Log returns what the member has logged.
-func (m *Member) Log() string {
-	log, _ := os.ReadFile(m.logFile)
-	return string(log)
-}
+func (m *Member) Log() string { return m.child.Log() }
 
 // FreeAddr returns a loopback HOST:PORT that is reserved until the test ends.
 func FreeAddr(t testing.TB) string { return freeport.Address(t) }
@@ -169,9 +137,5 @@ func FreeAddr(t testing.TB) string { return freeport.Address(t) }
 // Eventually polls a condition, and fails the test if it is not true within a minute.
 func Eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not true after a minute: %s", what)
-		}
-	}
+	poll.Until(t, what, condition)
 }

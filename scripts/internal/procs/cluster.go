@@ -19,12 +19,11 @@ type Cluster struct {
 	added        int // number of members ever added; IDs are not reused
 	releasePorts []func()
 	dropped      []*Member // removed by Drop
-	launch       launcher
 }
 
 // New reserves ports and chooses directories, but starts no process. The caller must call Close.
 func New(c Config) (*Cluster, error) {
-	cl := &Cluster{config: c, launch: newLauncher()}
+	cl := &Cluster{config: c}
 	for range c.Members {
 		if _, err := cl.Add(); err != nil {
 			cl.Close()
@@ -40,7 +39,7 @@ func New(c Config) (*Cluster, error) {
 // Add creates another member with its own ports and directories, but does not start it. The caller
 // sets its Initial and State.
 func (c *Cluster) Add() (*Member, error) {
-	m := &Member{ID: c.added, Name: fmt.Sprintf("m%d", c.added), State: "new", config: &c.config, launch: c.launch}
+	m := &Member{ID: c.added, Name: fmt.Sprintf("m%d", c.added), State: "new", config: &c.config}
 	m.DataDir = filepath.Join(c.config.Dir, m.Name+".data")
 	if m.ID < len(c.config.DataDirs) {
 		m.DataDir = c.config.DataDirs[m.ID]
@@ -97,7 +96,7 @@ func (c *Cluster) StartContext(ctx context.Context) error {
 		return err
 	}
 	for _, m := range c.Members {
-		go m.process.killWhen(ctx.Done())
+		go killWhen(ctx.Done(), m.process)
 	}
 	return nil
 }
@@ -120,7 +119,6 @@ func (c *Cluster) Close() {
 	for _, m := range c.AllMembers() {
 		m.destroy()
 	}
-	c.launch.close()
 	for _, release := range c.releasePorts {
 		release()
 	}

@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/witan-kv/witan/internal/launch"
 )
 
 // Member is one server, with the URLs and files that it keeps across restarts.
@@ -27,26 +31,18 @@ type Member struct {
 	Flags   []string // more flags for this member
 
 	config *Config
-	launch launcher
 
-	process        *process
+	process        *launch.Process
 	exitExpected   bool   // the running process was told to exit
 	unexpectedExit string // describes the last unexpected exit, if any
 	status         int    // exit status of that exit
 }
 
-// process is one run of a member. done is closed when it has ended, after err was set.
-type process struct {
-	cmd  *exec.Cmd
-	done chan struct{}
-	err  error
-}
-
-func (p *process) killWhen(cancelled <-chan struct{}) {
+func killWhen(cancelled <-chan struct{}, p *launch.Process) {
 	select {
 	case <-cancelled:
-		_ = p.cmd.Process.Kill() // fails only if the process has exited
-	case <-p.done:
+		p.Kill()
+	case <-p.Done():
 	}
 }
 
@@ -58,13 +54,8 @@ func (m *Member) Start() error {
 	if m.Running() {
 		return fmt.Errorf("procs: %s is running already", m.Name)
 	}
-	log, err := os.OpenFile(m.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("procs: open log: %w", err)
-	}
-	defer log.Close()
-	cmd := exec.Command(m.config.binary(m), m.config.args(m)...) //nolint:gosec // the binary is what the caller asked to test
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd := exec.Command(m.config.binary(m), m.config.args(m)...)             //nolint:gosec // the binary is what the caller asked to test
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: runtime.GOOS == "linux"} // elsewhere Ctrl-C must reach it, or it would stay
 	cmd.Env = cleanEnvironment(os.Environ())
 	if m.config.OtherBinary != "" { // or the removal of the last older member would lock its release out
 		cmd.Env = append(cmd.Env, "WITAN_MAX_CLUSTER_VERSION=1")
@@ -72,37 +63,28 @@ func (m *Member) Start() error {
 	if m.Seam != "" {
 		cmd.Env = append(cmd.Env, seamVariable+"="+Address(string(m.Seam)))
 	}
-	p := &process{cmd: cmd, done: make(chan struct{})}
-	if err := m.launch.start(cmd); err != nil {
+	p, err := launch.Start(cmd, m.Log)
+	if err != nil {
 		return fmt.Errorf("procs: start %s: %w", m.Name, err)
 	}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.done)
-	}()
 	m.process, m.exitExpected = p, false
 	return nil
 }
 
-// Running reports whether the process exists, even if it is paused. It records an unexpected exit.
-func (m *Member) Running() bool {
-	if m.process == nil {
-		return false
-	}
-	select {
-	case <-m.process.done:
-		m.recordExit()
-		return false
-	default:
-		return true
-	}
+// cleanEnvironment removes the variables that would configure a server.
+func cleanEnvironment(env []string) []string {
+	return slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "ETCD_") || strings.HasPrefix(v, "WITAN_") })
 }
 
-func (m *Member) recordExit() {
-	if !m.exitExpected {
-		m.unexpectedExit, m.status = fmt.Sprint(m.process.err), m.process.cmd.ProcessState.ExitCode()
+// Running reports whether the process exists, even if it is paused. It records an unexpected exit.
+func (m *Member) Running() bool {
+	if m.process != nil && m.process.Exited() {
+		if state := m.process.Cmd.ProcessState; !m.exitExpected {
+			m.unexpectedExit, m.status = state.String(), state.ExitCode()
+		}
+		m.process = nil
 	}
-	m.process = nil
+	return m.process != nil
 }
 
 // Pid returns the process ID, or 0 if the member is not running.
@@ -110,7 +92,7 @@ func (m *Member) Pid() int {
 	if !m.Running() {
 		return 0
 	}
-	return m.process.cmd.Process.Pid
+	return m.process.Cmd.Process.Pid
 }
 
 // Kill sends SIGKILL and waits until the process has exited. It fails if the member is not running.
@@ -162,7 +144,7 @@ func (m *Member) sendSignal(s syscall.Signal) error {
 	if !m.Running() {
 		return fmt.Errorf("procs: %s: %w", m.Name, errNotRunning)
 	}
-	if err := m.process.cmd.Process.Signal(s); err != nil {
+	if err := m.process.Signal(s); err != nil {
 		return fmt.Errorf("procs: %s to %s: %w", s, m.Name, err)
 	}
 	return nil
@@ -176,7 +158,7 @@ func (m *Member) wait() error {
 		return fmt.Errorf("procs: %s: %w", m.Name, errNotRunning)
 	}
 	select {
-	case <-p.done:
+	case <-p.Done():
 		m.process = nil
 		return nil
 	case <-time.After(signalTimeout):
@@ -195,22 +177,18 @@ func (m *Member) WaitExit(ctx context.Context) (int, error) {
 	if p == nil {
 		return 0, fmt.Errorf("procs: %s: %w", m.Name, errNotRunning)
 	}
-	select {
-	case <-p.done:
-		m.process = nil
-		return p.cmd.ProcessState.ExitCode(), nil
-	case <-ctx.Done():
-		return 0, fmt.Errorf("procs: %s has not ended: %w", m.Name, ctx.Err())
+	state, err := p.Wait(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("procs: %s has not ended: %w", m.Name, err)
 	}
+	m.process = nil
+	return state.ExitCode(), nil
 }
 
 // destroy kills the process, if there is one, and waits for it.
 func (m *Member) destroy() {
-	if !m.Running() {
-		return
+	if m.Running() {
+		m.process.Kill()
+		m.process = nil
 	}
-	m.exitExpected = true
-	_ = m.process.cmd.Process.Kill()
-	<-m.process.done
-	m.process = nil
 }

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // cluster is one member whose "server" is a shell script, which is all that signals and logs need.
@@ -70,7 +72,7 @@ func TestPauseAndResume(t *testing.T) {
 
 func TestCrashes(t *testing.T) {
 	c, m := cluster(t, "echo all is well; echo 'panic: not so well'; exit 3")
-	await(t, func() bool { return !m.Running() })
+	poll.Until(t, "it has exited", func() bool { return !m.Running() })
 	lines, err := c.Crashes()
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +113,7 @@ func TestWaitExit(t *testing.T) {
 	if err := m.Start(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, func() bool { return !m.Running() }) // Running sees the exit before WaitExit
+	poll.Until(t, "it has exited", func() bool { return !m.Running() }) // Running sees the exit before WaitExit
 	if status, err := m.WaitExit(t.Context()); status != 3 || err != nil {
 		t.Errorf("ended with %d, %v", status, err)
 	}
@@ -135,7 +137,7 @@ func TestMembersComeAndGo(t *testing.T) {
 	}
 	tail := &Tail{Member: m, path: m.Log}
 	var said string
-	await(t, func() bool {
+	poll.Until(t, "it logs", func() bool {
 		lines, err := tail.Lines()
 		said += strings.Join(lines, "")
 		return err != nil || said != ""
@@ -204,15 +206,6 @@ func TestTailReadsWholeLines(t *testing.T) {
 		}
 		if lines, err := tail.Lines(); err != nil || fmt.Sprint(lines) != step.want {
 			t.Errorf("%v, %v, want %s", lines, err, step.want)
-		}
-	}
-}
-
-func await(t *testing.T, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !condition(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the condition did not come true")
 		}
 	}
 }

@@ -30,8 +30,8 @@ func (m *Member) Await(ctx context.Context, pause time.Duration, probe func(cont
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("procs: %s is not ready: %w", m.Name, errors.Join(last, ctx.Err()))
-		case <-p.done:
-			return fmt.Errorf("procs: %s ended while it started: %v", m.Name, p.cmd.ProcessState)
+		case <-p.Done():
+			return fmt.Errorf("procs: %s ended while it started: %v", m.Name, p.Cmd.ProcessState)
 		case <-time.After(pause):
 		}
 	}
