@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // canary is a password that must not be found anywhere.
@@ -52,17 +53,17 @@ func TestUsersOverTLS(t *testing.T) {
 	if err := os.Rename(auditFile, auditFile+".1"); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := m.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a new audit log", func() bool { _, err := os.Stat(auditFile); return err == nil })
+	poll.Until(t, "a new audit log", func() bool { _, err := os.Stat(auditFile); return err == nil })
 	stranger.expect("PUT", as("root:"+canary, g.url)+"/v2/keys/x/../a?value=v", "", "201")
 	stranger.expect("GET", as("root:not-"+canary, m.url)+"/v2/keys/a?wait=true", "", "401")
 	newCertClient(t, ca, rootCert).expect("GET", m.url+"/v2/keys/a?wait=true&waitIndex=4", "", `"value":"v"`)
 	root.expect("POST", m.url+"/v2/batch", `{"ops":[{"op":"delete","key":"/a"}]}`, "200")
 	stranger.expect("GET", m.url+"/metrics", "", "200")
-	g.stop(t, syscall.SIGTERM)
-	m.stop(t, syscall.SIGTERM)
+	g.Stop(t, syscall.SIGTERM)
+	m.Stop(t, syscall.SIGTERM)
 
 	want := []string{"GET /a [] by /root: denied 0", "GET /a [] by root/: ok 4", "POST  [/a] by root/: ok 5", "PUT /a [] by root/: ok 4"}
 	if got := auditedRequests(t, auditFile); !slices.Equal(got, want) {
@@ -71,10 +72,10 @@ func TestUsersOverTLS(t *testing.T) {
 	if text, _ := os.ReadFile(auditFile); !bytes.Contains(text, []byte(`"claimedUser":"root","certificate":"CN=stranger"`)) {
 		t.Errorf("the audit log does not name the certificate:\n%s", text)
 	}
-	if log := m.logged(); !strings.Contains(log, `"certificate":"CN=stranger","user":"root","attempts":1`) {
+	if log := m.Log(); !strings.Contains(log, `"certificate":"CN=stranger","user":"root","attempts":1`) {
 		t.Errorf("the wrong password is not logged:\n%s", log)
 	}
-	expectNoCanary(t, "the logs", m.logged()+g.logged())
+	expectNoCanary(t, "the logs", m.Log()+g.Log())
 	if err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err

@@ -28,6 +28,7 @@ import (
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // attackedCluster is two members that may open 256 files each. Member 0 is
@@ -151,7 +152,7 @@ func (c *attackedCluster) exhaustDescriptors() {
 		_ = conn.Close()
 	}
 	c.t.Logf("500 clients: the first write after them took %v", c.write(0))
-	if strings.Contains(c.members[0].logged(), "too many open files") {
+	if strings.Contains(c.members[0].Log(), "too many open files") {
 		c.t.Error("the member ran out of descriptors")
 	}
 }
@@ -180,7 +181,7 @@ func (c *attackedCluster) showBadCertificates() {
 
 // forgeMessages impersonates member 1, with its certificate and data directory.
 func (c *attackedCluster) forgeMessages() {
-	c.members[1].stop(c.t, syscall.SIGKILL)
+	c.members[1].Stop(c.t, syscall.SIGKILL)
 	var ids [2]struct {
 		ClusterID, MemberID, Instance uint64 `json:",string"`
 		Boots                         uint64
@@ -198,10 +199,10 @@ func (c *attackedCluster) forgeMessages() {
 			Dialer: peer.Dialer{TLS: credentials}, Addresses: func(uint64) []string { return c.peers[:1] },
 		})
 	}
-	eventually(c.t, "another cluster is refused", func() bool { return errors.Is(transport(cluster+1).Probe(ctx, to), peer.ErrOtherCluster) })
+	poll.Until(c.t, "another cluster is refused", func() bool { return errors.Is(transport(cluster+1).Probe(ctx, to), peer.ErrOtherCluster) })
 
 	var chunks raftio.ISnapshotConnection
-	eventually(c.t, "the forger is admitted", func() bool {
+	poll.Until(c.t, "the forger is admitted", func() bool {
 		chunks, err = transport(cluster).GetSnapshotConnection(ctx, peer.Target(to))
 		return err == nil
 	})

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -11,15 +12,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestBackupPage runs the examples of docs/backup.md against a member, and then starts the restored
 // member.
 func TestBackupPage(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("curl is not installed")
-	}
+	witantest.Program(t, "curl")
 	p := startProcess(t, t.TempDir())
 	put(t, p.url, "/dir/key", "value")
 	put(t, p.url, "/_hidden", "secret")
@@ -69,7 +70,7 @@ func TestScheduledBackups(t *testing.T) {
 	p := startProcess(t, data, flags...)
 	put(t, p.url, "/k", "v")
 	first := awaitBackups(t, dir, 2, "")
-	p.stop(t, syscall.SIGKILL) // first, or it deletes old backups while they are verified
+	p.Stop(t, syscall.SIGKILL) // first, or it deletes old backups while they are verified
 	left := ownBackups(t, dir)
 	for _, name := range left {
 		if !strings.HasPrefix(name, "a%2Fb-") {
@@ -93,14 +94,14 @@ func TestScheduledBackups(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 
 	// A restart does not trigger an early backup.
 	flags[5] = "1h"
 	p = startProcess(t, data, flags...)
 	before := ownBackups(t, dir)
 	put(t, p.url, "/k", "v2")
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 	if after := ownBackups(t, dir); after[len(after)-1] != before[len(before)-1] {
 		t.Errorf("%v were made after %v", after, before)
 	}
@@ -112,14 +113,14 @@ func TestBackupDatedInTheFuture(t *testing.T) {
 	flags := append(peerFlags(t, "a/b"), "--backup-dir", dir, "--backup-keep", "1")
 	p := startProcess(t, data, flags...)
 	first := awaitBackups(t, dir, 1, "")[0]
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 	future := first[:strings.LastIndexByte(first, '-')] + "-20990101T000000Z.wbk"
 	if err := os.Rename(filepath.Join(dir, first), filepath.Join(dir, future)); err != nil {
 		t.Fatal(err)
 	}
 	p = startProcess(t, data, flags...)
 	p.awaitLog(t, "a backup is dated in the future")
-	eventually(t, "the new backup is the only one", func() bool {
+	poll.Until(t, "the new backup is the only one", func() bool {
 		names := ownBackups(t, dir)
 		return len(names) == 1 && names[0] != future
 	})
@@ -140,15 +141,15 @@ func ownBackups(t *testing.T, dir string) []string {
 
 // awaitBackups waits until there are exactly n backups, all newer than the
 // one called after.
-func awaitBackups(t *testing.T, dir string, n int, after string) []string {
+func awaitBackups(t *testing.T, dir string, n int, after string) (names []string) {
 	t.Helper()
-	for deadline := time.Now().Add(testTimeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if names := ownBackups(t, dir); len(names) == n && names[0] > after {
-			return names
+	poll.UntilNil(t, func() error {
+		if names = ownBackups(t, dir); len(names) != n || names[0] <= after {
+			return fmt.Errorf("there are %v", names)
 		}
-	}
-	t.Fatalf("there are %v", ownBackups(t, dir))
-	return nil
+		return nil
+	})
+	return names
 }
 
 // A failed backup is logged, and the member keeps serving.
@@ -156,11 +157,7 @@ func TestScheduledBackupFails(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	touch(t, file)
 	p := startProcess(t, t.TempDir(), "--backup-dir", file, "--backup-interval", "1s")
-	for deadline := time.Now().Add(testTimeout); strings.Count(p.logged(), "a scheduled backup has failed") < 2; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing is logged")
-		}
-	}
+	p.Await(t, "two failures are logged", func() bool { return strings.Count(p.Log(), "a scheduled backup has failed") >= 2 })
 	if code, body := put(t, p.url, "/k", "v"); code != http.StatusCreated {
 		t.Errorf("%d %s", code, body)
 	}

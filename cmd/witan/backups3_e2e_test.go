@@ -14,7 +14,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // breakDownloads ends each download of a backup after 300 bytes.
@@ -52,21 +52,21 @@ func TestE2EBackupsToS3(t *testing.T) {
 	if _, err := bucket.PutObject("bucket", foreign, map[string]string{"Last-Modified": "Wed, 01 Jan 2020 00:00:00 GMT"}, strings.NewReader("x"), 1, nil); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "two backups are left beside another member's", func() bool {
-		made := strings.Count(p.logged(), "a scheduled backup was made")
+	poll.Until(t, "two backups are left beside another member's", func() bool {
+		made := strings.Count(p.Log(), "a scheduled backup was made")
 		list, err := bucket.ListBucket("bucket", nil, gofakes3.ListBucketPage{})
 		return made > 2 && err == nil && len(list.Contents) == 3 &&
 			slices.ContainsFunc(list.Contents, func(c *gofakes3.Content) bool { return c.Key == foreign })
 	})
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 
 	p = startProcess(t, data, "--backup-to", to)
-	clustertest.Eventually(t, "the age is read from the bucket", func() bool {
+	poll.Until(t, "the age is read from the bucket", func() bool {
 		_, metrics := get(t, p.url+"/metrics")
 		return strings.Contains(metrics, "\nwitan_backup_age_seconds ") && !strings.Contains(metrics, "\nwitan_backup_age_seconds +Inf")
 	})
-	p.stop(t, syscall.SIGTERM)
-	if strings.Contains(p.logged(), "a scheduled backup was made") {
+	p.Stop(t, syscall.SIGTERM)
+	if strings.Contains(p.Log(), "a scheduled backup was made") {
 		t.Error("a restart has brought a backup forward")
 	}
 

@@ -79,7 +79,7 @@ func (c certClient) readUntil(conn net.Conn, want string) {
 
 func (p *process) residentMiB(t *testing.T) int {
 	var size, pages int
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", p.Cmd.Process.Pid))
 	if err == nil {
 		_, err = fmt.Sscan(string(text), &size, &pages)
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // A member whose data directory disappears must exit at once, log the reason, and write nothing
@@ -30,15 +29,11 @@ func TestDataDirectoryLost(t *testing.T) {
 			if err := lose(dir); err != nil {
 				t.Fatal(err)
 			}
-			select {
-			case <-p.done:
-			case <-time.After(testTimeout):
-				t.Fatal("the member goes on")
-			}
-			if code := p.cmd.ProcessState.ExitCode(); code != exitFailed {
+			p.AwaitExit(t)
+			if code := p.Cmd.ProcessState.ExitCode(); code != exitFailed {
 				t.Errorf("it ended with status %d", code)
 			}
-			if !strings.Contains(p.logged(), "the data directory is lost") {
+			if !strings.Contains(p.Log(), "the data directory is lost") {
 				t.Error("it does not say why")
 			}
 			if files, _ := os.ReadDir(dir); len(files) > 0 {
@@ -59,13 +54,9 @@ func TestDataDirectoryLostAtTheEnd(t *testing.T) {
 	if err := errors.Join(removeLive(dir), os.Mkdir(dir, 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended by itself
-	select {
-	case <-p.done:
-	case <-time.After(testTimeout):
-		t.Fatal("the member goes on")
-	}
-	if p.cmd.ProcessState.Success() {
+	_ = p.Signal(syscall.SIGTERM) // it may have ended by itself
+	p.AwaitExit(t)
+	if p.Cmd.ProcessState.Success() {
 		t.Error("it ended as if nothing had happened")
 	}
 	if files, _ := os.ReadDir(dir); len(files) > 0 {

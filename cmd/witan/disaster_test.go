@@ -14,7 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // writeLog records the index of each acknowledged write, by key.
@@ -99,7 +100,7 @@ func hashes(t *testing.T, base string) string {
 
 func sameHashes(t *testing.T, members ...*process) {
 	t.Helper()
-	eventually(t, "all members have the same", func() bool {
+	poll.Until(t, "all members have the same", func() bool {
 		for _, m := range members[1:] {
 			if hashes(t, m.url) != hashes(t, members[0].url) {
 				return false
@@ -112,9 +113,6 @@ func sameHashes(t *testing.T, members ...*process) {
 // TestDisaster backs up three members under load and restores clusters of other sizes. Then it
 // continues the original cluster with --force-new-cluster.
 func TestDisaster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	members := startMembers(t, settings, dirs, "--groups", "4")
 	d := &writeLog{keys: map[string][]uint64{}}
@@ -123,11 +121,11 @@ func TestDisaster(t *testing.T) {
 	for i, m := range members {
 		writers.Go(func() { d.write(t, m.url, string(rune('p'+i)), stop) })
 	}
-	eventually(t, "enough is written", func() bool { return d.count() > 400 || t.Failed() })
+	poll.Until(t, "enough is written", func() bool { return d.count() > 400 || t.Failed() })
 	file := filepath.Join(t.TempDir(), "b.wbk")
 	index := download(t, members[1].url, file)
 	more := d.count() + 200
-	eventually(t, "more is written", func() bool { return d.count() > more || t.Failed() })
+	poll.Until(t, "more is written", func() bool { return d.count() > more || t.Failed() })
 	close(stop)
 	writers.Wait()
 
@@ -139,9 +137,9 @@ func TestDisaster(t *testing.T) {
 	})
 	t.Run("go on with one", func(t *testing.T) {
 		sameHashes(t, members...)
-		members[1].stop(t, syscall.SIGKILL)
-		members[2].stop(t, syscall.SIGKILL)
-		members[0].stop(t, syscall.SIGTERM)
+		members[1].Stop(t, syscall.SIGKILL)
+		members[2].Stop(t, syscall.SIGKILL)
+		members[0].Stop(t, syscall.SIGTERM)
 		alone := startMembers(t, settings[:1], dirs[:1], "--force-new-cluster")[0]
 		d.compare(t, alone.url, 1<<62)
 		if _, body := get(t, alone.url+"/v2/members"); strings.Count(body, `"id"`) != 1 {
@@ -151,13 +149,9 @@ func TestDisaster(t *testing.T) {
 			t.Errorf("%d %s", code, body)
 		}
 		// A former member that returns learns that it was removed, and exits with status 0.
-		back := launch(t, dirs[1], settings[1]...)
-		select {
-		case <-back.done:
-		case <-time.After(testTimeout):
-			t.Fatal("an old member stays")
-		}
-		if code := back.cmd.ProcessState.ExitCode(); code != exitOK || !strings.Contains(back.logged(), "permanently removed") {
+		back := launchMember(t, dirs[1], settings[1]...)
+		back.AwaitExit(t)
+		if code := back.Cmd.ProcessState.ExitCode(); code != exitOK || !strings.Contains(back.Log(), "permanently removed") {
 			t.Errorf("it ended with %d", code)
 		}
 	})

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,30 +20,17 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// startEtcd starts etcd 3.4 with a fresh data directory, or skips the test.
+// startEtcd starts etcd 3.4 with a fresh data directory.
 func startEtcd(t *testing.T, client string, flags ...string) {
 	t.Helper()
-	path, err := exec.LookPath("etcd")
-	if err != nil {
-		t.Skip("etcd is not installed")
-	}
-	var log bytes.Buffer
-	cmd := exec.Command(path, append([]string{
+	launch.ForTest(t, exec.Command(witantest.Program(t, "etcd"), append([]string{
 		"--enable-v2", "--data-dir", t.TempDir(), "--listen-client-urls", client, "--advertise-client-urls", client,
-	}, flags...)...)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended long ago
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("log of etcd %v:\n%s", flags, log.String())
-		}
-	})
+	}, flags...)...))
 }
 
 // newToken tells a discovery service how many members there will be and returns
@@ -62,16 +48,16 @@ func newToken(t *testing.T, service, size string) string {
 func checkCluster(t *testing.T, clients []string) {
 	t.Helper()
 	for _, c := range clients {
-		eventually(t, c+" answers", func() bool { _, ok := tryGet(t, c+"/v2/keys/?quorum=true"); return ok })
+		poll.Until(t, c+" answers", func() bool { _, ok := tryGet(t, c+"/v2/keys/?quorum=true"); return ok })
 	}
 	for i, c := range clients {
 		key := "/written" + string(rune('0'+i))
 		// Requests can fail during an election.
-		eventually(t, "PUT through "+c, func() bool { code, _ := put(t, c, key, c); return code/100 == 2 })
+		poll.Until(t, "PUT through "+c, func() bool { code, _ := put(t, c, key, c); return code/100 == 2 })
 		for _, other := range clients {
 			var code int
 			var body string
-			eventually(t, "GET through "+other, func() bool {
+			poll.Until(t, "GET through "+other, func() bool {
 				code, body = get(t, other+"/v2/keys"+key+"?quorum=true")
 				return code < http.StatusInternalServerError
 			})
@@ -90,9 +76,6 @@ func checkCluster(t *testing.T, clients []string) {
 // TestEtcdThroughWitan makes a cluster of etcd 3.4 with a witan as its
 // discovery service.
 func TestEtcdThroughWitan(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts several processes")
-	}
 	for _, groups := range []string{"1", "4"} {
 		t.Run(groups, func(t *testing.T) {
 			service := startProcess(t, t.TempDir(), "--groups", groups)
@@ -111,22 +94,19 @@ func TestEtcdThroughWitan(t *testing.T) {
 // TestWitanThroughEtcd makes a cluster of witans with etcd 3.4 as their
 // discovery service, and expects the ids that etcd would give.
 func TestWitanThroughEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts several processes")
-	}
 	service := freeURL(t)
 	peer := freeURL(t)
 	startEtcd(t, service, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
-	eventually(t, "etcd answers", func() bool { _, ok := tryGet(t, service+"/health"); return ok })
+	poll.Until(t, "etcd answers", func() bool { _, ok := tryGet(t, service+"/health"); return ok })
 	u := newToken(t, service, "3")
 	var members []*process
 	for _, name := range []string{"a", "b", "c"} {
-		members = append(members, launch(t, t.TempDir(), append(peerFlags(t, name), "--discovery", u)...))
+		members = append(members, launchMember(t, t.TempDir(), append(peerFlags(t, name), "--discovery", u)...))
 	}
 	checkCluster(t, ready(t, members))
 	for _, m := range members {
-		own := m.cmd.Args[len(m.cmd.Args)-3]
-		if want := discoveredID(own, u); !strings.Contains(m.logged(), `"member":"`+want+`"`) {
+		own := m.Cmd.Args[len(m.Cmd.Args)-3]
+		if want := discoveredID(own, u); !strings.Contains(m.Log(), `"member":"`+want+`"`) {
 			t.Errorf("the member at %s is not %s", own, want)
 		}
 	}
@@ -142,37 +122,37 @@ func TestWitanThroughWitan(t *testing.T) {
 		return slices.Concat(peerFlags(t, name), clientFlags(t), []string{"--discovery", u})
 	}
 	dir, flags := t.TempDir(), flagsOf("infra0")
-	first := launch(t, dir, flags...)
+	first := launchMember(t, dir, flags...)
 	first.awaitLog(t, "waiting for 2 more")
-	first.stop(t, syscall.SIGKILL)
+	first.Stop(t, syscall.SIGKILL)
 
-	members := []*process{launch(t, dir, flags...)}
+	members := []*process{launchMember(t, dir, flags...)}
 	members[0].awaitLog(t, "is registered already and goes on")
 	for _, name := range []string{"infra1", "infra2"} {
-		members = append(members, launch(t, t.TempDir(), flagsOf(name)...))
+		members = append(members, launchMember(t, t.TempDir(), flagsOf(name)...))
 		members[len(members)-1].awaitLog(t, "discovery: registered")
 	}
 	checkCluster(t, ready(t, members))
 
-	fourth := launch(t, t.TempDir(), append(flagsOf("infra3"), "--discovery-fallback", "exit")...)
-	<-fourth.done
-	if got := fourth.cmd.ProcessState.ExitCode(); got != exitFailed {
+	fourth := launchMember(t, t.TempDir(), append(flagsOf("infra3"), "--discovery-fallback", "exit")...)
+	fourth.AwaitExit(t)
+	if got := fourth.Cmd.ProcessState.ExitCode(); got != exitFailed {
 		t.Errorf("the fourth ended with %d", got)
 	}
-	if !strings.Contains(fourth.logged(), "discovery: cluster is full: the 3 members of "+u+" are known and this one is not among them; ") {
+	if !strings.Contains(fourth.Log(), "discovery: cluster is full: the 3 members of "+u+" are known and this one is not among them; ") {
 		t.Errorf("the fourth does not say why")
 	}
 
 	gateway := startProcess(t, t.TempDir(), flagsOf("infra4")...)
-	eventually(t, "the fifth forwards", func() bool { _, ok := tryGet(t, gateway.url+"/v2/keys/written0"); return ok })
+	poll.Until(t, "the fifth forwards", func() bool { _, ok := tryGet(t, gateway.url+"/v2/keys/written0"); return ok })
 	gateway.awaitLog(t, "falling back to proxy")
 	gateway.awaitLog(t, "proxy: endpoints found")
 
 	// From now on the service is not needed.
-	service.stop(t, syscall.SIGTERM)
-	members[0].stop(t, syscall.SIGTERM)
+	service.Stop(t, syscall.SIGTERM)
+	members[0].Stop(t, syscall.SIGTERM)
 	again := startProcess(t, dir, flags...)
-	if !strings.Contains(again.logged(), "--discovery and --discovery-srv are ignored: "+dir+" holds a member") {
+	if !strings.Contains(again.Log(), "--discovery and --discovery-srv are ignored: "+dir+" holds a member") {
 		t.Errorf("nothing is said about --discovery")
 	}
 }
@@ -180,27 +160,24 @@ func TestWitanThroughWitan(t *testing.T) {
 // TestLostDataThroughDiscovery starts a member again whose data is gone. Its
 // registration is still there, but the others know that it is not new.
 func TestLostDataThroughDiscovery(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts several processes")
-	}
 	service := startProcess(t, t.TempDir())
 	u := newToken(t, service.url, "3")
 	var members []*process
 	var flags [][]string
 	for _, name := range []string{"a", "b", "c"} {
 		flags = append(flags, append(peerFlags(t, name), "--discovery", u, "--discovery-fallback", "exit"))
-		members = append(members, launch(t, t.TempDir(), flags[len(flags)-1]...))
+		members = append(members, launchMember(t, t.TempDir(), flags[len(flags)-1]...))
 	}
 	checkCluster(t, ready(t, members))
-	members[1].stop(t, syscall.SIGKILL)
+	members[1].Stop(t, syscall.SIGKILL)
 
-	lost := launch(t, t.TempDir(), flags[1]...)
-	<-lost.done
-	if got := lost.cmd.ProcessState.ExitCode(); got != exitFailed || !strings.Contains(lost.logged(), "has already been bootstrapped") {
+	lost := launchMember(t, t.TempDir(), flags[1]...)
+	lost.AwaitExit(t)
+	if got := lost.Cmd.ProcessState.ExitCode(); got != exitFailed || !strings.Contains(lost.Log(), "has already been bootstrapped") {
 		t.Errorf("the member without its data ended with %d", got)
 	}
 
-	replaced := launch(t, t.TempDir(), append(flags[1], "--initial-cluster-state", "auto", "--replace-lost-self")...)
+	replaced := launchMember(t, t.TempDir(), append(flags[1], "--initial-cluster-state", "auto", "--replace-lost-self")...)
 	checkCluster(t, []string{members[0].url, ready(t, []*process{replaced})[0], members[2].url})
 }
 
@@ -212,16 +189,16 @@ func TestStopWhileDiscovering(t *testing.T) {
 		newToken(t, service.url, "2"):       "discovery: found 1 peer(s), waiting for 1 more",
 		freeURL(t) + "/v2/keys/nobody/here": "discovery failed and will try again",
 	} {
-		p := launch(t, t.TempDir(), append(peerFlags(t, "a"), "--discovery", u)...)
+		p := launchMember(t, t.TempDir(), append(peerFlags(t, "a"), "--discovery", u)...)
 		p.awaitLog(t, said)
 		begun := time.Now()
-		if status := p.stop(t, syscall.SIGTERM); !status.Signaled() || status.Signal() != syscall.SIGTERM {
-			t.Errorf("ended with %v", p.cmd.ProcessState)
+		if status := p.Stop(t, syscall.SIGTERM); !status.Signaled() || status.Signal() != syscall.SIGTERM {
+			t.Errorf("ended with %v", p.Cmd.ProcessState)
 		}
 		if took := time.Since(begun); took > 30*time.Second {
 			t.Errorf("ended after %v", took)
 		}
-		if !strings.Contains(p.logged(), "stopped before the member had started") {
+		if !strings.Contains(p.Log(), "stopped before the member had started") {
 			t.Error("the log does not say that it was told to stop")
 		}
 	}
@@ -243,16 +220,12 @@ func TestDiscoveryErrors(t *testing.T) {
 		t.Run(flags, func(t *testing.T) {
 			if strings.Contains(flags, "-srv") {
 				if _, _, err := net.DefaultResolver.LookupSRV(t.Context(), "etcd-server-blue", "tcp", "witan.invalid"); !isNotFound(err) {
-					t.Skipf("this machine's DNS does not deny names: %v", err)
+					t.Skipf("SKIPPED: this machine's DNS does not deny names: %v", err)
 				}
 			}
-			p := launch(t, t.TempDir(), append(peerFlags(t, "a"), strings.Fields(flags)...)...)
-			select {
-			case <-p.done:
-			case <-time.After(testTimeout):
-				t.Fatal("it goes on")
-			}
-			if got := p.cmd.ProcessState.ExitCode(); got != exitFailed || !strings.Contains(p.logged(), want) {
+			p := launchMember(t, t.TempDir(), append(peerFlags(t, "a"), strings.Fields(flags)...)...)
+			p.AwaitExit(t)
+			if got := p.Cmd.ProcessState.ExitCode(); got != exitFailed || !strings.Contains(p.Log(), want) {
 				t.Errorf("status %d, want %d and %q", got, exitFailed, want)
 			}
 		})
@@ -266,9 +239,7 @@ func isNotFound(err error) bool {
 
 // TestDiscoverySRV makes a cluster of members that know nothing but a domain.
 func TestDiscoverySRV(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts several processes")
-	}
+	launch.SkipIfShort(t) // its members are in this process, but elect in real time
 	peers := []string{freeURL(t), freeURL(t), freeURL(t)}
 	resolver := srvResolver(t, peers)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
@@ -305,7 +276,7 @@ func TestDiscoverySRV(t *testing.T) {
 	checkCluster(t, clients)
 	for i := range peers {
 		name := `"name":"infra` + string(rune('0'+i)) + `"`
-		eventually(t, name, func() bool { body, _ := tryGet(t, clients[0]+"/v2/members"); return strings.Contains(body, name) })
+		poll.Until(t, name, func() bool { body, _ := tryGet(t, clients[0]+"/v2/members"); return strings.Contains(body, name) })
 	}
 }
 

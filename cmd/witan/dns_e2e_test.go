@@ -7,6 +7,8 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestE2EDNSWithoutQuorum takes away one member after the other, with auth enabled.
@@ -22,25 +24,25 @@ func TestE2EDNSWithoutQuorum(t *testing.T) {
 
 	first := memberAt(t, settings, endpointsOf(t, gateway.url)[0])
 	second, last := (first+1)%3, (first+2)%3
-	members[first].stop(t, syscall.SIGKILL)
-	eventually(t, "two members take a write", func() bool {
+	members[first].Stop(t, syscall.SIGKILL)
+	poll.Until(t, "two members take a write", func() bool {
 		status, _ := put(t, members[last].url, "/services/web/a", "10.0.0.2:80")
 		return status == http.StatusOK
 	})
 	awaitDNS(t, "web", "10.0.0.2", members[last], gateway)
 
-	members[second].stop(t, syscall.SIGKILL)
-	eventually(t, "the last member no longer trusts its users", func() bool {
+	members[second].Stop(t, syscall.SIGKILL)
+	poll.Until(t, "the last member no longer trusts its users", func() bool {
 		status, _ := get(t, members[last].url+"/v2/services")
 		return status != http.StatusOK
 	})
 	awaitDNS(t, "web", "10.0.0.2", members[last], gateway)
 
-	members[last].stop(t, syscall.SIGKILL)
+	members[last].Stop(t, syscall.SIGKILL)
 	gateway.awaitLog(t, "DNS cannot read the services")
-	alone := launch(t, dirs[last], append(settings[last], dnsFlags...)...)
+	alone := launchMember(t, dirs[last], append(settings[last], dnsFlags...)...)
 	awaitDNS(t, "web", "SERVFAIL", alone)
 	awaitDNS(t, "web", "10.0.0.2", gateway)
-	launch(t, dirs[first], settings[first]...)
+	launchMember(t, dirs[first], settings[first]...)
 	awaitDNS(t, "web", "10.0.0.2", alone)
 }

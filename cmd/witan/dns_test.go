@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/miekg/dns"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 var dnsFlags = []string{"--listen-dns", "127.0.0.1:0", "--dns-domain", "example.test", "--bcrypt-cost", "4"}
@@ -19,8 +21,8 @@ func awaitDNS(t *testing.T, service, want string, processes ...*process) {
 	t.Helper()
 	for _, p := range processes {
 		p.awaitLog(t, "listening for DNS queries on ")
-		address := regexp.MustCompile(`listening for DNS queries on ([\d.:]+)`).FindStringSubmatch(p.logged())[1]
-		eventually(t, service+" is "+want+" at "+address, func() bool {
+		address := regexp.MustCompile(`listening for DNS queries on ([\d.:]+)`).FindStringSubmatch(p.Log())[1]
+		poll.Until(t, service+" is "+want+" at "+address, func() bool {
 			m, err := dns.Exchange(new(dns.Msg).SetQuestion(service+".service.example.test.", dns.TypeA), address)
 			if err == nil && len(m.Answer) == 1 {
 				return m.Answer[0].(*dns.A).A.String() == want
@@ -82,9 +84,9 @@ func TestDNSFollowsKeysAndPermissions(t *testing.T) {
 		t.Error("the gateway has not counted its refusals")
 	}
 
-	member.stop(t, syscall.SIGKILL)
+	member.Stop(t, syscall.SIGKILL)
 	awaitDNS(t, "web", "10.0.0.1", gateway)
-	gateway.stop(t, syscall.SIGTERM)
+	gateway.Stop(t, syscall.SIGTERM)
 	gateway.awaitLog(t, "witan has stopped")
 }
 

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // example is a command in a document, with its expected output.
@@ -35,21 +37,10 @@ func runCurlPage(t *testing.T, page string, atLeast int) {
 	}
 }
 
-// needCurl skips the test if curl is missing, except in CI.
-func needCurl(t *testing.T) {
-	t.Helper()
-	if _, err := exec.LookPath("curl"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("curl is not installed")
-	}
-}
-
 // runExample runs an example after it has replaced the URLs in it.
 func runExample(t *testing.T, e example, real *strings.Replacer) {
 	t.Helper()
-	needCurl(t)
+	witantest.Program(t, "curl")
 	command := real.Replace(e.command) + " --silent --show-error --max-time 30"
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", command).Output()
 	if err != nil {

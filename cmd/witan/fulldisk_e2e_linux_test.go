@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // smallDisk returns a data directory on a file system of 200 MiB.
@@ -54,7 +56,7 @@ func incompressible() string {
 // putWhenAccepted repeats a write while the member is read-only.
 func putWhenAccepted(t *testing.T, m *process, key, value string) {
 	t.Helper()
-	eventually(t, "a write is accepted", func() bool {
+	poll.Until(t, "a write is accepted", func() bool {
 		status, body := put(t, m.url, key, value)
 		if status >= http.StatusMultipleChoices && !strings.Contains(body, "read-only") {
 			t.Fatalf("PUT %s: %d %.200s", key, status, body)
@@ -76,7 +78,7 @@ func TestE2EHistoryGivesWayOnASmallDisk(t *testing.T) {
 	if _, body := get(t, m.url+"/v2/keys/k?wait=true&waitIndex=10"); !strings.Contains(body, `"errorCode":401`) {
 		t.Errorf("a watch from a dropped index: %.200s", body)
 	}
-	m.stop(t, syscall.SIGKILL)
+	m.Stop(t, syscall.SIGKILL)
 	m = startProcess(t, dir)
 	if _, value := get(t, m.url+"/v2/keys/k?raw=true"); value != last {
 		t.Error("the last value is lost after a kill")
@@ -84,9 +86,9 @@ func TestE2EHistoryGivesWayOnASmallDisk(t *testing.T) {
 	for range 30 { // more than a full disk keeps
 		putWhenAccepted(t, m, "/k", last)
 	}
-	m.stop(t, syscall.SIGTERM)
+	m.Stop(t, syscall.SIGTERM)
 	fillDisk(t, dir, 40<<20)
-	launch(t, dir).awaitLog(t, "disk space is short")
+	launchMember(t, dir).awaitLog(t, "disk space is short")
 }
 
 // TestE2EDeletesFreeAFullDisk fills the disk with live keys, and deletes half of them in every way.
@@ -121,7 +123,7 @@ func TestE2EDeletesFreeAFullDisk(t *testing.T) {
 				putWhenAccepted(t, m, fmt.Sprint("/new/", i), incompressible())
 			}
 
-			m.stop(t, syscall.SIGKILL)
+			m.Stop(t, syscall.SIGKILL)
 			m = startProcess(t, dir, "--groups", groups)
 			for i, want := range values {
 				status, got := get(t, m.url+"/v2/keys"+key(i)+"?raw=true")
@@ -129,7 +131,7 @@ func TestE2EDeletesFreeAFullDisk(t *testing.T) {
 					t.Fatalf("after a kill, %s gives status %d and %d bytes", key(i), status, len(got))
 				}
 			}
-			m.stop(t, syscall.SIGTERM)
+			m.Stop(t, syscall.SIGTERM)
 			if out, err := exec.CommandContext(t.Context(), "witan", "verify", dir).CombinedOutput(); err != nil {
 				t.Errorf("verify: %v\n%s", err, out)
 			}
@@ -160,16 +162,16 @@ func TestE2EV3OnASmallDisk(t *testing.T) {
 		return true
 	}
 	for range 2200 {
-		eventually(t, "a put is accepted", func() bool { return accepted("k") })
+		poll.Until(t, "a put is accepted", func() bool { return accepted("k") })
 	}
 	m.awaitLog(t, "compacted early")
 	m.awaitLog(t, "history-limit")
 
 	keys := 0
 	for ; keys < 500; keys++ { // a refusal before that ends when the history is cut
-		eventually(t, "a put is accepted", func() bool { return accepted(fmt.Sprint("live/", keys)) })
+		poll.Until(t, "a put is accepted", func() bool { return accepted(fmt.Sprint("live/", keys)) })
 	}
-	eventually(t, "the alarm is raised", func() bool {
+	poll.Until(t, "the alarm is raised", func() bool {
 		for accepted(fmt.Sprint("live/", keys)) {
 			keys++
 		}
@@ -179,10 +181,10 @@ func TestE2EV3OnASmallDisk(t *testing.T) {
 		t.Fatalf("deleting %d keys: %.200s", keys, body)
 	}
 	for i := range keys / 2 { // this needs the space of the deleted keys
-		eventually(t, "a put is accepted again", func() bool { return accepted(fmt.Sprint("new/", i)) })
+		poll.Until(t, "a put is accepted again", func() bool { return accepted(fmt.Sprint("new/", i)) })
 	}
 
-	m.stop(t, syscall.SIGKILL)
+	m.Stop(t, syscall.SIGKILL)
 	m = startProcess(t, dir)
 	if body := call("kv/range", `{"key":%q}`, encode(fmt.Sprint("new/", keys/2-1))); !strings.Contains(body, last) {
 		t.Errorf("the last value is lost after a kill: %.200s", body)

@@ -16,6 +16,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // endpointsOf returns the members that a gateway uses, in order of preference.
@@ -122,14 +125,11 @@ func follow(t *testing.T, base string, seen func(int64)) {
 // TestGatewayUnderLoad kills the member that the gateway uses, three times, during writes and
 // watches. Clients must see only documented errors, and each event exactly once.
 func TestGatewayUnderLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs a cluster under load")
-	}
 	flags, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	members := startMembers(t, flags, dirs)
 	initial := flags[0][len(flags[0])-1] // of --initial-cluster
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", initial, "--proxy-refresh-interval", "500", "--proxy-failure-wait", "500")
-	eventually(t, "the gateway knows all members", func() bool { return len(endpointsOf(t, g.url)) == 3 })
+	poll.Until(t, "the gateway knows all members", func() bool { return len(endpointsOf(t, g.url)) == 3 })
 	g.awaitLog(t, "proxy: endpoints found [")
 
 	var w writer
@@ -140,19 +140,19 @@ func TestGatewayUnderLoad(t *testing.T) {
 	progress := func(what string) {
 		t.Helper()
 		from := w.acked.Load()
-		eventually(t, "writes "+what, func() bool { return w.acked.Load() > from+20 })
+		poll.Until(t, "writes "+what, func() bool { return w.acked.Load() > from+20 })
 	}
 	progress("with all members")
 	for range 3 {
 		i := memberAt(t, flags, endpointsOf(t, g.url)[0])
-		members[i].stop(t, syscall.SIGKILL)
+		members[i].Stop(t, syscall.SIGKILL)
 		progress("without " + flags[i][1])
 		members[i] = startProcess(t, dirs[i], flags[i]...)
 		progress("with " + flags[i][1] + " again")
 	}
 	close(stop)
 	<-written
-	eventually(t, "the last write", func() bool { code, _ := put(t, g.url, "/load/last", "last"); return code/100 == 2 })
+	poll.Until(t, "the last write", func() bool { code, _ := put(t, g.url, "/load/last", "last"); return code/100 == 2 })
 	<-followed
 	if !slices.IsSorted(values) || len(slices.Compact(slices.Clone(values))) != len(values) {
 		t.Error("events came twice or out of order")
@@ -179,32 +179,32 @@ func TestGatewayFollows(t *testing.T) {
 	a := startProcess(t, t.TempDir(), first...)
 	dir := t.TempDir()
 	g := startProcess(t, dir, "--proxy", "on", "--initial-cluster", "a="+first[3], "--proxy-refresh-interval", "200")
-	eventually(t, "the gateway knows a", func() bool { return slices.Equal(endpointsOf(t, g.url), []string{a.url}) })
+	poll.Until(t, "the gateway knows a", func() bool { return slices.Equal(endpointsOf(t, g.url), []string{a.url}) })
 
 	second := append(peerFlags(t, "b"), clientFlags(t)...)
 	if code, body := post(t, g.url+"/v2/members", `{"peerURLs":["`+second[3]+`"]}`); code != http.StatusCreated {
 		t.Fatalf("POST: %d %s", code, body)
 	}
 	b := startProcess(t, t.TempDir(), append(second, "--initial-cluster", "a="+first[3]+",b="+second[3], "--initial-cluster-state", "existing")...)
-	eventually(t, "the gateway knows both", func() bool { return len(endpointsOf(t, g.url)) == 2 })
+	poll.Until(t, "the gateway knows both", func() bool { return len(endpointsOf(t, g.url)) == 2 })
 
 	id := idOf(t, g.url, "a") // once: a DELETE that fails may still have removed it
-	eventually(t, "a is removed", func() bool {
+	poll.Until(t, "a is removed", func() bool {
 		code, _ := send(t, http.MethodDelete, g.url+"/v2/members/"+id)
 		return code == http.StatusNoContent || code == http.StatusGone
 	})
-	<-a.done
-	if got := a.cmd.ProcessState.ExitCode(); got != exitOK {
+	a.AwaitExit(t)
+	if got := a.Cmd.ProcessState.ExitCode(); got != exitOK {
 		t.Errorf("a ended with %d", got)
 	}
-	eventually(t, "the gateway knows b alone", func() bool { return slices.Equal(endpointsOf(t, g.url), []string{b.url}) })
-	eventually(t, "b answers", func() bool { code, _ := put(t, g.url, "/k", "v"); return code/100 == 2 })
+	poll.Until(t, "the gateway knows b alone", func() bool { return slices.Equal(endpointsOf(t, g.url), []string{b.url}) })
+	poll.Until(t, "b answers", func() bool { code, _ := put(t, g.url, "/k", "v"); return code/100 == 2 })
 
-	if status := g.stop(t, syscall.SIGTERM); status.Signal() != syscall.SIGTERM || !strings.Contains(g.logged(), "witan has stopped") {
-		t.Errorf("the gateway ended with %v", g.cmd.ProcessState)
+	if status := g.Stop(t, syscall.SIGTERM); status.Signal() != syscall.SIGTERM || !strings.Contains(g.Log(), "witan has stopped") {
+		t.Errorf("the gateway ended with %v", g.Cmd.ProcessState)
 	}
 	again := startProcess(t, dir, "--proxy", "off") // the directory is a gateway's
-	eventually(t, "the gateway is back", func() bool {
+	poll.Until(t, "the gateway is back", func() bool {
 		body, ok := tryGet(t, again.url+"/v2/keys/k")
 		return ok && strings.Contains(body, `"value":"v"`)
 	})
@@ -233,7 +233,7 @@ func TestReadOnlyGateway(t *testing.T) {
 	a := startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy", "readonly", "--initial-cluster", "a="+f[3])
 	put(t, a.url, "/k", "v")
-	eventually(t, "the gateway reads", func() bool {
+	poll.Until(t, "the gateway reads", func() bool {
 		body, ok := tryGet(t, g.url+"/v2/keys/k")
 		return ok && strings.Contains(body, `"value":"v"`)
 	})
@@ -248,7 +248,7 @@ func TestGatewayAccessFlags(t *testing.T) {
 	startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy=on", "--initial-cluster", "a="+f[3],
 		"--host-whitelist=127.0.0.1,kv.example", "--cors=http://app.example", "--audit-log=-", "--enable-pprof")
-	eventually(t, "the gateway reads", func() bool {
+	poll.Until(t, "the gateway reads", func() bool {
 		body, ok := tryGet(t, g.url+"/v2/keys/")
 		return ok && strings.Contains(body, `"action"`)
 	})
@@ -309,7 +309,7 @@ func TestGatewayTellsSystemd(t *testing.T) {
 		if code, body := get(t, g.url+"/readyz"); code != http.StatusServiceUnavailable {
 			t.Errorf("/readyz: %d %s", code, body)
 		}
-		g.stop(t, syscall.SIGTERM)
+		g.Stop(t, syscall.SIGTERM)
 	}
 }
 
@@ -337,11 +337,11 @@ func TestGatewayMistakes(t *testing.T) {
 // TestPagesThroughGateway runs the requests of the tutorial and of the page about gateways against
 // one.
 func TestPagesThroughGateway(t *testing.T) {
-	needCurl(t)
+	witantest.Program(t, "curl")
 	f := append(peerFlags(t, "default"), clientFlags(t)...)
 	a := startProcess(t, t.TempDir(), f...)
 	g := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "default="+f[3])
-	eventually(t, "the gateway is ready", func() bool { _, ok := tryGet(t, g.url+"/readyz"); return ok })
+	poll.Until(t, "the gateway is ready", func() bool { _, ok := tryGet(t, g.url+"/readyz"); return ok })
 	const shownClient, shownPeer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	shown := strings.NewReplacer(a.url, shownClient, f[3], shownPeer)
 	for _, all := range [][]example{tutorialRequests(t), examples(t, "../../docs/gateway.md")} {

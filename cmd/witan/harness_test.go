@@ -1,137 +1,80 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
-	"encoding/json"
 	"io"
 	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // testTimeout is how long anything may take before a test gives up.
-const testTimeout = 60 * time.Second
+const testTimeout = poll.Limit
 
 // process is witan running as a child process.
 type process struct {
-	cmd   *exec.Cmd
-	url   string        // of its client port, set by await
-	ready chan string   // its client ports, as it opens them
-	done  chan struct{} // closed when it has ended
-
-	mu  sync.Mutex
-	log bytes.Buffer // guarded by mu
+	*launch.Child
+	url     string // of its client port, set by await
+	awaited int    // how many ports await has seen
 }
 
 // startProcess starts a member with its data in dir and returns when it is
 // ready to serve.
 func startProcess(t *testing.T, dir string, flags ...string) *process {
 	t.Helper()
-	p := launch(t, dir, flags...)
+	p := launchMember(t, dir, flags...)
 	p.await(t)
 	return p
 }
 
-// launch starts a member that may have to wait for others before it is ready.
-func launch(t *testing.T, dir string, flags ...string) *process {
+// launchMember starts a member that may have to wait for others before it is ready.
+func launchMember(t *testing.T, dir string, flags ...string) *process {
 	t.Helper()
-	return launchCommand(t, exec.Command("witan", append([]string{
+	return launchCommand(t, memberCommand(dir, flags...))
+}
+
+func memberCommand(dir string, flags ...string) *exec.Cmd {
+	return exec.Command("witan", append([]string{
 		"--data-dir", dir,
 		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:2379",
 		"--listen-peer-urls", "http://127.0.0.1:0",
-	}, flags...)...))
+	}, flags...)...)
 }
 
-// launchCommand is launch for a command line of the test's own.
+// launchCommand is launchMember for a command line of the test's own.
 func launchCommand(t *testing.T, cmd *exec.Cmd) *process {
 	t.Helper()
-	p := &process{cmd: cmd, ready: make(chan string, 8), done: make(chan struct{})}
-	stderr, err := p.cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go p.read(stderr)
-	t.Cleanup(func() {
-		_ = p.cmd.Process.Kill() // it may have ended long ago
-		<-p.done
-		if t.Failed() {
-			t.Logf("log of witan:\n%s", p.logged())
-		}
-	})
-	return p
+	return &process{Child: launch.ForTest(t, cmd)}
 }
 
-// await returns when the member is ready to serve.
+var readyLine = regexp.MustCompile(`"message":"ready to serve client requests on ([^"]+)"`)
+
+// await returns when the member is ready to serve at one more port.
 func (p *process) await(t *testing.T) {
 	t.Helper()
-	select {
-	case p.url = <-p.ready:
-	case <-p.done:
-		t.Fatalf("witan ended: %v", p.cmd.ProcessState)
-	case <-time.After(testTimeout):
-		t.Fatal("witan is not ready")
-	}
-}
-
-// read keeps the log and sends the URL of every "ready" line.
-func (p *process) read(stderr io.Reader) {
-	lines := bufio.NewScanner(stderr)
-	for lines.Scan() {
-		p.mu.Lock()
-		p.log.WriteString(lines.Text() + "\n")
-		p.mu.Unlock()
-		var line struct{ Message string }
-		if json.Unmarshal(lines.Bytes(), &line) != nil {
-			continue // a panic is not JSON
-		}
-		if u, ok := strings.CutPrefix(line.Message, "ready to serve client requests on "); ok {
-			p.ready <- u
-		}
-	}
-	_ = p.cmd.Wait() // the tests look at ProcessState
-	close(p.done)
+	var lines [][]string
+	p.Await(t, "witan is ready", func() bool {
+		lines = readyLine.FindAllStringSubmatch(p.Log(), -1)
+		return len(lines) > p.awaited
+	})
+	p.url = lines[p.awaited][1]
+	p.awaited++
 }
 
 // awaitLog waits until the log contains text.
 func (p *process) awaitLog(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, "the log says "+text, func() bool { return strings.Contains(p.logged(), text) })
-}
-
-// logged returns the log as far as it has come through the pipe. That is certain only up to the
-// "ready" line after await, and to the end after stop. Use awaitLog for other lines.
-func (p *process) logged() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.log.String()
-}
-
-// stop sends a signal and waits for the end.
-func (p *process) stop(t *testing.T, s syscall.Signal) syscall.WaitStatus {
-	t.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case <-p.done:
-	case <-time.After(testTimeout):
-		t.Fatalf("witan still runs after %v", s)
-	}
-	return p.cmd.ProcessState.Sys().(syscall.WaitStatus)
+	p.Await(t, "the log says "+text, func() bool { return strings.Contains(p.Log(), text) })
 }
 
 // put writes a key and returns the status and the body.
@@ -205,16 +148,6 @@ func tryGet(t *testing.T, u string) (body string, ok bool) {
 	return b.String(), err == nil && resp.StatusCode == http.StatusOK
 }
 
-// eventually polls ok until it is true, and fails the test after testTimeout.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(testTimeout); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for: %s", what)
-		}
-	}
-}
-
 // ready waits for members and returns their client URLs.
 func ready(t *testing.T, members []*process) []string {
 	t.Helper()
@@ -260,7 +193,7 @@ func startMembers(t *testing.T, settings [][]string, dirs []string, flags ...str
 	t.Helper()
 	members := make([]*process, len(dirs))
 	for i, dir := range dirs {
-		members[i] = launch(t, dir, append(settings[i], flags...)...)
+		members[i] = launchMember(t, dir, append(settings[i], flags...)...)
 	}
 	ready(t, members)
 	return members

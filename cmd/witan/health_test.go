@@ -9,8 +9,8 @@ func TestHealthCommand(t *testing.T) {
 	t.Parallel()
 	ready := startProcess(t, t.TempDir()).url
 	// This member waits for a second one that never starts.
-	waiting := freeURL(t)
-	launch(t, t.TempDir(), "--listen-client-urls", waiting, "--initial-cluster", "default=http://localhost:2380,other=http://127.0.0.1:1")
+	waiting, peer, dead := freeURL(t), freeURL(t), freeURL(t)
+	launchMember(t, t.TempDir(), "--listen-client-urls", waiting, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer+",other="+dead)
 
 	for _, tt := range []struct {
 		args, env string
@@ -22,7 +22,7 @@ func TestHealthCommand(t *testing.T) {
 		{"--wait 1m", "ETCD_LISTEN_CLIENT_URLS=" + waiting + " WITAN_LISTEN_METRICS_URLS=" + ready, exitOK, ready + " is healthy"},
 		{"--wait 1m --live --endpoints " + waiting, "", exitOK, waiting + " is healthy"},
 		{"--timeout 1m --endpoints " + waiting, "", exitFailed, waiting + " is unhealthy: …start…"},
-		{"--timeout 1m --live --endpoints http://127.0.0.1:1," + ready, "", exitFailed, "http://127.0.0.1:1 is unhealthy: …refused\n" + ready + " is healthy"},
+		{"--timeout 1m --live --endpoints " + dead + "," + ready, "", exitFailed, dead + " is unhealthy: …refused\n" + ready + " is healthy"},
 		{"--timeout 1m --endpoints " + ready + "/x", "", exitFailed, "… is unhealthy: /x/readyz answers 404 Not Found"},
 		{"--endpoints localhost:2379", "", exitUsage, "witan: --endpoints: … is not a URL; …\n…"},
 		{ready, "", exitUsage, "witan: … is not a flag; …\n…"},

@@ -18,7 +18,7 @@ func freeURL6(t *testing.T) string {
 		if os.Getenv("CI") != "" {
 			t.Fatal(err)
 		}
-		t.Skipf("no IPv6: %v", err)
+		t.Skipf("SKIPPED: no IPv6: %v", err)
 	}
 	t.Cleanup(release)
 	return "http://" + address
@@ -29,9 +29,9 @@ func freeURL6(t *testing.T) string {
 func TestIPv6AndHostNames(t *testing.T) {
 	six, name := freeURL6(t), strings.Replace(freeURL(t), "127.0.0.1", "localhost", 1)
 	client := freeURL6(t)
-	a := launch(t, t.TempDir(), "--name", "six", "--listen-client-urls", client, "--advertise-client-urls", client,
+	a := launchMember(t, t.TempDir(), "--name", "six", "--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", six, "--initial-advertise-peer-urls", six, "--initial-cluster", "six="+six+",name="+name)
-	b := launch(t, t.TempDir(), "--name", "name", "--listen-client-urls", "http://[::]:0,http://localhost:0",
+	b := launchMember(t, t.TempDir(), "--name", "name", "--listen-client-urls", "http://[::]:0,http://localhost:0",
 		"--listen-peer-urls", name, "--initial-advertise-peer-urls", name, "--initial-cluster", "six="+six+",name="+name)
 	a.await(t)
 	b.await(t)
@@ -87,6 +87,6 @@ func linkLocalURL(t *testing.T) string {
 			}
 		}
 	}
-	t.Skip("no link-local address")
+	t.Skip("SKIPPED: no link-local address")
 	return ""
 }

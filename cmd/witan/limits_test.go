@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestLimitFlags exceeds the limits of a member, and the lower limits of a gateway.
@@ -41,7 +42,7 @@ func TestLimitFlags(t *testing.T) {
 	c.await("GET", g.url+"/version?"+x(10_000), "431 Request")
 
 	watch := func(target string) (body io.Closer) {
-		eventually(t, target+" is admitted", func() bool {
+		poll.Until(t, target+" is admitted", func() bool {
 			resp, err := c.Get(target)
 			if err != nil {
 				t.Fatal(err)

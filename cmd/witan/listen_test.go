@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func TestListenSaysWhichAddressIsTaken(t *testing.T) {
@@ -69,7 +71,7 @@ func TestMetricsURLs(t *testing.T) {
 	startProcess(t, t.TempDir(), "--listen-metrics-urls", at, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers)
 	startProcess(t, t.TempDir(), "--proxy=on", "--initial-cluster", "default="+peers, "--listen-metrics-urls", atGateway)
 	for _, u := range []string{at, atGateway} {
-		eventually(t, "it answers", func() bool { body, ok := tryGet(t, u+"/livez"); return ok && strings.Contains(body, "ok") })
+		poll.Until(t, "it answers", func() bool { body, ok := tryGet(t, u+"/livez"); return ok && strings.Contains(body, "ok") })
 		if status, _ := get(t, u+"/v2/keys"); status != http.StatusNotFound {
 			t.Errorf("%s/v2/keys: %d", u, status)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestMemberInProcess runs a member in this process, as main does.
@@ -78,13 +79,13 @@ func TestStopWhileStarting(t *testing.T) {
 // waitForListener waits until the URL accepts connections.
 func waitForListener(t *testing.T, u string) {
 	t.Helper()
-	for end := time.Now().Add(testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", address(u)); err == nil {
-			_ = conn.Close()
-			return
+	poll.UntilNil(t, func() error {
+		conn, err := net.Dial("tcp", address(u))
+		if err != nil {
+			return err
 		}
-	}
-	t.Fatalf("nobody listens at %s", u)
+		return conn.Close()
+	})
 }
 
 // testConfig is a valid configuration of a lone member on free ports.
@@ -116,7 +117,7 @@ func TestReadyLines(t *testing.T) {
 		"enabled capabilities for version 3.7",
 		"ready to serve client requests",
 	} {
-		if !strings.Contains(p.logged(), line) {
+		if !strings.Contains(p.Log(), line) {
 			t.Errorf("the log lacks %q", line)
 		}
 	}
@@ -124,9 +125,6 @@ func TestReadyLines(t *testing.T) {
 
 // A removed member exits with status 0 even if a request outlasts drainTime.
 func TestRemovedWithRequestInProgress(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts several processes")
-	}
 	t.Parallel()
 	members := startMembers(t, membersNamed(t, "a", "b"), []string{t.TempDir(), t.TempDir()}, "--body-timeout=1h")
 	a, b := members[0], members[1]
@@ -142,16 +140,12 @@ func TestRemovedWithRequestInProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := idOf(t, a.url, "a")
-	eventually(t, "a is removed", func() bool {
+	poll.Until(t, "a is removed", func() bool {
 		code, _ := send(t, http.MethodDelete, b.url+"/v2/members/"+id)
 		return code == http.StatusNoContent || code == http.StatusGone
 	})
-	select {
-	case <-a.done:
-	case <-time.After(testTimeout):
-		t.Fatal("the removed member still runs")
-	}
-	if got := a.cmd.ProcessState.ExitCode(); got != exitOK {
+	a.AwaitExit(t)
+	if got := a.Cmd.ProcessState.ExitCode(); got != exitOK {
 		t.Errorf("exit status %d", got)
 	}
 }

@@ -7,14 +7,15 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestE2EMembersWithEtcdctlV3 replaces the only member of a cluster by way of a learner, with the real
 // etcdctl and the settings that it prints.
 func TestE2EMembersWithEtcdctlV3(t *testing.T) {
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("SKIPPED: etcdctl is not installed")
-	}
+	witantest.Program(t, "etcdctl")
 	try := func(endpoint string, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), "etcdctl", args...)
 		cmd.Env = append(os.Environ(), "ETCDCTL_API=3", "ETCDCTL_ENDPOINTS="+endpoint, "ETCDCTL_COMMAND_TIMEOUT=1m", "ETCDCTL_DIAL_TIMEOUT=1m")
@@ -49,7 +50,7 @@ func TestE2EMembersWithEtcdctlV3(t *testing.T) {
 	expect("k\nv\n", b, "get", "k")
 	expect("bad leader transferee", a, "move-leader", idB)
 
-	eventually(t, "b is promoted", func() bool { return strings.Contains(try(a, "member", "promote", idB), "promoted in cluster") })
+	poll.Until(t, "b is promoted", func() bool { return strings.Contains(try(a, "member", "promote", idB), "promoted in cluster") })
 	expect("Leadership transferred from "+idA+" to "+idB, a, "move-leader", idB)
 	expect("removed from cluster", a, "member", "remove", idA)
 	first.awaitLog(t, "permanently removed")

@@ -14,13 +14,10 @@ import (
 func TestDataDirWithSpecialCharacters(t *testing.T) {
 	t.Parallel()
 	names := []string{"d[1]", "d*1", `x\y`, "100%s", "[", "a?b#c d", "no space left on device"}
-	if testing.Short() {
-		names = names[:1]
-	}
 	parent := t.TempDir()
 	neighbor := startProcess(t, filepath.Join(parent, "d1"))
 	put(t, neighbor.url, "/k", "neighbor")
-	neighbor.stop(t, syscall.SIGKILL)
+	neighbor.Stop(t, syscall.SIGKILL)
 	for _, name := range names {
 		dir := filepath.Join(parent, name)
 		for round := range 3 {
@@ -33,8 +30,8 @@ func TestDataDirWithSpecialCharacters(t *testing.T) {
 					t.Fatalf("%s: %d %s", name, status, body)
 				}
 			}
-			p.stop(t, syscall.SIGKILL)
-			if strings.Contains(p.logged(), "damaged") {
+			p.Stop(t, syscall.SIGKILL)
+			if strings.Contains(p.Log(), "damaged") {
 				t.Errorf("%s is taken for damaged", name)
 			}
 		}

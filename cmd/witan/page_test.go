@@ -110,13 +110,13 @@ func shownCluster(t *testing.T) names {
 	initial := "infra1=" + peers[0] + ",infra2=" + peers[1] + ",infra3=" + peers[2]
 	members := make([]*process, len(peers))
 	for i, u := range peers {
-		members[i] = launch(t, t.TempDir(), "--name", []string{"infra1", "infra2", "infra3"}[i], "--initial-cluster", initial,
+		members[i] = launchMember(t, t.TempDir(), "--name", []string{"infra1", "infra2", "infra3"}[i], "--initial-cluster", initial,
 			"--listen-peer-urls", u, "--initial-advertise-peer-urls", u)
 	}
 	for _, p := range members {
 		p.await(t)
 	}
-	members[2].stop(t, syscall.SIGTERM)
+	members[2].Stop(t, syscall.SIGTERM)
 	const client = "http://127.0.0.1:2379"
 	real, page = append(real, client, members[0].url), append(page, members[0].url, client)
 	// Only URLs are replaced. Bare addresses in socket errors stay as they are.

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // Writes whose clients give up while a member or a gateway is paused are not applied when it wakes.
@@ -92,7 +93,7 @@ func abandonWrites(t *testing.T, p *process, secure *tls.Config) {
 		answer, _ := io.ReadAll(c) // what is missing fails the comparison
 		return string(answer)
 	}
-	eventually(t, "v3 is served", func() bool { return strings.Contains(likeNetcat("GET /v3/keys/none"), " 404 ") })
+	poll.Until(t, "v3 is served", func() bool { return strings.Contains(likeNetcat("GET /v3/keys/none"), " 404 ") })
 
 	// The first connection goes to grpc-go, and the second to the relay.
 	var clients []pb.KVClient
@@ -120,8 +121,8 @@ func abandonWrites(t *testing.T, p *process, secure *tls.Config) {
 	}
 	conns := []net.Conn{connect(), connect(), connect(), connect()}
 
-	_ = p.cmd.Process.Signal(syscall.SIGSTOP)
-	if err := unix.Waitid(unix.P_PID, p.cmd.Process.Pid, new(unix.Siginfo), unix.WSTOPPED, nil); err != nil {
+	_ = p.Signal(syscall.SIGSTOP)
+	if err := unix.Waitid(unix.P_PID, p.Cmd.Process.Pid, new(unix.Siginfo), unix.WSTOPPED, nil); err != nil {
 		t.Fatal(err)
 	}
 	for i, w := range writes {
@@ -143,7 +144,7 @@ func abandonWrites(t *testing.T, p *process, secure *tls.Config) {
 	for _, c := range conns {
 		_ = c.Close()
 	}
-	_ = p.cmd.Process.Signal(syscall.SIGCONT)
+	_ = p.Signal(syscall.SIGCONT)
 
 	if got := likeNetcat("PUT /v2/keys/new?value=1"); !strings.Contains(got, " 201 ") {
 		t.Errorf("a new client that half-closes got %q", got)

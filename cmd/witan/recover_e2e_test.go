@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // wantSubcommand runs witan to its end, and checks its status and parts of its output.
@@ -32,7 +32,7 @@ func wantSubcommand(t *testing.T, args []string, status int, parts ...string) st
 // mustSetKey writes a key, through elections if need be.
 func mustSetKey(t *testing.T, p *process, key string) {
 	t.Helper()
-	clustertest.Eventually(t, key+" is written", func() bool {
+	poll.Until(t, key+" is written", func() bool {
 		code, _ := put(t, p.url, key+"?prevExist=false", "v")
 		return code == http.StatusCreated || code == http.StatusPreconditionFailed
 	})
@@ -54,12 +54,12 @@ func TestE2ERecover(t *testing.T) {
 	a, b := dirs[0], dirs[1]
 	mustSetKey(t, members[1], "/k/early")
 	wantSubcommand(t, []string{"recover", "--apply", a}, exitFailed, "stop the member first")
-	members[1].stop(t, syscall.SIGTERM)
+	members[1].Stop(t, syscall.SIGTERM)
 	mustSetKey(t, members[0], "/k/late")
 	for _, i := range []int{0, 2} {
-		members[i].stop(t, syscall.SIGTERM)
+		members[i].Stop(t, syscall.SIGTERM)
 	}
-	members[3].stop(t, syscall.SIGKILL)
+	members[3].Stop(t, syscall.SIGKILL)
 
 	before := checksumOfDir(t, a)
 	wantSubcommand(t, append([]string{"recover"}, dirs...), exitOK, "No recovery is needed")

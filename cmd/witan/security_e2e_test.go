@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -68,7 +69,7 @@ func TestE2EDiscoveryOverTLS(t *testing.T) {
 	c.await("PUT", token+"/_config/size?value=2", `"set"`)
 	var members []*process
 	for _, name := range []string{"a", "b"} {
-		members = append(members, launch(t, t.TempDir(), slices.Concat(urlFlags(name, freeHTTPS(t), freeHTTPS(t)), flags, []string{"--discovery", token})...))
+		members = append(members, launchMember(t, t.TempDir(), slices.Concat(urlFlags(name, freeHTTPS(t), freeHTTPS(t)), flags, []string{"--discovery", token})...))
 	}
 	urls := ready(t, members)
 	c.await("PUT", urls[0]+"/v2/keys/k?value=v", `"set"`)
@@ -84,9 +85,9 @@ func TestE2EMovePeersToTLS(t *testing.T) {
 	restartAll := func(listen, advertise string, more ...string) {
 		for i, old := range members {
 			if old != nil {
-				old.stop(t, syscall.SIGTERM)
+				old.Stop(t, syscall.SIGTERM)
 			}
-			members[i] = launch(t, filepath.Join(dir, fmt.Sprint(i)), append([]string{"--name", fmt.Sprint(i),
+			members[i] = launchMember(t, filepath.Join(dir, fmt.Sprint(i)), append([]string{"--name", fmt.Sprint(i),
 				"--listen-peer-urls", strings.ReplaceAll(listen, "ADDR", at[i]), "--initial-advertise-peer-urls", advertise + at[i]}, more...)...)
 		}
 		c.await("PUT", ready(t, members)[0]+"/v2/keys/k?value=v", `"set"`)
@@ -96,7 +97,7 @@ func TestE2EMovePeersToTLS(t *testing.T) {
 	for i, m := range members {
 		body, _ := json.Marshal(map[string][]string{"peerURLs": {"https://" + at[i]}})
 		target := m.url + "/v2/members/" + idOf(t, m.url, fmt.Sprint(i))
-		eventually(t, "the URL is changed", func() bool { return strings.HasPrefix(c.try("PUT", target, string(body)), "204") })
+		poll.Until(t, "the URL is changed", func() bool { return strings.HasPrefix(c.try("PUT", target, string(body)), "204") })
 	}
 	for _, m := range members {
 		c.await("GET", m.url+"/v2/members", "https://"+at[1])
@@ -120,7 +121,7 @@ func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
 	peers := map[string]string{"a": freeHTTPS(t), "b": freeHTTPS(t)}
 	start := func(name string, ca *tlstest.CA) *process {
 		pem := show(name, ca.Issue(name))
-		return launch(t, filepath.Join(dir, name), "--name", name, "--initial-cluster", "a="+peers["a"]+",b="+peers["b"],
+		return launchMember(t, filepath.Join(dir, name), "--name", name, "--initial-cluster", "a="+peers["a"]+",b="+peers["b"],
 			"--listen-peer-urls", peers[name], "--initial-advertise-peer-urls", peers[name],
 			"--peer-cert-file", pem, "--peer-key-file", pem, "--peer-trusted-ca-file", filepath.Join(dir, "ca.pem"))
 	}
@@ -129,7 +130,7 @@ func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
 	ready(t, []*process{a, b})
 	c := newCertClient(t, old, tlstest.Cert{})
 	restartB := func(ca *tlstest.CA) {
-		b.stop(t, syscall.SIGTERM)
+		b.Stop(t, syscall.SIGTERM)
 		b = start("b", ca)
 		b.await(t)
 		c.await("PUT", b.url+"/v2/keys/k?value=v", `"set"`)
@@ -142,7 +143,7 @@ func TestE2ERenewalsKeepTheQuorum(t *testing.T) {
 	install("ca.pem", old.File, next.File)
 	c.await("GET", a.url+"/metrics", `witan_tls_reload_failed{side="peer"} 0`)
 	install("ca.pem", next.File)
-	eventually(t, "the old CA is removed", func() bool {
+	poll.Until(t, "the old CA is removed", func() bool {
 		return !strings.Contains(c.try("GET", a.url+"/metrics", ""), old.Leaf.Subject.CommonName)
 	})
 	restartB(next)

@@ -1,38 +1,26 @@
 package main
 
 import (
-	"bufio"
 	"net/http"
 	"os/exec"
 	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestSecondSignalEndsAtOnce stops a program that does not heed the first one.
 func TestSecondSignalEndsAtOnce(t *testing.T) {
-	cmd := exec.Command("stubborn")
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
+	p := launchCommand(t, exec.Command("stubborn"))
+	p.awaitLog(t, "running\n")
+	if err := p.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = cmd.Process.Kill() }()
-	lines := bufio.NewScanner(stdout)
-	for _, want := range []string{"running", "received terminated"} {
-		if !lines.Scan() || lines.Text() != want {
-			t.Fatalf("it says %q, want %q (%v)", lines.Text(), want, lines.Err())
-		}
-		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Fatal(err)
-		}
-	}
-	_ = cmd.Wait() // the status is looked at below
-	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || status.Signal() != syscall.SIGTERM {
-		t.Errorf("it ended with %v", cmd.ProcessState)
+	p.awaitLog(t, "running\nreceived terminated\n")
+	if status := p.Stop(t, syscall.SIGTERM); !status.Signaled() || status.Signal() != syscall.SIGTERM {
+		t.Errorf("it ended with %v", p.Cmd.ProcessState)
 	}
 }
 
@@ -41,8 +29,8 @@ func TestInterruptInBackground(t *testing.T) {
 	p := launchCommand(t, exec.Command("sh", "-c", `trap "" INT; exec witan "$@"`, "sh", "--data-dir", t.TempDir(),
 		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:2379", "--listen-peer-urls", "http://127.0.0.1:0"))
 	p.await(t)
-	if status := p.stop(t, syscall.SIGINT); status.ExitStatus() != exitOK {
-		t.Errorf("it ended with %v", p.cmd.ProcessState)
+	if status := p.Stop(t, syscall.SIGINT); status.ExitStatus() != exitOK {
+		t.Errorf("it ended with %v", p.Cmd.ProcessState)
 	}
 }
 
@@ -63,11 +51,11 @@ func TestGracefulShutdown(t *testing.T) {
 		if code, body := put(t, p.url, "/kept", "yes"); code/100 != 2 {
 			t.Fatalf("PUT: %d %s", code, body)
 		}
-		status := p.stop(t, s)
+		status := p.Stop(t, s)
 		if !status.Signaled() || status.Signal() != s {
-			t.Errorf("%v: ended with %v", s, p.cmd.ProcessState)
+			t.Errorf("%v: ended with %v", s, p.Cmd.ProcessState)
 		}
-		if !strings.Contains(p.logged(), "witan has stopped") {
+		if !strings.Contains(p.Log(), "witan has stopped") {
 			t.Errorf("%v: the member was not closed in order", s)
 		}
 	}
@@ -81,16 +69,16 @@ func TestHangupEndsNoServer(t *testing.T) {
 		"proxy: ":        {"--proxy=on", "--initial-cluster", "a=" + freeURL(t)},
 		"witan starts":   membersNamed(t, "a", "absent")[0],
 	} {
-		p := launch(t, t.TempDir(), flags...)
+		p := launchMember(t, t.TempDir(), flags...)
 		p.awaitLog(t, started)
-		eventually(t, "SIGHUP is logged", func() bool {
-			if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		poll.Until(t, "SIGHUP is logged", func() bool {
+			if err := p.Signal(syscall.SIGHUP); err != nil {
 				t.Fatalf("%q: %v", flags, err)
 			}
-			return strings.Contains(p.logged(), "received SIGHUP")
+			return strings.Contains(p.Log(), "received SIGHUP")
 		})
-		if status := p.stop(t, syscall.SIGTERM); status.Signal() != syscall.SIGTERM {
-			t.Errorf("%q: it ended with %v", flags, p.cmd.ProcessState)
+		if status := p.Stop(t, syscall.SIGTERM); status.Signal() != syscall.SIGTERM {
+			t.Errorf("%q: it ended with %v", flags, p.Cmd.ProcessState)
 		}
 	}
 }
@@ -101,7 +89,7 @@ func TestLibraryVariablesSavedOnWindows(t *testing.T) {
 		"--initial-cluster", "a="+freeURL(t), "--trace-endpoint", freeURL(t))
 	cmd.Env = append(cmd.Environ(), "OTEL_BSP_MAX_QUEUE_SIZE=600\r", "\ufeffOTEL_BSP_SCHEDULE_DELAY=soon\r")
 	p := launchCommand(t, cmd)
-	if p.await(t); strings.Contains(p.logged(), "QUEUE_SIZE") || !strings.Contains(p.logged(), `DELAY: \"soon\"`) {
+	if p.await(t); strings.Contains(p.Log(), "QUEUE_SIZE") || !strings.Contains(p.Log(), `DELAY: \"soon\"`) {
 		t.Error("want a warning of the delay only")
 	}
 }

@@ -20,6 +20,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/snapshot"
 	"go.uber.org/zap"
+
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var (
@@ -104,24 +106,19 @@ func requestV2(t *testing.T, method, url, password, body string, want int) strin
 // startEtcdV3 starts a member of etcd, and returns when it serves.
 func startEtcdV3(t *testing.T, program, dir string) (url string, stop func()) {
 	t.Helper()
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("SKIPPED: %v", err)
-	}
 	url, peer := freeURL(t), freeURL(t)
-	cmd := exec.Command(program, "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
+	cmd := exec.Command(witantest.Program(t, program), "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer,
 		"--bcrypt-cost", "4", "--unsafe-no-fsync")
 	p := launchCommand(t, cmd)
-	eventually(t, "etcd is healthy", func() bool { _, ok := tryGet(t, url+"/health"); return ok })
-	return url, func() { p.stop(t, syscall.SIGTERM) }
+	p.Await(t, "etcd is healthy", func() bool { _, ok := tryGet(t, url+"/health"); return ok })
+	return url, func() { p.Stop(t, syscall.SIGTERM) }
 }
 
 // saveSnapshot runs `etcdctl snapshot save` as root, and returns the file.
 func saveSnapshot(t *testing.T, url string) string {
 	t.Helper()
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("SKIPPED: etcdctl is not installed")
-	}
+	witantest.Program(t, "etcdctl")
 	file := filepath.Join(t.TempDir(), "snapshot.db")
 	cmd := exec.CommandContext(testContext(t), "etcdctl", "--endpoints", url, "--user", "root:"+rootPassword, "--dial-timeout", "1m", "snapshot", "save", file)
 	cmd.Env = append(os.Environ(), "ETCDCTL_API=3")

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // This file has the content of the snapshots in snapshot_e2e_test.go, and compares it after a restore.
@@ -29,7 +30,7 @@ const (
 func fillV3(t *testing.T, c *clientv3.Client, keys int) {
 	t.Helper()
 	ctx := testContext(t)
-	eventually(t, "v3 is served", func() bool { _, err := c.Get(ctx, "any"); return err == nil })
+	poll.Until(t, "v3 is served", func() bool { _, err := c.Get(ctx, "any"); return err == nil })
 	var leases []clientv3.LeaseID
 	for i := range int64(snapshotLeases) {
 		leases = append(leases, valueOf(c.Grant(ctx, snapshotTTL+i))(t).ID)

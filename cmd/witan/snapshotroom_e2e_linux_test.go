@@ -9,6 +9,8 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestE2ESnapshotWaitsForRoom has a member come back whose disk could hold the snapshot, but not the store
@@ -16,7 +18,7 @@ import (
 func TestE2ESnapshotWaitsForRoom(t *testing.T) {
 	settings, dirs := membersNamed(t, "a", "b", "c"), []string{t.TempDir(), t.TempDir(), smallDisk(t)}
 	members := startMembers(t, settings, dirs, "--snapshot-count", "20")
-	members[2].stop(t, syscall.SIGTERM)
+	members[2].Stop(t, syscall.SIGTERM)
 	var last string
 	for i := range 300 {
 		last = incompressible()
@@ -24,9 +26,9 @@ func TestE2ESnapshotWaitsForRoom(t *testing.T) {
 	}
 	free := fillDisk(t, dirs[2], 70<<20)
 
-	m := launch(t, dirs[2], settings[2]...)
+	m := launchMember(t, dirs[2], settings[2]...)
 	m.awaitLog(t, "a snapshot was refused")
-	eventually(t, "the partial snapshot is deleted", func() bool {
+	poll.Until(t, "the partial snapshot is deleted", func() bool {
 		partial, err := filepath.Glob(filepath.Join(dirs[2], "raft/*/*/*/*/*.receiving"))
 		return err == nil && len(partial) == 0
 	})
@@ -46,7 +48,7 @@ func TestE2EOutdatedStoreGivesWay(t *testing.T) {
 	for i := range 500 {
 		putWhenAccepted(t, members[2], fmt.Sprint("/k", i), incompressible())
 	}
-	members[2].stop(t, syscall.SIGTERM)
+	members[2].Stop(t, syscall.SIGTERM)
 	var last string
 	for i := range 500 {
 		if last = "small"; i >= 350 {
@@ -56,7 +58,7 @@ func TestE2EOutdatedStoreGivesWay(t *testing.T) {
 	}
 	fillDisk(t, dirs[2], 30<<20)
 
-	m := launch(t, dirs[2], slices.Concat(settings[2], flags)...)
+	m := launchMember(t, dirs[2], slices.Concat(settings[2], flags)...)
 	m.awaitLog(t, "an outdated store takes the room")
 	m.await(t)
 	if _, value := get(t, m.url+"/v2/keys/k499?raw=true"); value != last {
@@ -67,7 +69,7 @@ func TestE2EOutdatedStoreGivesWay(t *testing.T) {
 // TestE2EUnfinishedStoreFillsTheDisk leaves not even room for the identity, which every start saves.
 func TestE2EUnfinishedStoreFillsTheDisk(t *testing.T) {
 	dir := smallDisk(t)
-	startProcess(t, dir).stop(t, syscall.SIGTERM)
+	startProcess(t, dir).Stop(t, syscall.SIGTERM)
 	unfinished := filepath.Join(dir, "group-0", "db-2")
 	if err := os.Mkdir(unfinished, 0o700); err != nil {
 		t.Fatal(err)

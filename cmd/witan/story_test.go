@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,6 +20,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 var (
@@ -32,12 +34,7 @@ var (
 // moves and removes members that are configured only by ETCD_* variables. testdata/story.txt is the
 // expected transcript, with placeholders for addresses and IDs.
 func TestStory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("no etcdctl in PATH")
-	}
+	witantest.Program(t, "etcdctl")
 	s := newStory(t)
 	first := []string{"etcd_node1", "etcd_node2", "etcd_node3"}
 	s.remark("Three members, by their environment alone.")
@@ -100,9 +97,7 @@ type story struct {
 // storyNode is one member with its addresses.
 type storyNode struct {
 	client, local, peer string // URLs
-	process             *exec.Cmd
-	log                 bytes.Buffer // to be read when done is closed
-	done                chan struct{}
+	process             *launch.Child
 }
 
 func newStory(t *testing.T) *story {
@@ -165,32 +160,15 @@ func (s *story) start(name string, env ...string) {
 	for _, line := range env {
 		fmt.Fprintln(&s.out, "  "+byName(s.masked(line)))
 	}
-	n := s.node(name)
-	n.done = make(chan struct{})
-	n.log.Reset()
-	n.process = exec.Command(*storyServer)
-	n.process.Env = append(env, "PATH="+os.Getenv("PATH"), "GOCOVERDIR="+os.Getenv("GOCOVERDIR"))
+	cmd := exec.Command(*storyServer)
+	cmd.Env = append(env, "PATH="+os.Getenv("PATH"), "GOCOVERDIR="+os.Getenv("GOCOVERDIR"))
 	if *storyServer != "witan" { // etcd does not strip comments, and its v2 API is off by default
-		for i, line := range n.process.Env {
-			n.process.Env[i] = remarks.ReplaceAllString(line, "")
+		for i, line := range cmd.Env {
+			cmd.Env[i] = remarks.ReplaceAllString(line, "")
 		}
-		n.process.Env = append(n.process.Env, "ETCD_ENABLE_V2=true", "ETCD_HEARTBEAT_INTERVAL=100")
+		cmd.Env = append(cmd.Env, "ETCD_ENABLE_V2=true", "ETCD_HEARTBEAT_INTERVAL=100")
 	}
-	n.process.Stdout, n.process.Stderr = &n.log, &n.log
-	if err := n.process.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	go func(p *exec.Cmd, done chan struct{}) {
-		_ = p.Wait() // the test checks ProcessState
-		close(done)
-	}(n.process, n.done)
-	s.t.Cleanup(func() {
-		_ = n.process.Process.Kill() // it may have ended long ago
-		<-n.done
-		if s.t.Failed() {
-			s.t.Logf("log of %s:\n%s", name, n.log.String())
-		}
-	})
+	s.node(name).process = launch.ForTest(s.t, cmd)
 }
 
 // ready waits until members answer quorum reads, and learns their ids.
@@ -198,14 +176,7 @@ func (s *story) ready(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
 		n := s.node(name)
-		eventually(s.t, name+" serves clients", func() bool {
-			select {
-			case <-n.done:
-				s.t.Fatalf("%s has ended: %v", name, n.process.ProcessState)
-			default:
-			}
-			return s.answers(n.local + "/v2/keys/?quorum=true")
-		})
+		n.process.Await(s.t, name+" serves clients", func() bool { return s.answers(n.local + "/v2/keys/?quorum=true") })
 	}
 	s.syncMembers()
 }
@@ -237,7 +208,7 @@ func (s *story) waitForEtcd() {
 func (s *story) syncMembers() {
 	s.t.Helper()
 	var body string
-	eventually(s.t, "all members list the same members", func() bool {
+	poll.Until(s.t, "all members list the same members", func() bool {
 		_, body = get(s.t, s.node("etcd_node2").client+"/v2/members")
 		for _, n := range s.nodes {
 			if other, ok := tryGet(s.t, n.client+"/v2/members"); ok && other != body {
@@ -320,35 +291,22 @@ func (s *story) settings(printed string) []string {
 // stop stops a member with SIGTERM.
 func (s *story) stop(name string) {
 	s.t.Helper()
-	n := s.node(name)
-	if err := n.process.Process.Signal(syscall.SIGTERM); err != nil {
-		s.t.Fatal(err)
-	}
-	s.await(name)
+	s.node(name).process.Stop(s.t, syscall.SIGTERM)
 	fmt.Fprintf(&s.out, "%s is stopped\n", name)
 }
 
 // awaitRemoval waits until a removed member exits, and records its status and its message.
 func (s *story) awaitRemoval(name string) {
 	s.t.Helper()
-	s.await(name)
-	n := s.node(name)
-	fmt.Fprintf(&s.out, "%s ends: %v\n", name, n.process.ProcessState)
-	for line := range strings.Lines(n.log.String()) {
+	p := s.node(name).process
+	p.AwaitExit(s.t)
+	fmt.Fprintf(&s.out, "%s ends: %v\n", name, p.Cmd.ProcessState)
+	for line := range strings.Lines(p.Log()) {
 		var entry struct{ Message, Error string }
 		// It may or may not have logged a peer's refusal before it ends; that line lacks "permanently".
 		if strings.Contains(line, "permanently removed from the cluster") && json.Unmarshal([]byte(line), &entry) == nil {
 			fmt.Fprintln(&s.out, "  "+s.masked(strings.TrimSpace(entry.Message+" "+entry.Error)))
 		}
-	}
-}
-
-func (s *story) await(name string) {
-	s.t.Helper()
-	select {
-	case <-s.node(name).done:
-	case <-time.After(testTimeout):
-		s.t.Fatalf("%s still runs", name)
 	}
 }
 

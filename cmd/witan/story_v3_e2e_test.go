@@ -14,14 +14,14 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestE2EStoryV3 follows the operations guide as TestStory does, with ETCDCTL_API=3, and then uses the other commands
 // of etcdctl. With -story-server it shows that etcd 3.7 answers alike.
 func TestE2EStoryV3(t *testing.T) {
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("SKIPPED: etcdctl is not installed")
-	}
+	witantest.Program(t, "etcdctl")
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
@@ -148,7 +148,7 @@ func (s *storyV3) changeMembers() {
 	s.waitForEtcd()
 	s.asked = []string{node2, node3, node4}
 	s.expect("member remove "+s.ids[node1], "Member …"+s.ids[node1]+" removed from cluster …")
-	s.await(node1)
+	s.node(node1).process.AwaitExit(s.t)
 	s.expectMembers(node2, node3, node4)
 	s.waitForEtcd()
 	s.expect("member remove "+s.ids[node1], "…\nError: etcdserver: member not found")
@@ -223,7 +223,7 @@ func (s *storyV3) expectMembers(names ...string) {
 // leader waits until the status of exactly one member says that it leads.
 func (s *storyV3) leader() (name string) {
 	s.t.Helper()
-	eventually(s.t, "one member leads", func() bool {
+	poll.Until(s.t, "one member leads", func() bool {
 		status, leaders := s.run("", "endpoint status"), 0
 		for _, asked := range s.asked {
 			if matchesLines(fmt.Sprintf("…\n%s, %s, 3.7.…, …B, true, false, …\n…", s.node(asked).client, s.ids[asked]), status) {
@@ -276,7 +276,7 @@ func (s *storyV3) until(line, want string) (got string) {
 			s.t.Logf("it last printed:\n%s", got)
 		}
 	}()
-	eventually(s.t, "etcdctl "+line+" prints "+want, func() bool {
+	poll.Until(s.t, "etcdctl "+line+" prints "+want, func() bool {
 		got = s.run("", line)
 		return matchesLines(want, got)
 	})

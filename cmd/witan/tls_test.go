@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cmd/witan/internal/config"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func freeHTTPS(t *testing.T) string {
@@ -73,7 +74,7 @@ func (c certClient) await(method, target, want string) {
 			c.t.Log("the last answer:", got)
 		}
 	}()
-	eventually(c.t, method+" "+target+": "+want, func() bool {
+	poll.Until(c.t, method+" "+target+": "+want, func() bool {
 		got = c.try(method, target, "")
 		return strings.Contains(got, want)
 	})
@@ -127,10 +128,10 @@ func TestTLSEverywhere(t *testing.T) {
 	if _, err := io.ReadAll(stream.Body); os.IsTimeout(err) {
 		t.Error("the watch of a revoked certificate goes on")
 	}
-	if err := a.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := a.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "SIGHUP reloads unchanged files", func() bool { return strings.Contains(a.logged(), peerCA.File) })
+	poll.Until(t, "SIGHUP reloads unchanged files", func() bool { return strings.Contains(a.Log(), peerCA.File) })
 }
 
 func TestOpenPeerPortWarning(t *testing.T) {

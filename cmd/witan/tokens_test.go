@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func TestTokenFlags(t *testing.T) {
@@ -16,16 +18,16 @@ func TestTokenFlags(t *testing.T) {
 	flags := []string{"--bcrypt-cost=4", "--auth-token", "jwt,sign-method=HS256,ttl=24h,priv-key=" + secret}
 	expectRefusal := func(when string) {
 		t.Helper()
-		p := launch(t, dir, flags...)
+		p := launchMember(t, dir, flags...)
 		p.awaitLog(t, "witan stops")
-		<-p.done
-		if !strings.Contains(p.logged(), "--auth-token: priv-key "+secret) {
+		p.AwaitExit(t)
+		if !strings.Contains(p.Log(), "--auth-token: priv-key "+secret) {
 			t.Errorf("%s, the missing secret is not named", when)
 		}
 	}
 	call := func(p *process, path, body string) (answer string) {
 		t.Helper()
-		eventually(t, path+" succeeds", func() bool {
+		poll.Until(t, path+" succeeds", func() bool {
 			code, text := post(t, p.url+"/v3/auth/"+path, body)
 			answer = text
 			return code == http.StatusOK || strings.Contains(text, "already exists") // an attempt that timed out may have worked
@@ -34,17 +36,17 @@ func TestTokenFlags(t *testing.T) {
 	}
 	expectRefusal("on a new member")
 
-	startProcess(t, dir).stop(t, syscall.SIGTERM)
+	startProcess(t, dir).Stop(t, syscall.SIGTERM)
 	p := startProcess(t, dir, flags...) // as after an upgrade
 	p.awaitLog(t, "this member cannot issue tokens")
 	call(p, "user/add", `{"name":"root","password":"p"}`)
 	call(p, "user/grant", `{"user":"root","role":"root"}`)
-	eventually(t, "a login is told why it fails", func() bool {
+	poll.Until(t, "a login is told why it fails", func() bool {
 		post(t, p.url+"/v3/auth/enable", `{}`) // it is refused once it has worked
 		_, text := post(t, p.url+"/v3/auth/authenticate", `{"name":"root","password":"p"}`)
 		return strings.Contains(text, "its --auth-token or --auth-token-ttl is wrong")
 	})
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 	expectRefusal("with auth enabled")
 
 	if err := os.WriteFile(secret, []byte("secret"), 0o600); err != nil {

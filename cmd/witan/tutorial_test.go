@@ -21,11 +21,8 @@ const tutorialPage = "../../docs/tutorial.md"
 // TestTutorial types the tutorial into one shell, with free ports in place of those on the page,
 // and compares what each command prints.
 func TestTutorial(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds witanctl and waits for elections")
-	}
 	t.Parallel()
-	needCurl(t)
+	witantest.Program(t, "curl")
 	dir := t.TempDir()
 	if err := os.Symlink(witantest.Binary(t, "witanctl"), filepath.Join(dir, "witanctl")); err != nil {
 		t.Fatal(err)

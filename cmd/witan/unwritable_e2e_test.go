@@ -14,7 +14,7 @@ import (
 // The image runs as user 65532, and a directory that root has made or used is closed to it.
 func TestE2EUnwritableDataDirectory(t *testing.T) {
 	if os.Getuid() != 0 {
-		t.Skip("only root can run a process as another user")
+		t.Skip("SKIPPED: only root can run a process as another user")
 	}
 	root, err := os.MkdirTemp("", "witan") //nolint:usetesting // others may not enter t.TempDir
 	if err != nil {
@@ -31,7 +31,7 @@ func TestE2EUnwritableDataDirectory(t *testing.T) {
 	}
 	p := startProcess(t, filepath.Join(root, "used"))
 	download(t, p.url, filepath.Join(root, "b.wbk"))
-	p.stop(t, syscall.SIGTERM)
+	p.Stop(t, syscall.SIGTERM)
 	shell(`cp "$(command -v witan)" .; chmod 755 . witan b.wbk; mkdir -m 755 open; mkdir -m 700 closed; mkdir -m 500 own
 		chown -R 65532:65532 own used; chown -R 0:0 used/group-0`)
 	serve := append(append(peerFlags(t, "a"), clientFlags(t)...), "--data-dir")

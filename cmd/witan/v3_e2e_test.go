@@ -8,19 +8,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // TestE2EEtcdctlV3 runs the real etcdctl with its default API against a member
 // and a gateway.
 func TestE2EEtcdctlV3(t *testing.T) {
-	if _, err := exec.LookPath("etcdctl"); err != nil {
-		t.Skip("SKIPPED: etcdctl is not installed")
-	}
+	witantest.Program(t, "etcdctl")
 	client, peer := freeURL(t), freeURL(t)
 	startProcess(t, t.TempDir(), "--name", "a", "--groups", "2", "--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
 	gateway := startProcess(t, t.TempDir(), "--proxy", "on", "--initial-cluster", "a="+peer).url
-	eventually(t, "the gateway knows the member", func() bool { return len(endpointsOf(t, gateway)) == 1 })
+	poll.Until(t, "the gateway knows the member", func() bool { return len(endpointsOf(t, gateway)) == 1 })
 	id := idOf(t, client, "a")
 	for _, endpoint := range []string{client, gateway} {
 		for _, step := range [][2]string{

@@ -10,7 +10,7 @@ import (
 func TestWidenChangesOnlyTheDefault(t *testing.T) {
 	for before, want := range map[time.Duration]time.Duration{kernelDefault: widened, 1: 1, time.Millisecond: time.Millisecond} {
 		if errno := set(before); errno != 0 {
-			t.Skipf("the slack cannot be set, as with cgo: %v", errno)
+			t.Skipf("SKIPPED: the slack cannot be set, as with cgo: %v", errno)
 		}
 		Widen()
 		got, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)
