@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -38,10 +37,7 @@ func TestE2ETLSAndUsers(t *testing.T) {
 	runClusterScript(t, "secure", witantest.Cluster{m}, "SECURE="+secure, "CA="+ca.File, "CERT="+root.File, "KEY="+root.KeyFile)
 }
 
-// runClusterScript runs a script of testdata/cluster, with two more commands:
-//
-//	crash N                     kills a member
-//	eventually PROGRAM ARG...   repeats a program until it succeeds
+// runClusterScript runs a script of testdata/cluster, with one more command: crash N kills a member.
 func runClusterScript(t *testing.T, name string, cluster witantest.Cluster, vars ...string) {
 	params := scriptParams()
 	params.Files = []string{"testdata/cluster/" + name + ".txtar"}
@@ -53,13 +49,6 @@ func runClusterScript(t *testing.T, name string, cluster witantest.Cluster, vars
 		n, err := strconv.Atoi(args[0])
 		ts.Check(err)
 		cluster[n].Kill()
-	}
-	params.Cmds["eventually"] = func(ts *testscript.TestScript, _ bool, args []string) {
-		for deadline := time.Now().Add(time.Minute); ts.Exec(args[0], args[1:]...) != nil; time.Sleep(50 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				ts.Fatalf("no success within a minute")
-			}
-		}
 	}
 	testscript.Run(t, params)
 }

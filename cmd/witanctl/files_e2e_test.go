@@ -37,7 +37,7 @@ func TestE2EExports(t *testing.T) {
 // TestE2ELoadMemory compares a large file with a small one, which leaves out what the program itself takes.
 func TestE2ELoadMemory(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("Maxrss has another unit")
+		t.Skip("SKIPPED: Maxrss has another unit")
 	}
 	program, m := witantest.Binary(t, "witanctl"), witantest.Start(t)
 	for name, parts := range map[string][3]string{

@@ -3,16 +3,18 @@ package main
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -23,12 +25,30 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"witanctl": main})
 }
 
-// TestScripts runs testdata/script in parallel against one member with four
-// groups. Each script keeps to top-level directories of its own.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "script/*", "--groups", "4") }
+
+func TestV3Scripts(t *testing.T) { runScripts(t, "v3/*", "--bcrypt-cost", "4") }
+
+// TestFlatScripts runs the commands for many keys on those of v3.
+func TestFlatScripts(t *testing.T) { runScripts(t, "flat/*", "--max-txn-ops", "8") }
+
+func TestUsers(t *testing.T) { runScripts(t, "users", "--bcrypt-cost", "4") }
+
+func TestFlatUsers(t *testing.T) { runScripts(t, "flatusers", "--bcrypt-cost", "4") }
+
+// runScripts runs the scripts in testdata that match a pattern. They run in parallel and in any order, so each
+// gets a new member with these flags. $DEAD is an address at which nothing listens.
+func runScripts(t *testing.T, pattern string, flags ...string) {
 	t.Parallel()
-	params := scriptParams(witantest.Start(t, "--groups", "4").URL)
-	params.Dir = "testdata/script"
+	witantest.Binary(t, "witan") // skips or fails once, not in each script
+	params := scriptParams()
+	params.Files, _ = filepath.Glob("testdata/" + pattern + ".txtar") // testscript fails without files
+	params.Setup = func(env *testscript.Env) error {
+		script := env.T().(testing.TB)
+		env.Vars = append(env.Vars, testEnv(witantest.Start(script, flags...).URL)...)
+		env.Setenv("DEAD", witantest.FreeAddr(script))
+		return nil
+	}
 	testscript.Run(t, params)
 }
 
@@ -45,6 +65,7 @@ func testEnv(endpoints ...string) []string {
 //	exits CODE PROGRAM ARG...   like exec, and requires the exit code
 //	capture NAME REGEXP         sets $NAME to the first group of a match in stdout
 //	await REGEXP FILE           waits until the file matches
+//	eventually PROGRAM ARG...   repeats a program until it succeeds
 func scriptParams(endpoints ...string) testscript.Params {
 	return testscript.Params{
 		UpdateScripts: *rewrite,
@@ -52,7 +73,9 @@ func scriptParams(endpoints ...string) testscript.Params {
 			env.Vars = append(env.Vars, testEnv(endpoints...)...)
 			return nil
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": scriptExits, "capture": scriptCapture, "await": scriptAwait},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"exits": scriptExits, "capture": scriptCapture, "await": scriptAwait, "eventually": scriptEventually,
+		},
 	}
 }
 
@@ -81,13 +104,14 @@ func scriptCapture(ts *testscript.TestScript, _ bool, args []string) {
 
 func scriptAwait(ts *testscript.TestScript, _ bool, args []string) {
 	pattern := regexp.MustCompile("(?m)" + args[0])
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		content, _ := os.ReadFile(ts.MkAbs(args[1]))
-		if pattern.Match(content) {
-			return
+	ts.Check(poll.For(poll.Limit, func() error {
+		if content, _ := os.ReadFile(ts.MkAbs(args[1])); !pattern.Match(content) {
+			return fmt.Errorf("no match for %#q in %s:\n%s", args[0], args[1], content)
 		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("no match for %#q in %s:\n%s", args[0], args[1], content)
-		}
-	}
+		return nil
+	}))
+}
+
+func scriptEventually(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(poll.For(poll.Limit, func() error { return ts.Exec(args[0], args[1:]...) }))
 }

@@ -185,9 +185,6 @@ func (f fixture) testCompaction() {
 
 // A page above maxPageBytes is read again in parts.
 func (f fixture) testLargePage() {
-	if testing.Short() {
-		f.Skip("it writes 17 MB")
-	}
 	const size = maxRequestBytes - 1000
 	const keys = maxPageBytes/size + 1
 	must(f.apply(additions("big/", keys, strings.Repeat("x", size))...))

@@ -7,12 +7,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -47,23 +49,21 @@ func TestE2EMigrateUnderLoad(t *testing.T) {
 	writers.Wait()
 	args := []string{"migrate", "--from", from.url, "--to", to.url, "--follow", "--state-file", filepath.Join(t.TempDir(), "state")}
 
-	first, out := startWitanctl(t, args...)
+	first := startWitanctl(t, args...)
 	writeLoad(from, 0, 400)
-	out.await(t, "Copied")
+	first.await(t, "Copied")
 	writeLoad(from, 400, 600)
-	_ = first.Process.Kill()
-	_ = first.Wait()
+	first.Kill()
 	writeLoad(from, 600, 800)
-	second, out := startWitanctl(t, args...)
+	second := startWitanctl(t, args...)
 	writeLoad(from, 800, 1200)
 	last, err := from.Get(t.Context(), "/", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out.await(t, fmt.Sprintf("Safe to switch at source index %d,", last.Index))
-	_ = second.Process.Signal(os.Interrupt)
-	if err := second.Wait(); err != nil {
-		t.Error(err)
+	second.await(t, fmt.Sprintf("Safe to switch at source index %d,", last.Index))
+	if second.Stop(t, os.Interrupt).ExitStatus() != 0 {
+		t.Errorf("it ended with %v", second.Cmd.ProcessState)
 	}
 	if want, got := from.tree("/"), to.tree("/"); len(want) != 10_051 || !cmp.Equal(want, got) {
 		t.Errorf("the source has %d nodes; differences:\n%s", len(want), cmp.Diff(want, got))
@@ -72,13 +72,15 @@ func TestE2EMigrateUnderLoad(t *testing.T) {
 }
 
 // startWitanctl starts the real command, which a test can kill.
-func startWitanctl(t *testing.T, args ...string) (*exec.Cmd, output) {
-	cmd, out := exec.CommandContext(t.Context(), witantest.Binary(t, "witanctl"), append(args, "--timeout", "1m")...), newOutput(t)
-	cmd.Stdout, cmd.Stderr = out.File, out.File
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	return cmd, out
+func startWitanctl(t *testing.T, args ...string) command {
+	return command{launch.ForTest(t, exec.Command(witantest.Binary(t, "witanctl"), append(args, "--timeout", "1m")...))}
+}
+
+type command struct{ *launch.Child }
+
+func (c command) await(t *testing.T, text string) {
+	t.Helper()
+	c.Await(t, "the command prints "+text, func() bool { return strings.Contains(c.Log(), text) })
 }
 
 func loadKey(i int) string { return fmt.Sprintf("/app/%d/%d", i%50, i) }

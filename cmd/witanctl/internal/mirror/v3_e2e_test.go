@@ -42,24 +42,22 @@ func TestE2EMigrateV3UnderLoad(t *testing.T) {
 	}
 	args := []string{"migrate", "--api", "3", "--from", p.from.url, "--to", p.to.url, "--follow", "--state-file", filepath.Join(t.TempDir(), "state")}
 
-	first, out := startWitanctl(t, args...)
-	for steps.Load() < int64(*v3Keys/5) && !strings.Contains(out.String(), "Copied") {
+	first := startWitanctl(t, args...)
+	for steps.Load() < int64(*v3Keys/5) && !strings.Contains(first.Log(), "Copied") {
 		load(12)
 	}
 	duringCopy := steps.Load()
-	out.await(t, "Copied")
+	first.await(t, "Copied")
 	load(200)
-	_ = first.Process.Kill()
-	_ = first.Wait()
+	first.Kill()
 	load(200)
-	second, out := startWitanctl(t, args...)
+	second := startWitanctl(t, args...)
 	load(200)
-	out.await(t, "Resumed")
+	second.await(t, "Resumed")
 	load(200)
-	out.await(t, fmt.Sprintf("Safe to switch at source revision %d,", p.source.put("last", "1", 0)))
-	_ = second.Process.Signal(os.Interrupt)
-	if err := second.Wait(); err != nil {
-		t.Error(err)
+	second.await(t, fmt.Sprintf("Safe to switch at source revision %d,", p.source.put("last", "1", 0)))
+	if second.Stop(t, os.Interrupt).ExitStatus() != 0 {
+		t.Errorf("it ended with %v", second.Cmd.ProcessState)
 	}
 
 	p.expectEqual("", "")

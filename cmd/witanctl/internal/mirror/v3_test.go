@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,9 +18,12 @@ import (
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
-// The tests of a copy into v3 share two servers. A copy takes all of the source's leases, so only one with leases runs at a time.
+// A copy takes all of the source's leases, and some tests compact. So those that share servers run in a fixed order.
 func TestMirrorV3(t *testing.T) {
-	from, to := witantest.Start(t), witantest.Start(t, "--max-txn-ops", "50", "--max-request-bytes", "100000")
+	start := func(t *testing.T) (from, to *witantest.Member) {
+		return witantest.Start(t), witantest.Start(t, "--max-txn-ops", "50", "--max-request-bytes", "100000")
+	}
+	from, to := start(t)
 	tests := map[string]func(v3pair){
 		"once": testV3Once, "one cluster": testV3OneCluster, "follow": testV3Follow, "resume": testV3Resume, "taken id": testV3TakenLease,
 		"compaction during the copy": testV3Compaction, "write during the comparison": testV3LateWrite, "make-mirror": testMakeMirror, "from v2": testFlatten,
@@ -29,15 +31,14 @@ func TestMirrorV3(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
 		t.Run(name, func(t *testing.T) { tests[name](connectV3(t, from, to)) })
 	}
-	if testing.Short() {
-		return
-	}
-	var waiting sync.WaitGroup
-	for name, test := range map[string]func(v3pair){"history is gone": testV3HistoryGone, "life of leases": testV3LeaseLife, "refresh in v2": testFlattenRefresh} {
-		waiting.Go(func() { t.Run(name, func(t *testing.T) { test(connectV3(t, from, to)) }) })
-	}
-	waiting.Wait()
 	t.Run("outage", func(t *testing.T) { testV3Outage(connectV3(t, from, to), from, to) })
+	for name, test := range map[string]func(v3pair){"history is gone": testV3HistoryGone, "life of leases": testV3LeaseLife, "refresh in v2": testFlattenRefresh} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			from, to := start(t)
+			test(connectV3(t, from, to))
+		})
+	}
 }
 
 func testV3Once(p v3pair) {
@@ -192,7 +193,8 @@ func testV3HistoryGone(p v3pair) {
 	p.expectEqual("gone/", "gone/")
 }
 
-// testV3LeaseLife waits until a key has outlived its lease's TTL at the destination. If a stall ends the lease, it starts again.
+// testV3LeaseLife waits until a key at the destination has outlived a witness: a younger lease with a longer TTL, which
+// nobody renews. If a stall ends the key's lease, it starts again.
 func testV3LeaseLife(p v3pair) {
 	p.source.put("life/first", "1", 0)
 	out, _ := p.start("mirror --api 3 --follow life/")
@@ -201,19 +203,25 @@ func testV3LeaseLife(p v3pair) {
 	witantest.Eventually(p.t, "a lease without keys is copied", func() bool { return p.destination.granted(bare) == hour })
 	p.source.revoke(bare)
 
-	const ttl = 2
-	var lease clientv3.LeaseID
+	var lease, witness clientv3.LeaseID
 	var created int64
-	var since time.Time
+	ttl := int64(1)
 	witantest.Eventually(p.t, "the lease is renewed", func() bool {
 		if _, err := p.source.KeepAliveOnce(p.t.Context(), lease); err != nil {
+			ttl++
 			lease = p.source.grant(0, ttl)
 			_, _ = p.source.Put(p.t.Context(), "life/renewed", "1", clientv3.WithLease(lease))
 		}
-		if now := p.destination.key("life/renewed").GetCreateRevision(); now != created || now == 0 {
-			created, since = now, time.Now()
+		expired := p.destination.granted(witness) == 0 // read before the key, which must outlive it
+		switch kv := p.destination.key("life/renewed"); {
+		case kv.GetLease() != int64(lease):
+			created = 0
+		case kv.CreateRevision != created:
+			created, witness = kv.CreateRevision, p.destination.grant(0, ttl+1)
+		default:
+			return expired
 		}
-		return time.Since(since) > ttl*time.Second+600*time.Millisecond
+		return false
 	})
 	witantest.Eventually(p.t, "the revoked lease ends", func() bool { return p.destination.granted(bare) == 0 })
 	_, _ = p.source.Revoke(p.t.Context(), lease)

@@ -66,9 +66,6 @@ func TestApply(t *testing.T) {
 
 // A batch may touch 16 MiB, and that includes the values which it replaces or removes.
 func TestApplySplitsALargeReplacement(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it writes 40 MB")
-	}
 	m := witantest.Start(t)
 	c := must(client.New(client.Config{Endpoints: []string{m.URL}, Timeout: time.Minute}))
 	tree := func(keys int, value string) *treefile.Tree {

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -102,16 +103,13 @@ func countServers(address string) (int, error) {
 // startTemplate runs witanctl template until the test ends, and then stops the proxy that it has started.
 func startTemplate(t *testing.T, listen string, args ...string) {
 	dir := t.TempDir()
-	var out strings.Builder
 	cmd := exec.Command(witantest.Binary(t, "witanctl"), append([]string{"template", "--delay=0", "--timeout=1m", "--total-timeout=1m"}, args...)...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append(os.Environ(), "LISTEN="+listen), &out, os.Stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "LISTEN="+listen)
+	p := launch.ForTest(t, cmd)
 	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
-		t.Logf("%d updates", strings.Count(out.String(), "updated"))
+		_ = p.Signal(syscall.SIGTERM) // if it has exited, the proxy must still be stopped
+		<-p.Done()
+		t.Logf("%d updates", strings.Count(p.Log(), "updated"))
 		text, _ := os.ReadFile(filepath.Join(dir, "pid"))
 		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
 			_ = syscall.Kill(pid, syscall.SIGTERM)
