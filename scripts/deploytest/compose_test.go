@@ -8,12 +8,9 @@ import (
 	"testing"
 )
 
-// TestE2EComposeUp runs `docker-compose up` in a copy of the files that git knows, with no image of
+// TestLongComposeUp runs `docker-compose up` in a copy of the files that git knows, with no image of
 // witan on the machine. Only the image with the compiler is a stand-in.
-func TestE2EComposeUp(t *testing.T) {
-	if os.Getenv("DEPLOYTEST_BUILD") == "" {
-		t.Skip("SKIPPED, NOT TESTED: this test copies Go into an image, which takes minutes; set DEPLOYTEST_BUILD=1")
-	}
+func TestLongComposeUp(t *testing.T) {
 	need(t, "a Docker engine", "docker", "info")
 	checkout := t.TempDir()
 	run(t, "bash", "-o", "pipefail", "-c", `git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$0"`, checkout)

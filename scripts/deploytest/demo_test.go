@@ -34,7 +34,7 @@ type demo struct {
 	writes  writes
 }
 
-func TestE2EDemo(t *testing.T) {
+func TestLongDemo(t *testing.T) {
 	d := newDemo(t)
 	step(t, "make demo", d.tour)
 	t.Parallel() // not earlier, so that only one make builds at a time

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/witan-kv/witan/internal/launch"
 )
 
 const namespace = "shop"
@@ -51,8 +53,7 @@ type probe struct {
 type pod struct {
 	name, root string
 	address    string // "" while the pod is deleted
-	log        *os.File
-	process    *exec.Cmd
+	process    *launch.Child
 }
 
 // kubelet runs the pods of the StatefulSet.
@@ -88,7 +89,7 @@ func readManifest(t *testing.T, name string, object any) {
 
 func (k *kubelet) addPod(t *testing.T) *pod {
 	name := fmt.Sprint("witan-", len(k.pods))
-	p := &pod{name: name, root: "/run/" + name, log: logFile(k.root, name)}
+	p := &pod{name: name, root: "/run/" + name}
 	run(t, "install", "-D", k.binary, p.root+k.container.Command[0])
 	run(t, "mkdir", "-p", p.root+"/etc", p.root+"/proc", k.volume(p))
 	run(t, "mount", "-t", "proc", "proc", p.root+"/proc")
@@ -149,9 +150,7 @@ func (k *kubelet) start(t *testing.T, pods ...*pod) {
 		k.plug(t, p)
 	}
 	for _, p := range pods {
-		p.process = k.command(k.container, p, "ip", "netns", "exec", p.name)
-		p.process.Stderr = p.log
-		must(t, p.process.Start())
+		p.process = launch.ForTest(k.root, k.command(k.container, p, "ip", "netns", "exec", p.name))
 	}
 	for _, p := range pods {
 		await(t, k.probeURL(p, k.container.Liveness), nil)
@@ -190,11 +189,12 @@ func (k *kubelet) command(c container, p *pod, prefix ...string) *exec.Cmd {
 
 // delete stops pods in parallel.
 func (k *kubelet) delete(t *testing.T, pods ...*pod) {
+	var processes []*launch.Child
 	for _, p := range pods {
-		must(t, p.process.Process.Signal(syscall.SIGTERM))
+		processes = append(processes, p.process)
 	}
+	stop(t, processes...)
 	for _, p := range pods {
-		awaitExit(t, p.process)
 		k.unplug(t, p)
 	}
 }

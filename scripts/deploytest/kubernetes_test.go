@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// TestE2EKubernetes does with the StatefulSet what a kubelet would: each pod is
+// TestLongKubernetes does with the StatefulSet what a kubelet would: each pod is
 // a process in its own network namespace and root directory, with the command
 // line, environment, user, volume and probes of the manifest. A pod gets a new
 // address at each start, and a hosts file stands for the headless service. The
 // steps are those of docs/containers.md.
-func TestE2EKubernetes(t *testing.T) {
+func TestLongKubernetes(t *testing.T) {
 	isolated(t, func(t *testing.T, dir string) {
 		run(t, "make", "build")
 		run(t, "install", "bin/witan", dir)
@@ -53,7 +53,9 @@ func TestE2EKubernetes(t *testing.T) {
 			w.add(t, k.urls()[4])
 			for n, all := 4, w.verify(t, k.urls()...); n >= 3; n-- {
 				must(t, request(http.MethodDelete, k.urls()[0]+"/v2/members/"+all[n], nil))
-				must(t, k.pods[n].process.Wait()) // a removed member exits
+				if p := k.pods[n].process; p.AwaitExit(t).ExitStatus() != 0 {
+					t.Fatalf("the removed member has ended with %v", p.Cmd.ProcessState)
+				}
 				k.unplug(t, k.pods[n])
 				k.pods = k.pods[:n]
 			}

@@ -4,7 +4,6 @@ package deploytest
 
 import (
 	"net"
-	"os"
 	"os/exec"
 	"runtime"
 	"strconv"
@@ -12,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/launch"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 	defaultURL = "http://127.0.0.1:2379"
 )
 
-func TestE2EPackages(t *testing.T) {
+func TestLongPackages(t *testing.T) {
 	need(t, "a Debian system", "dpkg", "--status", "passwd")
 	isolated(t, func(t *testing.T, dir string) {
 		run(t, "make", "packages", "PACKAGES="+dir+"/old")
@@ -40,16 +41,16 @@ func TestE2EPackages(t *testing.T) {
 // packages in /packages/old and /packages/new.
 type system struct {
 	root   string
-	log    *os.File
-	server *exec.Cmd
+	test   *testing.T // outlives the steps, and prints the logs
+	server *launch.Child
 	notify net.PacketConn
 	writes writes
 }
 
 func newSystem(t *testing.T, dir string) *system {
-	s := &system{root: "/run/root", log: logFile(t, "witan")}
+	s := &system{root: "/run/root", test: t}
 	run(t, "mkdir", s.root, "/run/upper", "/run/work")
-	need(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/,upperdir=/run/upper,workdir=/run/work", "overlay", s.root)
+	needPrivilege(t, "overlayfs", "mount", "-t", "overlay", "-o", "lowerdir=/,upperdir=/run/upper,workdir=/run/work", "overlay", s.root)
 	run(t, "mount", "--bind", "/dev", s.root+"/dev")
 	run(t, "mount", "-t", "proc", "proc", s.root+"/proc")
 	run(t, "mount", "-t", "tmpfs", "tmpfs", s.root+"/run")
@@ -77,13 +78,13 @@ func (s *system) start(t *testing.T) {
 	var err error
 	s.notify, err = net.ListenPacket("unixgram", "@notify")
 	must(t, err)
-	s.server = exec.Command("/bin/sh", "-aec", ". "+setting("EnvironmentFile")+"; exec "+setting("ExecStart"))
-	s.server.Env = append(strings.Fields(setting("Environment")), "NOTIFY_SOCKET=@notify", "WATCHDOG_USEC="+setting("WatchdogSec")+"000000")
-	s.server.Dir, s.server.Stderr = setting("WorkingDirectory"), s.log
-	s.server.SysProcAttr = &syscall.SysProcAttr{
+	cmd := exec.Command("/bin/sh", "-aec", ". "+setting("EnvironmentFile")+"; exec "+setting("ExecStart"))
+	cmd.Env = append(strings.Fields(setting("Environment")), "NOTIFY_SOCKET=@notify", "WATCHDOG_USEC="+setting("WatchdogSec")+"000000")
+	cmd.Dir = setting("WorkingDirectory")
+	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Chroot: s.root, Credential: &syscall.Credential{Uid: id("passwd", setting("User")), Gid: id("group", setting("Group"))},
 	}
-	must(t, s.server.Start())
+	s.server = launch.ForTest(s.test, cmd)
 	s.awaitNotification(t, "READY=1")
 	s.awaitNotification(t, "WATCHDOG=1")
 }

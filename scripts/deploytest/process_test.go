@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 const (
@@ -46,8 +49,19 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// need skips the test unless the command succeeds.
+// need skips the test unless a command succeeds that shows a program to be there. If $CI is set the test fails.
 func need(t *testing.T, what string, command ...string) {
+	t.Helper()
+	if _, err := try(command...); err != nil {
+		if os.Getenv("CI") != "" {
+			t.Fatalf("this test needs %s: %v", what, err)
+		}
+		t.Skipf("SKIPPED, NOT TESTED: this test needs %s: %v", what, err)
+	}
+}
+
+// needPrivilege skips the test unless the command succeeds, also if $CI is set.
+func needPrivilege(t *testing.T, what string, command ...string) {
 	t.Helper()
 	if _, err := try(command...); err != nil {
 		t.Skipf("SKIPPED, NOT TESTED: this test needs %s: %v", what, err)
@@ -63,16 +77,10 @@ func wantText(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// eventually calls check until it returns nil.
+// eventually calls check until it returns nil. Containers and cached names may take longer than poll.Limit.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(deadline) {
-			t.Fatalf("still after %v: %v", patience, err)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+	must(t, poll.For(patience, check))
 }
 
 // step runs a part of a test that later parts depend on.
@@ -95,7 +103,8 @@ func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 		return
 	}
 	unshare := []string{"unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc"}
-	need(t, "root, unshare and ip", append(unshare, "ip", "link")...)
+	need(t, "unshare and ip", "sh", "-c", "command -v unshare && command -v ip")
+	needPrivilege(t, "root and namespaces", append(unshare, "ip", "link")...)
 	dir := t.TempDir()
 	prepare(t, dir) // before Parallel, so that only one make runs at a time
 	t.Parallel()
@@ -106,33 +115,15 @@ func isolated(t *testing.T, prepare, test func(t *testing.T, dir string)) {
 	must(t, err)
 }
 
-// stop sends SIGTERM and fails unless that is what ends the process.
-func stop(t *testing.T, cmd *exec.Cmd) {
+// stop sends SIGTERM to all, and fails unless that is what ends them.
+func stop(t *testing.T, all ...*launch.Child) {
 	t.Helper()
-	must(t, cmd.Process.Signal(syscall.SIGTERM))
-	awaitExit(t, cmd)
-}
-
-// awaitExit is the second half of stop.
-func awaitExit(t *testing.T, cmd *exec.Cmd) {
-	t.Helper()
-	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
-	if err := cmd.Wait(); cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGTERM {
-		t.Fatalf("after SIGTERM: %v", err)
+	for _, c := range all {
+		must(t, c.Signal(syscall.SIGTERM))
 	}
-}
-
-// logFile returns a file for a server's log, which is printed if the test fails.
-func logFile(t *testing.T, name string) *os.File {
-	t.Helper()
-	f, err := os.CreateTemp(t.TempDir(), name)
-	must(t, err)
-	t.Cleanup(func() {
-		_ = f.Close()
-		if t.Failed() {
-			text, _ := os.ReadFile(f.Name())
-			t.Logf("log of %s:\n%s", name, text)
+	for _, c := range all {
+		if c.AwaitExit(t).Signal() != syscall.SIGTERM {
+			t.Fatalf("after SIGTERM: %v", c.Cmd.ProcessState)
 		}
-	})
-	return f
+	}
 }

@@ -11,8 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/witan-kv/witan/internal/launch"
 )
 
 const proxyURL = "http://127.0.0.1:8080/witan"
@@ -25,7 +26,7 @@ func TestE2EProxies(t *testing.T) {
 		run(t, "make", "build")
 		run(t, "install", "bin/witan", "bin/witanctl", dir)
 	}, func(t *testing.T, dir string) {
-		var members []*exec.Cmd
+		var members []*launch.Child
 		for i := 1; i <= 3; i++ {
 			run(t, "ip", "address", "add", fmt.Sprintf("10.0.0.%d/32", i), "dev", "lo")
 			members = append(members, startMember(t, dir, i))
@@ -63,26 +64,18 @@ func TestE2EProxies(t *testing.T) {
 	})
 }
 
-func startMember(t *testing.T, dir string, i int) *exec.Cmd {
+func startMember(t *testing.T, dir string, i int) *launch.Child {
 	client, peer := fmt.Sprintf("http://10.0.0.%d:2379", i), fmt.Sprintf("http://10.0.0.%d:2380", i)
 	cmd := exec.Command(dir+"/witan", "--name", fmt.Sprint("infra", i), "--data-dir", fmt.Sprint("/run/infra", i),
 		"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 		"--initial-cluster", "infra1=http://10.0.0.1:2380,infra2=http://10.0.0.2:2380,infra3=http://10.0.0.3:2380")
-	cmd.Stderr = logFile(t, "infra")
-	must(t, cmd.Start())
-	return cmd
+	return launch.ForTest(t, cmd)
 }
 
 // startProxy runs a command whose last argument is the name of a file with config, until t ends.
 func startProxy(t *testing.T, config string, command ...string) {
 	must(t, os.WriteFile("/run/proxy.conf", []byte(config), 0o600))
-	cmd := exec.Command(command[0], append(command[1:], "/run/proxy.conf")...)
-	cmd.Stderr = logFile(t, command[0])
-	must(t, cmd.Start())
-	t.Cleanup(func() {
-		must(t, cmd.Process.Signal(syscall.SIGKILL))
-		_ = cmd.Wait()
-	})
+	launch.ForTest(t, exec.Command(command[0], append(command[1:], "/run/proxy.conf")...))
 	await(t, proxyURL+"/readyz", nil)
 }
 
