@@ -8,14 +8,18 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
+
+// testEtcd37 is the etcd 3.7 that make builds for the checks.
+const testEtcd37 = "../../bin/test/etcd-3.7"
 
 // TestMain lets the test binary stand in for a server that accepts every request.
 func TestMain(m *testing.M) {
@@ -32,7 +36,7 @@ func TestMain(m *testing.M) {
 func needProc(t *testing.T) {
 	t.Helper()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("figures come from /proc, which this system does not have")
+		t.Skip("SKIPPED: figures come from /proc, which this system does not have")
 	}
 }
 
@@ -73,12 +77,8 @@ func TestServersTakeTurns(t *testing.T) {
 }
 
 func TestEveryWorkloadRunsOnEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd for each series")
-	}
-	if _, err := exec.LookPath("etcd"); err != nil {
-		t.Skip("no etcd on this machine (Debian: etcd-server); nothing to measure")
-	}
+	launch.SkipIfShort(t)
+	witantest.Program(t, "etcd")
 	out := runHere(t, "--servers etcd --keys 50 --jobs 50 --watchers 20 --updates 50ms --volume 100000 --rounds 1 --duration 30ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows := strings.Count(table, "\n") - 1; rows != len(workloads()) {
@@ -87,13 +87,8 @@ func TestEveryWorkloadRunsOnEtcd(t *testing.T) {
 }
 
 func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd for each series")
-	}
-	etcd, err := exec.LookPath("../../" + etcd37)
-	if err != nil {
-		t.Skip("no etcd 3.7 (make " + etcd37 + "); nothing to measure")
-	}
+	launch.SkipIfShort(t)
+	etcd := witantest.Program(t, testEtcd37)
 	out := runHere(t, "--v3 --servers etcd --etcd "+etcd+" --keys 150 --jobs 50 --watchers 20 --updates 50ms --rounds 1 --duration 30ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows := strings.Count(table, "\n") - 1; rows != len(v3Workloads()) {
@@ -102,10 +97,8 @@ func TestEveryV3WorkloadRunsOnEtcd(t *testing.T) {
 }
 
 func TestAuthWorkloadsRunOnEtcd(t *testing.T) {
-	etcd, err := exec.LookPath("../../" + etcd37)
-	if err != nil || testing.Short() {
-		t.Skip("starts etcd 3.7 (make " + etcd37 + ")")
-	}
+	launch.SkipIfShort(t)
+	etcd := witantest.Program(t, testEtcd37)
 	out := runHere(t, "--auth --servers etcd --etcd "+etcd+" --keys 10 --callers 1 --rounds 1 --duration 10ms --warm-up 0s")
 	_, table, _ := strings.Cut(out, "\nmeasurement")
 	if rows, costs := strings.Count(table, "\n")-1, strings.Count(table, " µs"); rows != 3 || costs != 5 {

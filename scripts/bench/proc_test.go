@@ -38,7 +38,7 @@ func TestParseMachineCPU(t *testing.T) {
 
 func TestThisProcess(t *testing.T) {
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
-		t.Skip("no /proc here")
+		t.Skip("SKIPPED: no /proc here")
 	}
 	held, err := processMemory(os.Getpid())
 	if err != nil || held.Anon <= 0 || held.RSS < held.Anon {

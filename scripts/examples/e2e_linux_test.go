@@ -34,7 +34,7 @@ func testExample(t *testing.T, bin, name string) {
 	output, exitCode := runScript(t, bin, "./"+name+".sh")
 	switch {
 	case exitCode != 0 && os.Getenv("CI") == "" && strings.Contains(output, "FAILED: install with"):
-		t.Skip(output) // as witantest.Program does
+		t.Skip("SKIPPED:", output) // as witantest.Program does
 	case exitCode != 0 || !strings.Contains(output, name+": passed in"):
 		t.Fatalf("exit code %d:\n%s", exitCode, output)
 	}

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/launch"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -125,31 +127,28 @@ func startPrometheus(t *testing.T, urls ...string) prometheus {
 		}
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	cmd := exec.CommandContext(t.Context(), witantest.Program(t, "prometheus"), "--log.level=error",
+	cmd := exec.Command(witantest.Program(t, "prometheus"), "--log.level=error",
 		"--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
-	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() })
+	launch.ForTest(t, cmd)
 	return prometheus("http://" + address)
 }
 
 // await waits until a query returns series whose values are numbers, and returns how many.
 func (p prometheus) await(t *testing.T, query string) int {
 	t.Helper()
-	patience := time.Minute
+	patience := poll.Limit
 	if *realTime {
 		patience *= 10
 	}
-	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		var answer struct{ Data struct{ Result []any } }
+	var answer struct{ Data struct{ Result []any } }
+	must(t, poll.For(patience, func() error {
 		body := get(string(p) + "/api/v1/query?query=" + url.QueryEscape("("+query+") < +Inf"))
-		if json.Unmarshal([]byte(body), &answer) == nil && len(answer.Data.Result) > 0 {
-			return len(answer.Data.Result)
+		if json.Unmarshal([]byte(body), &answer) != nil || len(answer.Data.Result) == 0 {
+			return fmt.Errorf("no series for %s: %s", query, body)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("no series for %s: %s", query, body)
-		}
-	}
+		return nil
+	}))
+	return len(answer.Data.Result)
 }
 
 // expectAlerts checks that alerts are silent before a cause, and fire after it.
