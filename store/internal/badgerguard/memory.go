@@ -3,6 +3,7 @@ package badgerguard
 import (
 	"os"
 	"reflect"
+	"strings"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/ristretto/v2/z"
@@ -16,6 +17,10 @@ const (
 	smallStartSize    = 2560 << 10
 	smallMemtableSize = 512 << 10
 )
+
+// keepsFreeMemory is set if the runtime was told to leave free pages resident, so that their next use costs no
+// page fault. Unused arenas then stay too.
+var keepsFreeMemory = strings.Contains(os.Getenv("GODEBUG"), "madvdontneed=0")
 
 // hasMemtable reports whether dir has the log of a memtable, which a clean Close does not leave.
 func hasMemtable(dir string) bool { return largerMemtable(dir, 0) }

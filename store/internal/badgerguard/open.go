@@ -99,7 +99,9 @@ func Open(o badger.Options, opt Options) (_ *DB, err error) {
 	if d.Badger, err = badger.OpenManaged(o); err != nil {
 		return nil, classifyOpenError(d.dir, err)
 	}
-	d.releaseArena()
+	if !keepsFreeMemory {
+		d.releaseArena()
+	}
 	d.compactions.afterOpen(d.Badger)
 	d.active.file, d.quickOpen = newestMemtable(d.dir), opt.QuickOpen
 	if o.MemTableSize < d.memtableSize {
