@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"math"
 	"runtime/debug"
 
 	"github.com/witan-kv/witan/cluster/internal/raftlog"
@@ -32,10 +33,11 @@ func (c *Config) logMemtableBytes() uint64 {
 	return uint64(c.scaledBytes(raftlog.MaxMemtableBytes, 1<<20, 1))
 }
 
-// freeMemory returns unused memory to the system, if the process has a limit. An idle member would keep
-// the garbage from the creation of a store for minutes.
+// freeMemory returns unused memory to the system, if the member and Go's heap have a limit. An idle member would
+// keep the garbage from the creation of a store for minutes. A process that does not limit its heap, such as one
+// with many members, is spared the collection.
 func (c *Config) freeMemory() {
-	if c.MemoryLimit != 0 {
+	if c.MemoryLimit != 0 && debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		debug.FreeOSMemory()
 	}
 }

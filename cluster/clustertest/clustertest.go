@@ -30,6 +30,10 @@ const startTimeout = 3 * time.Minute
 // waits for a request to time out sets a shorter one.
 const requestTimeout = 40 * time.Second
 
+// simulatedMemory gives a member in simulated time the smallest buffers. Clearing those of the full size
+// takes a third of the CPU of a test.
+const simulatedMemory = 64 << 20
+
 // Options says what cluster to start.
 type Options struct {
 	Members      int // default 1
@@ -87,6 +91,8 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		}
 		if simtest.Of(tb) == nil {
 			cfg.Heartbeat, cfg.ElectionTimeout, cfg.RequestTimeout = electionTimeout/10, electionTimeout, requestTimeout
+		} else {
+			cfg.MemoryLimit = simulatedMemory
 		}
 		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
 		c.configs = append(c.configs, cfg)
