@@ -81,22 +81,24 @@ func TestAuthChangesHoldEverywhere(t *testing.T) {
 
 func TestAuthSurvivesRestoreAndForce(t *testing.T) {
 	t.Parallel()
-	old := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
-	changeAuth(t, old.Nodes[0], auth.OpCreateUser, auth.Root)
-	want := changeAuth(t, old.Nodes[0], auth.OpEnable, "")
-	old.Stop(0)
-	old.Restart(0)
-	file, _ := clustertest.Backup(t, old.Nodes[0])
+	simtest.Run(t, func(t *testing.T) {
+		old := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
+		changeAuth(t, old.Nodes[0], auth.OpCreateUser, auth.Root)
+		want := changeAuth(t, old.Nodes[0], auth.OpEnable, "")
+		old.Stop(0)
+		old.Restart(0)
+		file, _ := clustertest.Backup(t, old.Nodes[0])
 
-	c := clustertest.Restore(t, clustertest.Options{}, file)
-	expectAuth(t, c.Nodes[0], want)
-	want = changeAuth(t, c.Nodes[0], auth.OpCreateUser, "later")
-	joined := c.Join(0)
-	expectAuth(t, c.Nodes[joined], want)
+		c := clustertest.Restore(t, clustertest.Options{}, file)
+		expectAuth(t, c.Nodes[0], want)
+		want = changeAuth(t, c.Nodes[0], auth.OpCreateUser, "later")
+		joined := c.Join(0)
+		expectAuth(t, c.Nodes[joined], want)
 
-	c.Stop(joined)
-	c.Stop(0)
-	c.Config(0).ForceNewCluster = true
-	c.Restart(0)
-	expectAuth(t, c.Nodes[0], want)
+		c.Stop(joined)
+		c.Stop(0)
+		c.Config(0).ForceNewCluster = true
+		c.Restart(0)
+		expectAuth(t, c.Nodes[0], want)
+	})
 }

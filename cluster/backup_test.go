@@ -13,6 +13,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -116,45 +118,53 @@ func (w *writeLog) checkRestored(t *testing.T, n *cluster.Node, index uint64) {
 // TestBackupUnderLoad takes a backup while all members write, and restores it
 // into clusters of other sizes and other numbers of groups.
 func TestBackupUnderLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it writes for seconds")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
-	mustPut(t, c.Nodes[0], "/before", "v")
-	w, stop := load(t, c)
-	clustertest.Eventually(t, "enough is written", func() bool { return w.count() > 300 })
-	known := c.Nodes[2].Status().ClosedIndex
-	file, index := clustertest.Backup(t, c.Nodes[1])
-	more := w.count() + 100
-	clustertest.Eventually(t, "more is written", func() bool { return w.count() > more })
-	stop()
-	if index < known {
-		t.Errorf("a backup at %d after %d was seen", index, known)
-	}
+	var (
+		w          *writeLog
+		file       []byte
+		index, old uint64
+	)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
+		old = c.Nodes[0].ClusterID()
+		mustPut(t, c.Nodes[0], "/before", "v")
+		var stop func()
+		w, stop = load(t, c)
+		poll.Until(t, "enough is written", func() bool { return w.count() > 300 })
+		known := c.Nodes[2].Status().ClosedIndex
+		file, index = clustertest.Backup(t, c.Nodes[1])
+		more := w.count() + 100
+		poll.Until(t, "more is written", func() bool { return w.count() > more })
+		stop()
+		if index < known {
+			t.Errorf("a backup at %d after %d was seen", index, known)
+		}
+	})
 	for _, o := range []clustertest.Options{{Members: 1, Groups: 1}, {Members: 3, Groups: 3}} {
 		t.Run(fmt.Sprintf("%d members, %d groups", o.Members, o.Groups), func(t *testing.T) {
-			r := clustertest.Restore(t, o, file)
-			for _, n := range r.Nodes {
-				w.checkRestored(t, n, index)
-			}
-			clustertest.SameHashes(t, r)
-			checkIndexes(t, r.Nodes[0], index)
-			if r.Nodes[0].ClusterID() == c.Nodes[0].ClusterID() {
-				t.Error("it is the same cluster")
-			}
-			// A new member must get a snapshot, because the log lacks the restored keys.
-			joined := r.Join(0)
-			w.checkRestored(t, r.Nodes[joined], index)
-			mustPut(t, r.Nodes[joined], "/joined/after", "v")
-			clustertest.SameHashes(t, r)
-			if o.Members == 1 {
-				return // two members have no quorum if one stops
-			}
-			r.Stop(joined)
-			mustPut(t, r.Nodes[0], "/while/it/is/down", "v")
-			r.Restart(joined)
-			clustertest.SameHashes(t, r)
+			simtest.Run(t, func(t *testing.T) {
+				r := clustertest.Restore(t, o, file)
+				for _, n := range r.Nodes {
+					w.checkRestored(t, n, index)
+				}
+				clustertest.SameHashes(t, r)
+				checkIndexes(t, r.Nodes[0], index)
+				if r.Nodes[0].ClusterID() == old {
+					t.Error("it is the same cluster")
+				}
+				// A new member must get a snapshot, because the log lacks the restored keys.
+				joined := r.Join(0)
+				w.checkRestored(t, r.Nodes[joined], index)
+				mustPut(t, r.Nodes[joined], "/joined/after", "v")
+				clustertest.SameHashes(t, r)
+				if o.Members == 1 {
+					return // two members have no quorum if one stops
+				}
+				r.Stop(joined)
+				mustPut(t, r.Nodes[0], "/while/it/is/down", "v")
+				r.Restart(joined)
+				clustertest.SameHashes(t, r)
+			})
 		})
 	}
 }
@@ -196,49 +206,50 @@ func watchOne(t *testing.T, n *cluster.Node, k store.Key, from uint64) (*store.E
 // Without a quorum, a backup fails instead of showing a stale state.
 func TestBackupWithoutQuorum(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	mustPut(t, c.Nodes[0], "/k", "v")
-	c.Stop(1)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if b, err := c.Nodes[0].OpenBackup(ctx); err == nil || b != nil {
-		t.Errorf("%v, a backup to write: %v", err, b != nil)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2})
+		mustPut(t, c.Nodes[0], "/k", "v")
+		c.Stop(1)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if b, err := c.Nodes[0].OpenBackup(ctx); err == nil || b != nil {
+			t.Errorf("%v, a backup to write: %v", err, b != nil)
+		}
+	})
 }
 
 // TestOldMembersStayOut starts a member of the old cluster in place of a restored member, with the
 // same addresses and token.
 func TestOldMembersStayOut(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts two clusters")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	mustPut(t, c.Nodes[0], "/k", "backup")
-	file, _ := clustertest.Backup(t, c.Nodes[0])
-	mustPut(t, c.Nodes[0], "/k", "later")
-	for i := range c.Nodes {
-		c.Stop(i)
-	}
-	old := *c.Config(2)
-	for i := range 2 {
-		cfg := c.Config(i)
-		cfg.DataDir = t.TempDir()
-		if _, err := offline.Restore(t.Context(), cfg.Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
-			t.Fatal(err)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		mustPut(t, c.Nodes[0], "/k", "backup")
+		file, _ := clustertest.Backup(t, c.Nodes[0])
+		mustPut(t, c.Nodes[0], "/k", "later")
+		for i := range c.Nodes {
+			c.Stop(i)
 		}
-	}
-	c.Restart(0, 1)
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	if n, err := cluster.Open(ctx, old); err == nil {
-		n.Close()
-		t.Error("an old member takes part")
-	}
-	for _, n := range c.Nodes[:2] {
-		if got := mustGet(t, n, cluster.Read{Key: store.ParseKey("/k"), Quorum: true}); got.Event.Node.Value != "backup" {
-			t.Errorf("/k is %q", got.Event.Node.Value)
+		old := *c.Config(2)
+		for i := range 2 {
+			cfg := c.Config(i)
+			cfg.DataDir = t.TempDir()
+			if _, err := offline.Restore(t.Context(), cfg.Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	mustPut(t, c.Nodes[1], "/k", "restored")
+		c.Restart(0, 1)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		if n, err := cluster.Open(ctx, old); err == nil {
+			n.Close()
+			t.Error("an old member takes part")
+		}
+		for _, n := range c.Nodes[:2] {
+			if got := mustGet(t, n, cluster.Read{Key: store.ParseKey("/k"), Quorum: true}); got.Event.Node.Value != "backup" {
+				t.Errorf("/k is %q", got.Event.Node.Value)
+			}
+		}
+		mustPut(t, c.Nodes[1], "/k", "restored")
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // The leases that fillSpace grants.
@@ -78,182 +79,180 @@ func checkContinues(t *testing.T, n *cluster.Node, want []*mvccpb.KeyValue, old 
 
 func TestFlatSpaceIsRestored(t *testing.T) {
 	t.Parallel()
-	old := clustertest.Start(t, clustertest.Options{})
-	s := spaceOf(t, old.Nodes[0])
-	revision := fillSpace(t, s)
-	want := spaceKeys(t, s, 0)
-	file, _ := clustertest.Backup(t, old.Nodes[0])
-	spacePut(t, s, "after the backup", "", 0)
-	if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != revision {
-		t.Fatalf("%+v, %v", r, err)
-	}
-
-	c := clustertest.Restore(t, clustertest.Options{Members: 2}, file)
-	c.Join(0) // the log lacks the keys, so it needs a snapshot
-	for i, n := range c.Nodes {
-		checkContinues(t, n, want, revision)
-		if !identity(t, c, i).ClaimsV3 {
-			t.Errorf("member %d does not know that the old cluster claimed etcd 3", i)
+	simtest.Run(t, func(t *testing.T) {
+		old := clustertest.Start(t, clustertest.Options{})
+		s := spaceOf(t, old.Nodes[0])
+		revision := fillSpace(t, s)
+		want := spaceKeys(t, s, 0)
+		file, _ := clustertest.Backup(t, old.Nodes[0])
+		spacePut(t, s, "after the backup", "", 0)
+		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != revision {
+			t.Fatalf("%+v, %v", r, err)
 		}
-	}
-	s = spaceOf(t, c.Nodes[2])
-	first := s.Header().Revision
-	r, err := s.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: leaseWithKey})
-	if err != nil || r.Header.Revision != first+1 || spaceGet(t, s, "leased") != nil {
-		t.Errorf("the end of a restored lease: %v, %v", r, err)
-	}
-	clustertest.SameHashes(t, c)
 
-	held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
-	held.MaxClusterVersion = 1
-	if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
-		t.Errorf("a restore at version 1: %v", err)
-	}
+		c := clustertest.Restore(t, clustertest.Options{Members: 2}, file)
+		c.Join(0) // the log lacks the keys, so it needs a snapshot
+		for i, n := range c.Nodes {
+			checkContinues(t, n, want, revision)
+			if !identity(t, c, i).ClaimsV3 {
+				t.Errorf("member %d does not know that the old cluster claimed etcd 3", i)
+			}
+		}
+		s = spaceOf(t, c.Nodes[2])
+		first := s.Header().Revision
+		r, err := s.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: leaseWithKey})
+		if err != nil || r.Header.Revision != first+1 || spaceGet(t, s, "leased") != nil {
+			t.Errorf("the end of a restored lease: %v, %v", r, err)
+		}
+		clustertest.SameHashes(t, c)
+
+		held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
+		held.MaxClusterVersion = 1
+		if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
+			t.Errorf("a restore at version 1: %v", err)
+		}
+	})
 }
 
 // The users of v3 are in a backup even if it has no flat keys.
 func TestFlatUsersAloneAreRestored(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts two clusters")
-	}
 	t.Parallel()
-	old := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	spaceOf(t, old)
-	want, err := old.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddUser, User: "app", Hash: "hash"}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, _ := clustertest.Backup(t, old)
-	if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.HasFlat || r.FlatUsers != (offline.UserReport{Users: 1}) {
-		t.Errorf("%+v, %v", r, err)
-	}
-	if got, err := clustertest.Restore(t, clustertest.Options{}, file).Nodes[0].FlatAuth(t.Context()); err != nil || got.Encode() != want.Renumbered(got.Version).Encode() {
-		t.Errorf("got %+v, %v; want %s", got, err, want.Encode())
-	}
-	held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
-	held.MaxClusterVersion = 1
-	if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
-		t.Errorf("a restore at version 1: %v", err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		old := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+		spaceOf(t, old)
+		want, err := old.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddUser, User: "app", Hash: "hash"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		file, _ := clustertest.Backup(t, old)
+		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.HasFlat || r.FlatUsers != (offline.UserReport{Users: 1}) {
+			t.Errorf("%+v, %v", r, err)
+		}
+		if got, err := clustertest.Restore(t, clustertest.Options{}, file).Nodes[0].FlatAuth(t.Context()); err != nil || got.Encode() != want.Renumbered(got.Version).Encode() {
+			t.Errorf("got %+v, %v; want %s", got, err, want.Encode())
+		}
+		held := clustertest.Prepare(t, clustertest.Options{}).Config(0)
+		held.MaxClusterVersion = 1
+		if _, err := offline.Restore(t.Context(), held.Offline(), bytes.NewReader(file), 0); err == nil || !strings.Contains(err.Error(), "--max-cluster-version") {
+			t.Errorf("a restore at version 1: %v", err)
+		}
+	})
 }
 
 // A backup without keys and leases of v3 has a format of e413b1c. However the cluster that is restored
 // from it comes by its flat key space, no revision of the old one is used again.
 func TestRestoreWithoutFlatDataReusesNoRevision(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts four clusters")
-	}
 	t.Parallel()
-	old := clustertest.Prepare(t, clustertest.Options{})
-	old.Config(0).MaxClusterVersion = 1
-	old.Restart(0)
-	before, _ := clustertest.Backup(t, old.Nodes[0])
-	old.Stop(0)
-	old.Config(0).MaxClusterVersion = 0
-	old.Restart(0)
-	s := spaceOf(t, old.Nodes[0])
-	for range 20 { // more than the tree has indexes
-		spacePut(t, s, "gone", "", 0)
-	}
-	deleted, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("gone")}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	emptied, _ := clustertest.Backup(t, old.Nodes[0])
-
-	for _, tt := range []struct {
-		name          string
-		file          []byte
-		held, version int
-		above         int64
-	}{
-		{"of version 1", before, 0, 3, 0},
-		{"emptied", emptied, 2, 2, deleted.Header.Revision},
-		{"emptied, and held", emptied, 1, 1, deleted.Header.Revision},
-	} {
-		if !bytes.Contains(tt.file[:512], []byte(`"witan-backup/1"`)) {
-			t.Errorf("%s: the header is %q", tt.name, tt.file[:512])
+	simtest.Run(t, func(t *testing.T) {
+		old := clustertest.Prepare(t, clustertest.Options{})
+		old.Config(0).MaxClusterVersion = 1
+		old.Restart(0)
+		before, _ := clustertest.Backup(t, old.Nodes[0])
+		old.Stop(0)
+		old.Config(0).MaxClusterVersion = 0
+		old.Restart(0)
+		s := spaceOf(t, old.Nodes[0])
+		for range 20 { // more than the tree has indexes
+			spacePut(t, s, "gone", "", 0)
 		}
-		c := clustertest.Prepare(t, clustertest.Options{})
-		cfg := c.Config(0).Offline()
-		cfg.MaxClusterVersion = tt.held
-		if _, err := offline.Restore(t.Context(), cfg, bytes.NewReader(tt.file), offline.DefaultIndexBump); err != nil {
+		deleted, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("gone")}, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
-		if id := identity(t, c, 0); id.Required() != tt.version || id.ClaimsV3 { // the old cluster began at version 1
-			t.Errorf("%s: the identity is %+v", tt.name, id)
+		emptied, _ := clustertest.Backup(t, old.Nodes[0])
+
+		for _, tt := range []struct {
+			name          string
+			file          []byte
+			held, version int
+			above         int64
+		}{
+			{"of version 1", before, 0, 3, 0},
+			{"emptied", emptied, 2, 2, deleted.Header.Revision},
+			{"emptied, and held", emptied, 1, 1, deleted.Header.Revision},
+		} {
+			if !bytes.Contains(tt.file[:512], []byte(`"witan-backup/1"`)) {
+				t.Errorf("%s: the header is %q", tt.name, tt.file[:512])
+			}
+			c := clustertest.Prepare(t, clustertest.Options{})
+			cfg := c.Config(0).Offline()
+			cfg.MaxClusterVersion = tt.held
+			if _, err := offline.Restore(t.Context(), cfg, bytes.NewReader(tt.file), offline.DefaultIndexBump); err != nil {
+				t.Fatal(err)
+			}
+			if id := identity(t, c, 0); id.Required() != tt.version || id.ClaimsV3 { // the old cluster began at version 1
+				t.Errorf("%s: the identity is %+v", tt.name, id)
+			}
+			c.Restart(0)
+			s := spaceOf(t, c.Nodes[0])
+			if first := spacePut(t, s, "new", "", 0); first <= tt.above+offline.DefaultIndexBump || !isCompacted(t, s, first-2) {
+				t.Errorf("%s: the first write has revision %d", tt.name, first)
+			}
+			c.Join(0)
+			clustertest.SameHashes(t, c)
 		}
-		c.Restart(0)
-		s := spaceOf(t, c.Nodes[0])
-		if first := spacePut(t, s, "new", "", 0); first <= tt.above+offline.DefaultIndexBump || !isCompacted(t, s, first-2) {
-			t.Errorf("%s: the first write has revision %d", tt.name, first)
-		}
-		c.Join(0)
-		clustertest.SameHashes(t, c)
-	}
+	})
 }
 
 func TestBackupIsOfOneRevision(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it defragments")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	s := spaceOf(t, c.Nodes[0])
-	for i := range 50 {
-		spacePut(t, s, fmt.Sprint(i), "old", 0)
-	}
-	want := spaceKeys(t, s, 0)
-	b, err := c.Nodes[0].OpenBackup(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Close()
-	if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}, nil); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: spacePut(t, s, "0", "new", 0), Physical: true}); err != nil {
-		t.Fatal(err)
-	}
-	var file bytes.Buffer
-	if err := errors.Join(s.Defragment(t.Context()), b.WriteTo(&file, nil)); err != nil {
-		t.Fatal(err)
-	}
-	restored := clustertest.Restore(t, clustertest.Options{}, file.Bytes())
-	if got := spaceKeys(t, spaceOf(t, restored.Nodes[0]), 0); !sameKeys(got, want) {
-		t.Errorf("it has the keys %v, want %v", got, want)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		s := spaceOf(t, c.Nodes[0])
+		for i := range 50 {
+			spacePut(t, s, fmt.Sprint(i), "old", 0)
+		}
+		want := spaceKeys(t, s, 0)
+		b, err := c.Nodes[0].OpenBackup(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer b.Close()
+		if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: spacePut(t, s, "0", "new", 0), Physical: true}); err != nil {
+			t.Fatal(err)
+		}
+		var file bytes.Buffer
+		if err := errors.Join(s.Defragment(t.Context()), b.WriteTo(&file, nil)); err != nil {
+			t.Fatal(err)
+		}
+		restored := clustertest.Restore(t, clustertest.Options{}, file.Bytes())
+		if got := spaceKeys(t, spaceOf(t, restored.Nodes[0]), 0); !sameKeys(got, want) {
+			t.Errorf("it has the keys %v, want %v", got, want)
+		}
+	})
 }
 
 func TestFlatSpaceIsRecovered(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it opens each directory several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	s := spaceOf(t, c.Nodes[0])
-	revision := fillSpace(t, s)
-	want := spaceKeys(t, spaceOf(t, c.Nodes[2]), 0)
-	c.Stop(2)
-	spacePut(t, s, "lost", "", 0)
-	c.Stop(0)
-	c.Stop(1)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		s := spaceOf(t, c.Nodes[0])
+		revision := fillSpace(t, s)
+		want := spaceKeys(t, spaceOf(t, c.Nodes[2]), 0)
+		c.Stop(2)
+		spacePut(t, s, "lost", "", 0)
+		c.Stop(0)
+		c.Stop(1)
 
-	cfg := c.Config(2).Offline()
-	found, err := offline.Survey(t.Context(), offline.Config{}, []string{c.Config(0).DataDir, cfg.DataDir})
-	if err != nil || found[0].Missing.Count != 0 || found[0].FlatKeys != 4 {
-		t.Fatalf("%+v, %v", found, err)
-	}
-	if behind := found[1]; behind.Revision != revision || behind.FlatKeys != 3 || behind.Leases != 2 || !slices.Equal(behind.Missing.Keys, []string{"v3:lost"}) {
-		t.Errorf("%+v", behind)
-	}
-	if r, err := offline.RecoverAndReport(t.Context(), cfg, false); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != int64(r.FirstIndex) {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	if r, err := offline.VerifyDir(cfg); err != nil || len(r.Added) != 1 || r.Added[0].Nodes != 3 || r.Added[0].WithTTL != 2 {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	c.Restart(2)
-	checkContinues(t, c.Nodes[2], want, revision)
-	checkContinues(t, c.Nodes[c.Join(2)], want, revision)
+		cfg := c.Config(2).Offline()
+		found, err := offline.Survey(t.Context(), offline.Config{}, []string{c.Config(0).DataDir, cfg.DataDir})
+		if err != nil || found[0].Missing.Count != 0 || found[0].FlatKeys != 4 {
+			t.Fatalf("%+v, %v", found, err)
+		}
+		if behind := found[1]; behind.Revision != revision || behind.FlatKeys != 3 || behind.Leases != 2 || !slices.Equal(behind.Missing.Keys, []string{"v3:lost"}) {
+			t.Errorf("%+v", behind)
+		}
+		if r, err := offline.RecoverAndReport(t.Context(), cfg, false); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != int64(r.FirstIndex) {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		if r, err := offline.VerifyDir(cfg); err != nil || len(r.Added) != 1 || r.Added[0].Nodes != 3 || r.Added[0].WithTTL != 2 {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		c.Restart(2)
+		checkContinues(t, c.Nodes[2], want, revision)
+		checkContinues(t, c.Nodes[c.Join(2)], want, revision)
+	})
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/flatspace"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/formats"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -64,60 +66,72 @@ func expectNoSpace(t *testing.T, s flatapi.Space) {
 var tenKB = strings.Repeat("x", 10_000)
 
 func TestQuotaCutsHistoryAndItsAlarmClearsItself(t *testing.T) {
-	_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes = 100_000 })
-	for range 30 {
-		spacePut(t, s, "k", tenKB, 0)
-	}
-	clustertest.Eventually(t, "the history fits the quota", func() bool { return isCompacted(t, s, 20) })
-	for i := range 9 {
-		spacePut(t, s, fmt.Sprint("k", i), tenKB, 0)
-	}
-	expectNoSpace(t, s)
-	if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("k0"), RangeEnd: []byte("k5")}, nil); err != nil {
-		t.Fatal(err)
-	}
-	spacePut(t, s, "new", "v", 0)
-	if left := alarmsOf(t, s, new(pb.AlarmRequest)); len(left) > 0 {
-		t.Errorf("still raised: %v", left)
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes = 100_000 })
+		for range 30 {
+			spacePut(t, s, "k", tenKB, 0)
+		}
+		poll.Until(t, "the history fits the quota", func() bool { return isCompacted(t, s, 20) })
+		for i := range 9 {
+			spacePut(t, s, fmt.Sprint("k", i), tenKB, 0)
+		}
+		expectNoSpace(t, s)
+		if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("k0"), RangeEnd: []byte("k5")}, nil); err != nil {
+			t.Fatal(err)
+		}
+		spacePut(t, s, "new", "v", 0)
+		if left := alarmsOf(t, s, new(pb.AlarmRequest)); len(left) > 0 {
+			t.Errorf("still raised: %v", left)
+		}
+	})
 }
 
 func TestHistoryThatMustBeKeptCountsAgainstTheQuota(t *testing.T) {
-	_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes, c.Retention.All = 100_000, true })
-	for range 10 {
-		spacePut(t, s, "k", tenKB, 0)
-	}
-	expectNoSpace(t, s)
-	if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: s.Header().Revision}); err != nil {
-		t.Fatal(err)
-	}
-	spacePut(t, s, "k", "v", 0)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes, c.Retention.All = 100_000, true })
+		for range 10 {
+			spacePut(t, s, "k", tenKB, 0)
+		}
+		expectNoSpace(t, s)
+		if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: s.Header().Revision}); err != nil {
+			t.Fatal(err)
+		}
+		spacePut(t, s, "k", "v", 0)
+	})
 }
 
 func TestActivatedAlarmLastsUntilItIsDeactivated(t *testing.T) {
-	c, s := startSpace(t, func(*cluster.Config) {})
-	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 7, Alarm: pb.AlarmType_NOSPACE}
-	alarmsOf(t, s, alarm)
-	c.Stop(0)
-	c.Restart(0)
-	s = spaceOf(t, c.Nodes[0])
-	expectNoSpace(t, s)
-	alarm.Action = pb.AlarmRequest_DEACTIVATE
-	if first, second := alarmsOf(t, s, alarm), alarmsOf(t, s, alarm); len(first) != 1 || first[0].MemberID != 7 || len(second) > 0 {
-		t.Errorf("deactivated %v, and then %v", first, second)
-	}
-	spacePut(t, s, "k", "v", 0)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c, s := startSpace(t, func(*cluster.Config) {})
+		alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 7, Alarm: pb.AlarmType_NOSPACE}
+		alarmsOf(t, s, alarm)
+		c.Stop(0)
+		c.Restart(0)
+		s = spaceOf(t, c.Nodes[0])
+		expectNoSpace(t, s)
+		alarm.Action = pb.AlarmRequest_DEACTIVATE
+		if first, second := alarmsOf(t, s, alarm), alarmsOf(t, s, alarm); len(first) != 1 || first[0].MemberID != 7 || len(second) > 0 {
+			t.Errorf("deactivated %v, and then %v", first, second)
+		}
+		spacePut(t, s, "k", "v", 0)
+	})
 }
 
 func TestRetentionKeepsItsRevisionsHoweverOld(t *testing.T) {
-	_, s := startSpace(t, func(c *cluster.Config) { c.Retention = cluster.Retention{Age: time.Millisecond, Revisions: 5} })
-	for range 19 {
-		spacePut(t, s, "k", "v", 0)
-	}
-	clustertest.Eventually(t, "old revisions are compacted", func() bool { return isCompacted(t, s, 14) })
-	if isCompacted(t, s, 15) {
-		t.Error("a revision is compacted that the retention keeps")
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		_, s := startSpace(t, func(c *cluster.Config) { c.Retention = cluster.Retention{Age: time.Millisecond, Revisions: 5} })
+		for range 19 {
+			spacePut(t, s, "k", "v", 0)
+		}
+		poll.Until(t, "old revisions are compacted", func() bool { return isCompacted(t, s, 14) })
+		if isCompacted(t, s, 15) {
+			t.Error("a revision is compacted that the retention keeps")
+		}
+	})
 }
 
 // startThree starts three members with other settings, and returns their logs.
@@ -147,49 +161,51 @@ func runShortOfDisk(t *testing.T, s flatapi.Space) error {
 }
 
 func TestRetentionKeepsYoungRevisionsThoughAFollowerSays1970(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for revisions to age")
-	}
 	t.Parallel()
-	const age = 2 * time.Second
-	var behind [3]atomic.Int64
-	c, _ := startThree(t, func(i int, c *cluster.Config) {
-		c.Retention.Age = age
-		c.WallClock = func() time.Time { return time.Now().Add(-time.Duration(behind[i].Load())) }
+	simtest.Run(t, func(t *testing.T) {
+		const age = 2 * time.Second
+		var behind [3]atomic.Int64
+		c, _ := startThree(t, func(i int, c *cluster.Config) {
+			c.Retention.Age = age
+			c.WallClock = func() time.Time { return time.Now().Add(-time.Duration(behind[i].Load())) }
+		})
+		follower := flatFollower(t, c)
+		behind[follower].Store(int64(time.Since(time.Unix(0, 0))))
+		s := spaceOf(t, c.Nodes[follower])
+		spacePut(t, s, "k", "v", 0)
+		began := time.Now()
+		revision := spacePut(t, s, "k", "v", 0)
+		poll.Until(t, "the replaced revision is compacted", func() bool { return isCompacted(t, s, revision-1) })
+		if kept := time.Since(began); kept < age || isCompacted(t, s, revision) {
+			t.Errorf("it was kept for %v, or the present one is gone", kept)
+		}
 	})
-	follower := flatFollower(t, c)
-	behind[follower].Store(int64(time.Since(time.Unix(0, 0))))
-	s := spaceOf(t, c.Nodes[follower])
-	spacePut(t, s, "k", "v", 0)
-	began := time.Now()
-	revision := spacePut(t, s, "k", "v", 0)
-	clustertest.Eventually(t, "the replaced revision is compacted", func() bool { return isCompacted(t, s, revision-1) })
-	if kept := time.Since(began); kept < age || isCompacted(t, s, revision) {
-		t.Errorf("it was kept for %v, or the present one is gone", kept)
-	}
 }
 
 func TestShortDiskOfAFollower(t *testing.T) {
+	t.Parallel()
 	for _, keepAll := range []bool{false, true} {
 		t.Run(fmt.Sprint("keepAll=", keepAll), func(t *testing.T) {
 			t.Parallel()
-			c, logs := startThree(t, func(_ int, c *cluster.Config) { c.Retention.All = keepAll })
-			follower := c.Nodes[flatFollower(t, c)]
-			for range 7 {
-				spacePut(t, spaceOf(t, follower), "k", "v", 0)
-			}
-			clustertest.Eventually(t, "space is reclaimed", func() bool { return runShortOfDisk(t, spaceOf(t, follower)) == nil })
-			for i, n := range c.Nodes {
-				if isCompacted(t, spaceOf(t, n), 2) == keepAll {
-					t.Errorf("member %d: compacted is %v", i, keepAll)
+			simtest.Run(t, func(t *testing.T) {
+				c, logs := startThree(t, func(_ int, c *cluster.Config) { c.Retention.All = keepAll })
+				follower := c.Nodes[flatFollower(t, c)]
+				for range 7 {
+					spacePut(t, spaceOf(t, follower), "k", "v", 0)
 				}
-				for _, revision := range []int{5, 7, 8} { // each halves the history
-					clustertest.Eventually(t, "the compaction is logged", func() bool {
-						return keepAll || len(logs[i].with("compacted early", `"reason":"disk"`,
-							fmt.Sprintf(`"askedBy":"%x"`, follower.Status().ID), fmt.Sprint(`"oldestRevision":`, revision))) > 0
-					})
+				poll.Until(t, "space is reclaimed", func() bool { return runShortOfDisk(t, spaceOf(t, follower)) == nil })
+				for i, n := range c.Nodes {
+					if isCompacted(t, spaceOf(t, n), 2) == keepAll {
+						t.Errorf("member %d: compacted is %v", i, keepAll)
+					}
+					for _, revision := range []int{5, 7, 8} { // each halves the history
+						poll.Until(t, "the compaction is logged", func() bool {
+							return keepAll || len(logs[i].with("compacted early", `"reason":"disk"`,
+								fmt.Sprintf(`"askedBy":"%x"`, follower.Status().ID), fmt.Sprint(`"oldestRevision":`, revision))) > 0
+						})
+					}
 				}
-			}
+			})
 		})
 	}
 }
@@ -197,33 +213,35 @@ func TestShortDiskOfAFollower(t *testing.T) {
 // A member that was away gets a snapshot, and the others restart.
 func TestQuietWatchOutlivesOwnCompaction(t *testing.T) {
 	t.Parallel()
-	c, _ := startThree(t, func(_ int, c *cluster.Config) { c.Retention.Age = time.Millisecond })
-	c.Stop(2)
-	s := spaceOf(t, c.Nodes[0])
-	start := spacePut(t, s, "leader", "v", 0)
-	var last int64
-	for range 30 {
-		last = spacePut(t, s, "k", "v", 0)
-	}
-	clustertest.Eventually(t, "the history is compacted", func() bool { return isCompacted(t, s, last-1) })
-	c.Stop(0)
-	c.Restart(0, 2)
-	watch := func(member int, key string) (flatapi.Watcher, error) {
-		s := spaceOf(t, c.Nodes[member])
-		spaceGet(t, s, key) // waits until the member has caught up
-		return s.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: start})
-	}
-	for i := range c.Nodes {
-		if _, err := watch(i, "k"); !errors.Is(err, rpctypes.ErrGRPCCompacted) {
-			t.Errorf("member %d: a watch that has missed events: %v", i, err)
+	simtest.Run(t, func(t *testing.T) {
+		c, _ := startThree(t, func(_ int, c *cluster.Config) { c.Retention.Age = time.Millisecond })
+		c.Stop(2)
+		s := spaceOf(t, c.Nodes[0])
+		start := spacePut(t, s, "leader", "v", 0)
+		var last int64
+		for range 30 {
+			last = spacePut(t, s, "k", "v", 0)
 		}
-		w, err := watch(i, "leader")
-		if err != nil {
-			t.Fatalf("member %d: %v", i, err)
+		poll.Until(t, "the history is compacted", func() bool { return isCompacted(t, s, last-1) })
+		c.Stop(0)
+		c.Restart(0, 2)
+		watch := func(member int, key string) (flatapi.Watcher, error) {
+			s := spaceOf(t, c.Nodes[member])
+			spaceGet(t, s, key) // waits until the member has caught up
+			return s.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: start})
 		}
-		if events, err := w.Next(t.Context()); err != nil || len(events) != 1 || events[0].Kv.ModRevision != start {
-			t.Errorf("member %d: %v, %v", i, events, err)
+		for i := range c.Nodes {
+			if _, err := watch(i, "k"); !errors.Is(err, rpctypes.ErrGRPCCompacted) {
+				t.Errorf("member %d: a watch that has missed events: %v", i, err)
+			}
+			w, err := watch(i, "leader")
+			if err != nil {
+				t.Fatalf("member %d: %v", i, err)
+			}
+			if events, err := w.Next(t.Context()); err != nil || len(events) != 1 || events[0].Kv.ModRevision != start {
+				t.Errorf("member %d: %v, %v", i, events, err)
+			}
+			w.Close()
 		}
-		w.Close()
-	}
+	})
 }

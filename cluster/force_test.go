@@ -14,6 +14,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/flat"
 )
@@ -24,12 +26,12 @@ func TestForceNewCluster(t *testing.T) {
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups})
 		w, stop := load(t, c)
-		clustertest.Eventually(t, "enough is written", func() bool { return w.count() > 200 })
+		poll.Until(t, "enough is written", func() bool { return w.count() > 200 })
 		stop()
 		// Writes through the other members may not have reached the survivor yet.
 		for _, other := range c.Nodes[1:] {
 			last := other.Status().Groups
-			clustertest.Eventually(t, "the survivor has it all", func() bool {
+			poll.Until(t, "the survivor has it all", func() bool {
 				return slices.EqualFunc(c.Nodes[0].Status().Groups, last, func(a, b cluster.GroupStatus) bool { return a.Index >= b.Index })
 			})
 		}
@@ -95,111 +97,107 @@ func checkHistory(t *testing.T, n *cluster.Node, w *writeLog) {
 
 // TestForceNewClusterTwice loses the members a second time.
 func TestForceNewClusterTwice(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	mustPut(t, c.Nodes[0], "/k", "1")
-	clustertest.Eventually(t, "the survivor has it", func() bool {
-		_, err := c.Nodes[1].Get(t.Context(), cluster.Read{Key: store.ParseKey("/k")})
-		return err == nil
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2})
+		mustPut(t, c.Nodes[0], "/k", "1")
+		poll.Until(t, "the survivor has it", func() bool {
+			_, err := c.Nodes[1].Get(t.Context(), cluster.Read{Key: store.ParseKey("/k")})
+			return err == nil
+		})
+		c.Stop(0)
+		c.Stop(1)
+		c.Config(1).ForceNewCluster = true
+		c.Restart(1)
+		mustPut(t, c.Nodes[1], "/k", "2")
+		c.Config(0).ForceNewCluster = false
+		joined := c.Join(1)
+		poll.Until(t, "the new member votes", func() bool {
+			s := c.Nodes[1].Status()
+			return len(s.Meta.Voters) == 2 && len(s.Groups[0].Voters) == 2
+		})
+		c.Stop(joined)
+		c.Stop(1)
+		// A start without the flag re-enables it, even if that start finds no quorum.
+		c.Config(1).ForceNewCluster = false
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if n, err := cluster.Open(ctx, *c.Config(1)); err == nil {
+			n.Close()
+			t.Fatal("one of two is a quorum")
+		}
+		c.Config(1).ForceNewCluster = true
+		c.Restart(1)
+		if m := c.Nodes[1].Members(); len(m) != 1 {
+			t.Errorf("members %v", m)
+		}
+		if got := mustGet(t, c.Nodes[1], cluster.Read{Key: store.ParseKey("/k"), Quorum: true}); got.Event.Node.Value != "2" {
+			t.Errorf("/k is %q", got.Event.Node.Value)
+		}
 	})
-	c.Stop(0)
-	c.Stop(1)
-	c.Config(1).ForceNewCluster = true
-	c.Restart(1)
-	mustPut(t, c.Nodes[1], "/k", "2")
-	c.Config(0).ForceNewCluster = false
-	joined := c.Join(1)
-	clustertest.Eventually(t, "the new member votes", func() bool {
-		s := c.Nodes[1].Status()
-		return len(s.Meta.Voters) == 2 && len(s.Groups[0].Voters) == 2
-	})
-	c.Stop(joined)
-	c.Stop(1)
-	// A start without the flag re-enables it, even if that start finds no quorum.
-	c.Config(1).ForceNewCluster = false
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if n, err := cluster.Open(ctx, *c.Config(1)); err == nil {
-		n.Close()
-		t.Fatal("one of two is a quorum")
-	}
-	c.Config(1).ForceNewCluster = true
-	c.Restart(1)
-	if m := c.Nodes[1].Members(); len(m) != 1 {
-		t.Errorf("members %v", m)
-	}
-	if got := mustGet(t, c.Nodes[1], cluster.Read{Key: store.ParseKey("/k"), Quorum: true}); got.Event.Node.Value != "2" {
-		t.Errorf("/k is %q", got.Event.Node.Value)
-	}
 }
 
 // The next start finishes an interrupted recovery, with or without the flag.
 func TestForceNewClusterInterrupted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it recovers a member many times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})
-	for _, key := range []string{"/a", "/b", "/c", "/d"} {
-		mustPut(t, c.Nodes[0], key, "v")
-	}
-	revision := fillSpace(t, spaceOf(t, c.Nodes[0]))
-	flatKeys := spaceKeys(t, spaceOf(t, c.Nodes[0]), 0)
-	c.Stop(1)
-	c.Stop(0)
-	dir := c.Config(0).DataDir
-	original := t.TempDir()
-	mustCopy(t, dir, original)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: 2})
+		for _, key := range []string{"/a", "/b", "/c", "/d"} {
+			mustPut(t, c.Nodes[0], key, "v")
+		}
+		revision := fillSpace(t, spaceOf(t, c.Nodes[0]))
+		flatKeys := spaceKeys(t, spaceOf(t, c.Nodes[0]), 0)
+		c.Stop(1)
+		c.Stop(0)
+		dir := c.Config(0).DataDir
+		original := t.TempDir()
+		mustCopy(t, dir, original)
 
-	// Run the recovery once to get the new identity.
-	c.Config(0).ForceNewCluster = true
-	c.Restart(0)
-	c.Stop(0)
-	next, err := os.ReadFile(filepath.Join(dir, "identity.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var seed struct{ Seed string }
-	if err := json.Unmarshal(next, &seed); err != nil {
-		t.Fatal(err)
-	}
-	next = []byte(strings.ReplaceAll(string(next), `"started": true`, `"started": false`))
-	next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // no longer valid
+		// Run the recovery once to get the new identity.
+		c.Config(0).ForceNewCluster = true
+		c.Restart(0)
+		c.Stop(0)
+		next, err := os.ReadFile(filepath.Join(dir, "identity.json"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var seed struct{ Seed string }
+		if err := json.Unmarshal(next, &seed); err != nil {
+			t.Fatal(err)
+		}
+		next = []byte(strings.ReplaceAll(string(next), `"started": true`, `"started": false`))
+		next = regexp.MustCompile(`,\s*"checksum": "[0-9a-f]*"`).ReplaceAll(next, nil) // no longer valid
 
-	for name, left := range map[string]func(){
-		"decided": func() {},
-		"one store is done": func() {
-			st, err := store.Open(store.Options{Dir: filepath.Join(dir, "group-0"), Groups: 2})
-			if err == nil {
-				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		},
-		"the flat store is done": func() {
-			st, err := flat.Open(store.Options{Dir: filepath.Join(dir, "group-flat")})
-			if err == nil {
-				err = errors.Join(st.StartLineage(seed.Seed), st.Close())
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		},
-		"the log is gone": func() { mustRemove(t, filepath.Join(dir, "raft")) },
-	} {
-		for _, flag := range []bool{true, false} {
-			t.Run(name, func(t *testing.T) {
+		for name, left := range map[string]func(){
+			"decided": func() {},
+			"one store is done": func() {
+				st, err := store.Open(store.Options{Dir: filepath.Join(dir, "group-0"), Groups: 2})
+				if err == nil {
+					err = errors.Join(st.StartLineage(seed.Seed), st.Close())
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			},
+			"the flat store is done": func() {
+				st, err := flat.Open(store.Options{Dir: filepath.Join(dir, "group-flat")})
+				if err == nil {
+					err = errors.Join(st.StartLineage(seed.Seed), st.Close())
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			},
+			"the log is gone": func() { mustRemove(t, filepath.Join(dir, "raft")) },
+		} {
+			for _, flag := range []bool{true, false} {
+				t.Logf("%s, with the flag: %v", name, flag)
 				mustRemove(t, dir)
 				mustCopy(t, original, dir)
 				mustWrite(t, filepath.Join(dir, "identity.next.json"), string(next))
 				left()
 				c.Config(0).ForceNewCluster = flag
 				c.Restart(0)
-				defer c.Stop(0)
 				if m := c.Nodes[0].Members(); len(m) != 1 {
 					t.Errorf("members %v", m)
 				}
@@ -207,50 +205,51 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 					mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(key), Quorum: true})
 				}
 				checkContinues(t, c.Nodes[0], flatKeys, revision)
-			})
+				c.Stop(0)
+			}
 		}
-	}
+	})
 }
 
 // The flag is refused for a directory with which data would be lost silently.
 func TestForceNewClusterRefuses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts many members")
-	}
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		change func(dir string)
+		change func(t *testing.T, dir string)
 		want   string
 	}{
-		"no member":  {func(dir string) { mustRemove(t, dir) }, "holds no member"},
-		"no log":     {func(dir string) { mustRemove(t, filepath.Join(dir, "raft")) }, "raft log"},
-		"a new disk": {func(dir string) { mustRemove(t, filepath.Join(dir, "identity.json")) }, "holds no member"},
-		"an old log": {func(dir string) {
+		"no member":  {func(t *testing.T, dir string) { mustRemove(t, dir) }, "holds no member"},
+		"no log":     {func(t *testing.T, dir string) { mustRemove(t, filepath.Join(dir, "raft")) }, "raft log"},
+		"a new disk": {func(t *testing.T, dir string) { mustRemove(t, filepath.Join(dir, "identity.json")) }, "holds no member"},
+		"an old log": {func(t *testing.T, dir string) {
 			mustRemove(t, filepath.Join(dir, "raft"))
 			mustCopy(t, filepath.Join(dir, "..", "old"), filepath.Join(dir, "raft"))
 		}, "behind the store"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := clustertest.Start(t, clustertest.Options{})
-			mustPut(t, c.Nodes[0], "/k", "v")
-			c.Stop(0)
-			dir := c.Config(0).DataDir
-			mustCopy(t, filepath.Join(dir, "raft"), filepath.Join(dir, "..", "old"))
-			c.Restart(0)
-			for range 20 {
-				mustPut(t, c.Nodes[0], "/k", "w")
-			}
-			c.Stop(0)
-			tc.change(dir)
-			c.Config(0).ForceNewCluster = true
-			n, err := cluster.Open(withDeadline(t), *c.Config(0))
-			if err == nil {
-				n.Close()
-				t.Fatal("it started")
-			}
-			if !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("%v does not say %q", err, tc.want)
-			}
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				mustPut(t, c.Nodes[0], "/k", "v")
+				c.Stop(0)
+				dir := c.Config(0).DataDir
+				mustCopy(t, filepath.Join(dir, "raft"), filepath.Join(dir, "..", "old"))
+				c.Restart(0)
+				for range 20 {
+					mustPut(t, c.Nodes[0], "/k", "w")
+				}
+				c.Stop(0)
+				tc.change(t, dir)
+				c.Config(0).ForceNewCluster = true
+				n, err := cluster.Open(withDeadline(t), *c.Config(0))
+				if err == nil {
+					n.Close()
+					t.Fatal("it started")
+				}
+				if !strings.Contains(err.Error(), tc.want) {
+					t.Errorf("%v does not say %q", err, tc.want)
+				}
+			})
 		})
 	}
 }

@@ -15,6 +15,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -48,6 +50,7 @@ func newHostile(t *testing.T, c *clustertest.Cluster, i int, rng *rand.Rand) *ho
 	h.Transport = peer.New(peer.Config{
 		Cluster: id.ClusterID, Self: id.MemberID, Origin: peer.Origin{Instance: id.Instance, Boots: id.Boots + 1},
 		Addresses: func(member uint64) []string { return where[member] }, Logger: zerolog.Nop(),
+		Dialer: peer.Dialer{Network: c.Host(i)},
 	})
 	t.Cleanup(func() { _ = h.Close() })
 	return h
@@ -143,26 +146,28 @@ func (h *hostile) sendChunk(t *testing.T, to uint64) {
 
 // Two of three members survive any messages from the third, and accept writes again when it stops.
 func TestHostileMember(t *testing.T) {
-	const seed = 20261219 // the same messages each time
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})
-	for i := range 20 {
-		mustPut(t, c.Nodes[i%3], fmt.Sprintf("/d%d", i), "x")
-	}
-	c.Stop(2)
-	h := newHostile(t, c, 2, rand.New(rand.NewPCG(seed, 1)))
-	for _, n := range c.Nodes[:2] {
-		h.flood(t, n.Status().ID, *hostileBatches/2)
-	}
-	_ = h.Close()
-	for i, n := range c.Nodes[:2] {
-		select {
-		case err := <-n.Failed():
-			t.Fatalf("member %d: %v", i, err)
-		default:
+	simtest.Run(t, func(t *testing.T) {
+		const seed = 20261219 // the same messages each time
+		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 2})
+		for i := range 20 {
+			mustPut(t, c.Nodes[i%3], fmt.Sprintf("/d%d", i), "x")
 		}
-	}
-	clustertest.Eventually(t, "the others write again", func() bool {
-		_, err := c.Nodes[0].Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/still"), Value: "here"}, 0)
-		return err == nil
+		c.Stop(2)
+		h := newHostile(t, c, 2, rand.New(rand.NewPCG(seed, 1)))
+		for _, n := range c.Nodes[:2] {
+			h.flood(t, n.Status().ID, *hostileBatches/2)
+		}
+		_ = h.Close()
+		for i, n := range c.Nodes[:2] {
+			select {
+			case err := <-n.Failed():
+				t.Fatalf("member %d: %v", i, err)
+			default:
+			}
+		}
+		poll.Until(t, "the others write again", func() bool {
+			_, err := c.Nodes[0].Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/still"), Value: "here"}, 0)
+			return err == nil
+		})
 	})
 }

@@ -17,25 +17,23 @@ import (
 	"github.com/witan-kv/witan/store"
 )
 
-// setRoundTrip delays the links between all members.
-func setRoundTrip(c *clustertest.Cluster, d time.Duration) {
+// prepareDistant configures members that are a round trip apart.
+func prepareDistant(t *testing.T, members int, roundTrip, heartbeat, electionTimeout time.Duration) *clustertest.Cluster {
+	c := clustertest.Prepare(t, clustertest.Options{Members: members})
 	for from := range c.Nodes {
+		c.Config(from).Heartbeat, c.Config(from).ElectionTimeout = heartbeat, electionTimeout
 		for to := range c.Nodes {
-			c.Host(from).SetLink(c.Host(to), simtest.Link{Delay: d / 2})
+			c.Host(from).SetLink(c.Host(to), simtest.Link{Delay: roundTrip / 2})
 		}
 	}
+	return c
 }
 
 // A follower's ReadIndex takes two round trips, which is longer than its first attempt here.
 func TestReadOverSlowNetwork(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-		for i := range c.Nodes {
-			cfg := c.Config(i)
-			cfg.Heartbeat, cfg.ElectionTimeout = 200*time.Millisecond, 3*time.Second
-		}
-		setRoundTrip(c, 300*time.Millisecond)
+		c := prepareDistant(t, 3, 300*time.Millisecond, 200*time.Millisecond, 3*time.Second)
 		c.Restart(0, 1, 2)
 		mustPut(t, c.Nodes[0], "/k", "v")
 		for _, n := range c.Nodes {
@@ -49,12 +47,7 @@ func TestReadOverSlowNetwork(t *testing.T) {
 func TestJoinOverSlowNetwork(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
-		for i := range c.Nodes {
-			cfg := c.Config(i)
-			cfg.Heartbeat, cfg.ElectionTimeout = 500*time.Millisecond, 10*time.Second
-		}
-		setRoundTrip(c, 1050*time.Millisecond)
+		c := prepareDistant(t, 2, 1050*time.Millisecond, 500*time.Millisecond, 10*time.Second)
 		c.Config(0).InitialCluster = c.Config(0).InitialCluster[:1]
 		c.Config(1).Join = cluster.JoinAuto
 		c.Restart(0)
@@ -111,12 +104,7 @@ func TestJoinBesideStaleMember(t *testing.T) {
 func TestJoinUnderConstantReads(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
-		for i := range c.Nodes {
-			cfg := c.Config(i)
-			cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, time.Second
-		}
-		setRoundTrip(c, 100*time.Millisecond)
+		c := prepareDistant(t, 2, 100*time.Millisecond, 100*time.Millisecond, time.Second)
 		c.Restart(0, 1)
 		ctx, cancel := context.WithCancel(t.Context())
 		var reads sync.WaitGroup

@@ -15,6 +15,8 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/membership"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -77,48 +79,52 @@ func TestGrowAndShrink(t *testing.T) {
 // A joining member must have been added, and must list all members (docs/internals/v2-contract.md §5.3).
 func TestJoinMistakes(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 1})
-	there := c.Config(0).InitialCluster[0]
-	me := cluster.Peer{Name: "new", URLs: []string{"http://127.0.0.1:1"}}
-	added := cluster.Peer{Name: "added", URLs: []string{"http://127.0.0.1:2"}}
-	if _, err := c.Nodes[0].AddMember(t.Context(), added.URLs); err != nil {
-		t.Fatal(err)
-	}
-	for _, tc := range []struct {
-		name    string
-		initial []cluster.Peer
-		want    string
-	}{
-		{"nobody runs there", []cluster.Peer{me, {Name: "x", URLs: []string{"http://127.0.0.1:3"}}}, "could not retrieve cluster information"},
-		{"nobody else", []cluster.Peer{me}, "could not retrieve cluster information"},
-		{"fewer members", []cluster.Peer{there}, "member count is unequal"},
-		{"more members", []cluster.Peer{there, added, me}, "member count is unequal"},
-		{"not added", []cluster.Peer{there, me}, "unmatched member while checking PeerURLs"},
-		{"another's place", []cluster.Peer{there, added}, "no member has the peer URLs http://127.0.0.1:1; add it first"},
-	} {
-		cfg := *c.Config(0)
-		cfg.Name, cfg.DataDir, cfg.Join, cfg.InitialCluster = "new", filepath.Join(t.TempDir(), "data"), cluster.JoinExisting, tc.initial
-		cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, me.URLs
-		if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: %v, want %q", tc.name, err, tc.want)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 1})
+		there := c.Config(0).InitialCluster[0]
+		me := cluster.Peer{Name: "new", URLs: []string{"http://127.0.0.1:1"}}
+		added := cluster.Peer{Name: "added", URLs: []string{"http://127.0.0.1:2"}}
+		if _, err := c.Nodes[0].AddMember(t.Context(), added.URLs); err != nil {
+			t.Fatal(err)
 		}
-		if has, err := cluster.HasData(cfg.DataDir); has || err != nil {
-			t.Errorf("%s: the data directory has a member now (%v)", tc.name, err)
+		for _, tc := range []struct {
+			name    string
+			initial []cluster.Peer
+			want    string
+		}{
+			{"nobody runs there", []cluster.Peer{me, {Name: "x", URLs: []string{"http://127.0.0.1:3"}}}, "could not retrieve cluster information"},
+			{"nobody else", []cluster.Peer{me}, "could not retrieve cluster information"},
+			{"fewer members", []cluster.Peer{there}, "member count is unequal"},
+			{"more members", []cluster.Peer{there, added, me}, "member count is unequal"},
+			{"not added", []cluster.Peer{there, me}, "unmatched member while checking PeerURLs"},
+			{"another's place", []cluster.Peer{there, added}, "no member has the peer URLs http://127.0.0.1:1; add it first"},
+		} {
+			cfg := *c.Config(0)
+			cfg.Name, cfg.DataDir, cfg.Join, cfg.InitialCluster = "new", filepath.Join(t.TempDir(), "data"), cluster.JoinExisting, tc.initial
+			cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, me.URLs
+			if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), tc.want) {
+				t.Errorf("%s: %v, want %q", tc.name, err, tc.want)
+			}
+			if has, err := cluster.HasData(cfg.DataDir); has || err != nil {
+				t.Errorf("%s: the data directory has a member now (%v)", tc.name, err)
+			}
 		}
-	}
+	})
 }
 
 // A founder is refused if its initial cluster lists a member of another running cluster.
 func TestFoundBesideAnotherCluster(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 1})
-	cfg := *c.Config(0)
-	cfg.Name, cfg.DataDir, cfg.Token = "new", filepath.Join(t.TempDir(), "data"), "another"
-	cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, []string{"http://127.0.0.1:1"}
-	cfg.InitialCluster = []cluster.Peer{cfg.InitialCluster[0], {Name: "new", URLs: cfg.AdvertisePeerURLs}}
-	if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), "is a member of a running cluster (m0=") {
-		t.Error(err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 1})
+		cfg := *c.Config(0)
+		cfg.Name, cfg.DataDir, cfg.Token = "new", filepath.Join(t.TempDir(), "data"), "another"
+		cfg.ListenPeerURLs, cfg.AdvertisePeerURLs = []string{"http://127.0.0.1:0"}, []string{"http://127.0.0.1:1"}
+		cfg.InitialCluster = []cluster.Peer{cfg.InitialCluster[0], {Name: "new", URLs: cfg.AdvertisePeerURLs}}
+		if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), "is a member of a running cluster (m0=") {
+			t.Error(err)
+		}
+	})
 }
 
 // lateFounder opens member 2 while the others are down, and restarts them once it waits for them.
@@ -184,46 +190,47 @@ func awaitRemoved(t *testing.T, n *cluster.Node) {
 // A member is known by its id: it may be stopped, moved and started again.
 func TestMoveMember(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	id := c.Nodes[2].Status().ID
-	c.Stop(2)
-	moved := c.Move(2)
-	if err := c.Nodes[0].UpdateMember(t.Context(), id, moved); err != nil {
-		t.Fatal(err)
-	}
-	c.Restart(2)
-	for _, n := range c.Nodes {
-		clustertest.Eventually(t, "every member has the new peer URLs", func() bool {
-			return slices.ContainsFunc(n.Members(), func(m cluster.Member) bool { return m.ID == id && slices.Equal(m.PeerURLs, moved) })
-		})
-	}
-	mustPut(t, c.Nodes[2], "/moved", "yes")
-	if err := c.Nodes[0].UpdateMember(t.Context(), id, c.Config(1).AdvertisePeerURLs); !errors.Is(err, cluster.ErrPeerURLExists) {
-		t.Errorf("moving to another's address: %v", err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		id := c.Nodes[2].Status().ID
+		c.Stop(2)
+		moved := c.Move(2)
+		if err := c.Nodes[0].UpdateMember(t.Context(), id, moved); err != nil {
+			t.Fatal(err)
+		}
+		c.Restart(2)
+		for _, n := range c.Nodes {
+			poll.Until(t, "every member has the new peer URLs", func() bool {
+				return slices.ContainsFunc(n.Members(), func(m cluster.Member) bool { return m.ID == id && slices.Equal(m.PeerURLs, moved) })
+			})
+		}
+		mustPut(t, c.Nodes[2], "/moved", "yes")
+		if err := c.Nodes[0].UpdateMember(t.Context(), id, c.Config(1).AdvertisePeerURLs); !errors.Is(err, cluster.ErrPeerURLExists) {
+			t.Errorf("moving to another's address: %v", err)
+		}
+	})
 }
 
 // While one of three members is down, only that member may be removed.
 func TestUnsafeRemovalIsRefused(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	ids := []uint64{c.Nodes[0].Status().ID, c.Nodes[1].Status().ID, c.Nodes[2].Status().ID}
-	c.Stop(2)
-	unsafe := new(cluster.UnsafeChangeError)
-	if err := c.Nodes[0].RemoveMember(t.Context(), ids[1]); !errors.As(err, &unsafe) {
-		t.Fatalf("removing one of two that run: %v", err)
-	}
-	if err := c.Nodes[0].RemoveMember(t.Context(), ids[2]); err != nil {
-		t.Fatalf("removing the one that is down: %v", err)
-	}
-	mustPut(t, c.Nodes[1], "/a", "b")
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		ids := []uint64{c.Nodes[0].Status().ID, c.Nodes[1].Status().ID, c.Nodes[2].Status().ID}
+		c.Stop(2)
+		unsafe := new(cluster.UnsafeChangeError)
+		if err := c.Nodes[0].RemoveMember(t.Context(), ids[1]); !errors.As(err, &unsafe) {
+			t.Fatalf("removing one of two that run: %v", err)
+		}
+		if err := c.Nodes[0].RemoveMember(t.Context(), ids[2]); err != nil {
+			t.Fatalf("removing the one that is down: %v", err)
+		}
+		mustPut(t, c.Nodes[1], "/a", "b")
+	})
 }
 
 // A member whose data directory was wiped or rolled back is refused.
 func TestLostAndOldDataIsRefused(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members many times")
-	}
 	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: groups, SnapshotCount: 20})
@@ -298,7 +305,7 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 			t.Fatalf("a founder of another cluster that may replace itself: %v", err)
 		}
 		c.Nodes[2] = n
-		clustertest.Eventually(t, "there are three members", func() bool { return len(c.Nodes[0].Members()) == 3 })
+		poll.Until(t, "there are three members", func() bool { return len(c.Nodes[0].Members()) == 3 })
 		clustertest.SameHashes(t, c)
 	})
 }
@@ -306,36 +313,34 @@ func TestLostAndOldDataIsRefused(t *testing.T) {
 // A member restarts under a leader that joined while it was down. Only that leader can tell it of
 // the addition.
 func TestLeaderJoinedMeanwhile(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	c.Stop(2)
-	joined := c.Join(0)
-	letLead(t, c, joined)
-	c.Restart(2)
-	if len(c.Nodes[2].Members()) != 4 {
-		t.Errorf("it knows of %v", c.Nodes[2].Members())
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		c.Stop(2)
+		joined := c.Join(0)
+		letLead(t, c, joined)
+		c.Restart(2)
+		if len(c.Nodes[2].Members()) != 4 {
+			t.Errorf("it knows of %v", c.Nodes[2].Members())
+		}
+	})
 }
 
 // A member restarts under a leader that changed its address while the member was down.
 func TestLeaderMovedMeanwhile(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	id := c.Nodes[0].Status().ID
-	c.Stop(2)
-	if err := c.Nodes[0].UpdateMember(t.Context(), id, c.Move(0)); err != nil {
-		t.Fatal(err)
-	}
-	c.Stop(0)
-	c.Restart(0)
-	letLead(t, c, 0)
-	c.Restart(2)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		id := c.Nodes[0].Status().ID
+		c.Stop(2)
+		if err := c.Nodes[0].UpdateMember(t.Context(), id, c.Move(0)); err != nil {
+			t.Fatal(err)
+		}
+		c.Stop(0)
+		c.Restart(0)
+		letLead(t, c, 0)
+		c.Restart(2)
+	})
 }
 
 // letLead makes a member the leader of the meta group.
@@ -343,7 +348,7 @@ func letLead(t *testing.T, c *clustertest.Cluster, i int) {
 	t.Helper()
 	for {
 		var leader uint64
-		clustertest.Eventually(t, "the meta group has a leader", func() bool {
+		poll.Until(t, "the meta group has a leader", func() bool {
 			leader = c.Nodes[i].Status().Meta.Leader
 			return leader != 0
 		})
@@ -362,38 +367,40 @@ func letLead(t *testing.T, c *clustertest.Cluster, i int) {
 // Anybody can send a join request. Its URLs are validated, and it cannot replace a running member.
 func TestJoinRefusals(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	port := c.Config(0).AdvertisePeerURLs[0]
-	for _, urls := range [][]string{
-		nil, {""}, {"javascript:alert(1)"}, {"http://h:1/path"}, {"unix://h:1"}, {"http://" + strings.Repeat("h", 300) + ":1"},
-		slices.Repeat([]string{"http://h:1"}, membership.MaxPeerURLs+1),
-	} {
-		_, err := new(peer.Dialer).Join(t.Context(), port, peer.JoinRequest{PeerURLs: urls, Instance: 7, Add: true, Replace: true})
-		if !errors.As(err, new(*peer.RefusedError)) {
-			t.Errorf("%.60q: %v", urls, err)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 2})
+		port, stranger := c.Config(0).AdvertisePeerURLs[0], peer.Dialer{Network: simtest.Of(t).Client}
+		for _, urls := range [][]string{
+			nil, {""}, {"javascript:alert(1)"}, {"http://h:1/path"}, {"unix://h:1"}, {"http://" + strings.Repeat("h", 300) + ":1"},
+			slices.Repeat([]string{"http://h:1"}, membership.MaxPeerURLs+1),
+		} {
+			_, err := stranger.Join(t.Context(), port, peer.JoinRequest{PeerURLs: urls, Instance: 7, Add: true, Replace: true})
+			if !errors.As(err, new(*peer.RefusedError)) {
+				t.Errorf("%.60q: %v", urls, err)
+			}
 		}
-	}
-	for i := range 2 { // the one that is asked, and the other
-		q := peer.JoinRequest{PeerURLs: c.Config(i).AdvertisePeerURLs, Instance: 7, Replace: true}
-		if _, err := new(peer.Dialer).Join(t.Context(), port, q); err == nil || !strings.Contains(err.Error(), "is running and is not replaced") {
-			t.Errorf("replace member %d, which runs: %v", i, err)
+		for i := range 2 { // the one that is asked, and the other
+			q := peer.JoinRequest{PeerURLs: c.Config(i).AdvertisePeerURLs, Instance: 7, Replace: true}
+			if _, err := stranger.Join(t.Context(), port, q); err == nil || !strings.Contains(err.Error(), "is running and is not replaced") {
+				t.Errorf("replace member %d, which runs: %v", i, err)
+			}
 		}
-	}
-	if got := c.Nodes[0].Members(); len(got) != 2 {
-		t.Errorf("the members are %v", got)
-	}
+		if got := c.Nodes[0].Members(); len(got) != 2 {
+			t.Errorf("the members are %v", got)
+		}
+	})
 }
 
 // Without a quorum, a membership change fails with ErrTimeout.
 func TestChangeWithoutQuorum(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-	c.Config(0).RequestTimeout = 0 // the default
-	c.Restart(0, 1, 2)
-	c.Stop(1)
-	c.Stop(2)
-	err := c.Nodes[0].UpdateMember(t.Context(), c.Nodes[0].Status().ID, []string{"http://127.0.0.1:1"})
-	if !errors.Is(err, cluster.ErrTimeout) {
-		t.Errorf("got %v, want %v", err, cluster.ErrTimeout)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		c.Stop(1)
+		c.Stop(2)
+		err := c.Nodes[0].UpdateMember(t.Context(), c.Nodes[0].Status().ID, []string{"http://127.0.0.1:1"})
+		if !errors.Is(err, cluster.ErrTimeout) {
+			t.Errorf("got %v, want %v", err, cluster.ErrTimeout)
+		}
+	})
 }

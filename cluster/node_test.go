@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -39,27 +40,32 @@ func mustGet(t *testing.T, n *cluster.Node, r cluster.Read) cluster.Answer {
 	return a
 }
 
-// forGroups runs a test with one group and with four. Under -short it runs once, with two, because
-// much of the time goes into opening a database for each group.
+// forGroups runs a test in simulated time, with one group and with four. Under -short it runs once, with
+// two, because much of the time goes into opening a database for each group.
 func forGroups(t *testing.T, f func(t *testing.T, groups int)) {
 	counts := []int{1, 4}
 	if testing.Short() {
 		counts = []int{2}
 	}
 	for _, groups := range counts {
-		t.Run(fmt.Sprintf("groups=%d", groups), func(t *testing.T) { f(t, groups) })
+		t.Run(fmt.Sprintf("groups=%d", groups), func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) { f(t, groups) })
+		})
 	}
 }
 
 func TestFirstIndex(t *testing.T) {
 	t.Parallel()
-	for _, members := range []int{1, 3} {
-		c := clustertest.Start(t, clustertest.Options{Members: members})
-		a := mustPut(t, c.Nodes[0], "/foo", "bar")
-		if want := uint64(2*members + 2); a.Index != want {
-			t.Errorf("%d members: the first write has index %d, want %d", members, a.Index, want)
+	simtest.Run(t, func(t *testing.T) {
+		for _, members := range []int{1, 3} {
+			c := clustertest.Start(t, clustertest.Options{Members: members})
+			a := mustPut(t, c.Nodes[0], "/foo", "bar")
+			if want := uint64(2*members + 2); a.Index != want {
+				t.Errorf("%d members: the first write has index %d, want %d", members, a.Index, want)
+			}
 		}
-	}
+	})
 }
 
 func TestWritesThroughAnyMemberAreReadThereAtOnce(t *testing.T) {
@@ -221,41 +227,45 @@ func TestRootWatchOverGroups(t *testing.T) {
 // member has reached is refused.
 func TestSeenRaisesTheFloor(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
-	cmd := store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}
-	seen := mustPut(t, c.Nodes[0], "/first", "v").Index
-	for i := range 60 {
-		a, err := c.Nodes[i%3].Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(fmt.Sprintf("/d%d", i%9))}, seen)
-		if err != nil || a.Index <= seen {
-			t.Fatalf("index %d (%v) after %d was seen", a.Index, err, seen)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
+		cmd := store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}
+		seen := mustPut(t, c.Nodes[0], "/first", "v").Index
+		for i := range 60 {
+			a, err := c.Nodes[i%3].Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey(fmt.Sprintf("/d%d", i%9))}, seen)
+			if err != nil || a.Index <= seen {
+				t.Fatalf("index %d (%v) after %d was seen", a.Index, err, seen)
+			}
+			if a.Index > seen+uint64(2*4) {
+				t.Fatalf("index %d after %d: indexes are wasted", a.Index, seen)
+			}
+			seen = a.Index
 		}
-		if a.Index > seen+uint64(2*4) {
-			t.Fatalf("index %d after %d: indexes are wasted", a.Index, seen)
+		for _, unreal := range []uint64{seen + 1, seen + 900_000, 1 << 63} {
+			if _, err := c.Nodes[1].Do(t.Context(), cmd, unreal); !errors.Is(err, cluster.ErrIndexTooHigh) {
+				t.Errorf("write with %d, when the highest is %d: %v, want ErrIndexTooHigh", unreal, seen, err)
+			}
+			if _, err := c.Nodes[1].Get(t.Context(), cluster.Read{Key: cmd.Key, Seen: unreal}); !errors.Is(err, cluster.ErrIndexTooHigh) {
+				t.Errorf("read with %d, when the highest is %d: %v, want ErrIndexTooHigh", unreal, seen, err)
+			}
 		}
-		seen = a.Index
-	}
-	for _, unreal := range []uint64{seen + 1, seen + 900_000, 1 << 63} {
-		if _, err := c.Nodes[1].Do(t.Context(), cmd, unreal); !errors.Is(err, cluster.ErrIndexTooHigh) {
-			t.Errorf("write with %d, when the highest is %d: %v, want ErrIndexTooHigh", unreal, seen, err)
-		}
-		if _, err := c.Nodes[1].Get(t.Context(), cluster.Read{Key: cmd.Key, Seen: unreal}); !errors.Is(err, cluster.ErrIndexTooHigh) {
-			t.Errorf("read with %d, when the highest is %d: %v, want ErrIndexTooHigh", unreal, seen, err)
-		}
-	}
+	})
 }
 
 // With one group the log alone orders writes.
 func TestOneGroupIgnoresSeen(t *testing.T) {
 	t.Parallel()
-	n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	first := mustPut(t, n, "/a", "v").Index
-	a, err := n.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}, 900_000)
-	if err != nil || a.Index != first+1 {
-		t.Errorf("index %d (%v) after %d", a.Index, err, first)
-	}
-	if a, err := n.Get(t.Context(), cluster.Read{Key: store.ParseKey("/a"), Seen: 1 << 63}); err != nil || a.Index != first+1 {
-		t.Errorf("read at %d: %v", a.Index, err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		n := clustertest.Start(t, clustertest.Options{}).Nodes[0]
+		first := mustPut(t, n, "/a", "v").Index
+		a, err := n.Do(t.Context(), store.Command{Op: store.OpSet, Key: store.ParseKey("/a")}, 900_000)
+		if err != nil || a.Index != first+1 {
+			t.Errorf("index %d (%v) after %d", a.Index, err, first)
+		}
+		if a, err := n.Get(t.Context(), cluster.Read{Key: store.ParseKey("/a"), Seen: 1 << 63}); err != nil || a.Index != first+1 {
+			t.Errorf("read at %d: %v", a.Index, err)
+		}
+	})
 }
 
 func TestTTLExpires(t *testing.T) {
@@ -298,21 +308,24 @@ func TestTTLExpires(t *testing.T) {
 // A member that lost its data is not let in again under its old id.
 func TestWipedMemberIsRefused(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	c.Stop(2)
-	cfg := *c.Config(2)
-	cfg.DataDir = t.TempDir()
-	n, err := cluster.Open(t.Context(), cfg)
-	if err == nil {
-		n.Close()
-		t.Fatal("it started")
-	}
-	t.Log(err)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		c.Stop(2)
+		cfg := *c.Config(2)
+		cfg.DataDir = t.TempDir()
+		n, err := cluster.Open(t.Context(), cfg)
+		if err == nil {
+			n.Close()
+			t.Fatal("it started")
+		}
+		t.Log(err)
+	})
 }
 
 // TestLongHeartbeats starts members whose ticks are longer than some internal timeouts, and members
 // with the shortest possible tick.
 func TestLongHeartbeats(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		members   int
 		heartbeat time.Duration
@@ -321,21 +334,23 @@ func TestLongHeartbeats(t *testing.T) {
 	} {
 		t.Run(tt.heartbeat.String(), func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Prepare(t, clustertest.Options{Members: tt.members})
-			all := make([]int, tt.members)
-			for i := range all {
-				all[i] = i
-				c.Config(i).Heartbeat, c.Config(i).ElectionTimeout = tt.heartbeat, 5*tt.heartbeat
-			}
-			c.Restart(all...)
-			for i, n := range c.Nodes {
-				mustPut(t, n, "/a", "b")
-				mustGet(t, c.Nodes[(i+1)%len(all)], cluster.Read{Quorum: true})
-			}
-			// This makes further requests, with their own timeouts, in every group.
-			if _, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"}); err != nil {
-				t.Errorf("add a member: %v", err)
-			}
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Prepare(t, clustertest.Options{Members: tt.members})
+				all := make([]int, tt.members)
+				for i := range all {
+					all[i] = i
+					c.Config(i).Heartbeat, c.Config(i).ElectionTimeout = tt.heartbeat, 5*tt.heartbeat
+				}
+				c.Restart(all...)
+				for i, n := range c.Nodes {
+					mustPut(t, n, "/a", "b")
+					mustGet(t, c.Nodes[(i+1)%len(all)], cluster.Read{Quorum: true})
+				}
+				// This makes further requests, with their own timeouts, in every group.
+				if _, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"}); err != nil {
+					t.Errorf("add a member: %v", err)
+				}
+			})
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -23,42 +24,45 @@ func raftHostDir(t *testing.T, c *clustertest.Cluster, member int) string {
 }
 
 func TestRestartUnderAnotherHostName(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Groups: 2})
-	want := mustPut(t, c.Nodes[0], "/k", "v")
-	c.Stop(0)
-	// As if it had been written on another host; its settings file says so too.
-	dir := raftHostDir(t, c, 0)
-	if err := os.Rename(dir, filepath.Join(filepath.Dir(dir), "some-other-host")); err != nil {
-		t.Fatal(err)
-	}
-	c.Restart(0)
-	got := mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey("/k"), Quorum: true})
-	if got.Event.Node.ModifiedIndex != want.Index {
-		t.Errorf("index %d, want %d", got.Event.Node.ModifiedIndex, want.Index)
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Groups: 2})
+		want := mustPut(t, c.Nodes[0], "/k", "v")
+		c.Stop(0)
+		// As if it had been written on another host; its settings file says so too.
+		dir := raftHostDir(t, c, 0)
+		if err := os.Rename(dir, filepath.Join(filepath.Dir(dir), "some-other-host")); err != nil {
+			t.Fatal(err)
+		}
+		c.Restart(0)
+		got := mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey("/k"), Quorum: true})
+		if got.Event.Node.ModifiedIndex != want.Index {
+			t.Errorf("index %d, want %d", got.Event.Node.ModifiedIndex, want.Index)
+		}
+	})
 }
 
 // The leader sends the meta group's snapshot to a new member. The raft log has that file's old path.
 func TestJoinAfterDataDirMoved(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members several times")
-	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
-	for range 3 { // each start adds entries to the meta group's log
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
+		for range 3 { // each start adds entries to the meta group's log
+			c.Stop(0)
+			c.Restart(0)
+		}
+		awaitSnapshot(t, c, catalog.MetaShard)
 		c.Stop(0)
+		c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
+		c.MoveData(0)
 		c.Restart(0)
-	}
-	awaitSnapshot(t, c, catalog.MetaShard)
-	c.Stop(0)
-	c.Config(0).SnapshotCount = 1 << 20 // no newer snapshot
-	c.MoveData(0)
-	c.Restart(0)
-	mustPut(t, c.Nodes[c.Join(0)], "/k", "v")
+		mustPut(t, c.Nodes[c.Join(0)], "/k", "v")
+	})
 }
 
 // A damaged data directory is refused, with the reason.
 func TestDamagedDataDirectories(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name   string
 		damage func(t *testing.T, c *clustertest.Cluster)
@@ -92,64 +96,76 @@ func TestDamagedDataDirectories(t *testing.T) {
 		}, "behind the store"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := clustertest.Start(t, clustertest.Options{})
-			mustPut(t, c.Nodes[0], "/k", "v")
-			c.Stop(0)
-			tc.damage(t, c)
-			n, err := cluster.Open(t.Context(), *c.Config(0))
-			if err == nil {
-				n.Close()
-				t.Fatal("it started")
-			}
-			if !strings.Contains(err.Error(), tc.reason) {
-				t.Errorf("error %q does not say %q", err, tc.reason)
-			}
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				mustPut(t, c.Nodes[0], "/k", "v")
+				c.Stop(0)
+				tc.damage(t, c)
+				n, err := cluster.Open(t.Context(), *c.Config(0))
+				if err == nil {
+					n.Close()
+					t.Fatal("it started")
+				}
+				if !strings.Contains(err.Error(), tc.reason) {
+					t.Errorf("error %q does not say %q", err, tc.reason)
+				}
+			})
 		})
 	}
 }
 
 func TestDataDirectoryInUse(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{})
-	n, err := cluster.Open(t.Context(), *c.Config(0))
-	if err == nil {
-		n.Close()
-		t.Fatal("two members share a data directory")
-	}
-	if !strings.Contains(err.Error(), "in use") {
-		t.Errorf("error %q", err)
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		n, err := cluster.Open(t.Context(), *c.Config(0))
+		if err == nil {
+			n.Close()
+			t.Fatal("two members share a data directory")
+		}
+		if !strings.Contains(err.Error(), "in use") {
+			t.Errorf("error %q", err)
+		}
+	})
 }
 
 // A copy of a running member's directory is refused at any address, and the original keeps running.
 func TestCopiedDataDirectory(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	c.Stop(0)
-	copied := *c.Config(0)
-	copied.DataDir = c.CopyData(0)
-	c.Restart(0)
-	copied.ListenPeerURLs = []string{"http://127.0.0.1:0"}
-	for _, at := range [][]string{copied.AdvertisePeerURLs, {"http://127.0.0.1:1"}} {
-		copied.AdvertisePeerURLs = at
-		n, err := cluster.Open(t.Context(), copied)
-		if err == nil {
-			n.Close()
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		c.Stop(0)
+		copied := *c.Config(0)
+		copied.DataDir = c.CopyData(0)
+		c.Restart(0)
+		copied.ListenPeerURLs = []string{"http://127.0.0.1:0"}
+		for _, at := range [][]string{copied.AdvertisePeerURLs, {"http://127.0.0.1:1"}} {
+			copied.AdvertisePeerURLs = at
+			n, err := cluster.Open(t.Context(), copied)
+			if err == nil {
+				n.Close()
+			}
+			if err == nil || !strings.Contains(err.Error(), "runs already") {
+				t.Errorf("a copy at %s: %v", at, err)
+			}
 		}
-		if err == nil || !strings.Contains(err.Error(), "runs already") {
-			t.Errorf("a copy at %s: %v", at, err)
-		}
-	}
-	mustPut(t, c.Nodes[0], "/k", "v")
+		mustPut(t, c.Nodes[0], "/k", "v")
+	})
 }
 
 func TestOwnNameMissing(t *testing.T) {
-	cfg := cluster.DefaultConfig()
-	cfg.DataDir = t.TempDir()
-	cfg.ListenPeerURLs = []string{"http://127.0.0.1:0"}
-	cfg.InitialCluster = []cluster.Peer{{Name: "other", URLs: []string{"http://127.0.0.1:1"}}}
-	_, err := cluster.Open(t.Context(), cfg)
-	if err == nil || !strings.Contains(err.Error(), "couldn't find local name") {
-		t.Errorf("error %v", err)
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		cfg := cluster.DefaultConfig()
+		cfg.DataDir = t.TempDir()
+		cfg.ListenPeerURLs = []string{"http://127.0.0.1:0"}
+		cfg.InitialCluster = []cluster.Peer{{Name: "other", URLs: []string{"http://127.0.0.1:1"}}}
+		_, err := cluster.Open(t.Context(), cfg)
+		if err == nil || !strings.Contains(err.Error(), "couldn't find local name") {
+			t.Errorf("error %v", err)
+		}
+	})
 }
 
 func mustRemove(t *testing.T, path string) {

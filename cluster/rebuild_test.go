@@ -1,15 +1,24 @@
 package cluster_test
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/internal/memnet"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -35,7 +44,7 @@ func corruptTables(t *testing.T, c *clustertest.Cluster, member, group int) {
 func awaitSnapshot(t *testing.T, c *clustertest.Cluster, shard int) {
 	t.Helper()
 	pattern := fmt.Sprintf("*/*/snapshot-%d-*/snapshot-*[0-9A-F]/*.gbsnap", shard)
-	clustertest.Eventually(t, "a snapshot is taken", func() bool {
+	poll.Until(t, "a snapshot is taken", func() bool {
 		files, _ := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), pattern))
 		return len(files) > 0
 	})
@@ -83,36 +92,39 @@ func TestDamagedStoreOfSingleMember(t *testing.T) {
 	t.Parallel()
 	for name, compacted := range map[string]bool{"the log is complete": false, "the log was cut off": true} {
 		t.Run(name, func(t *testing.T) {
-			count := uint64(10_000)
-			if compacted {
-				count = 20
-			}
-			c := clustertest.Start(t, clustertest.Options{SnapshotCount: count})
-			for i := range 100 {
-				mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
-			}
-			if compacted {
-				awaitSnapshot(t, c, int(catalog.Key(0).Shard))
-			}
-			c.Stop(0)
-			corruptTables(t, c, 0, 0)
-			if !compacted {
-				c.Restart(0)
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				count := uint64(10_000)
+				if compacted {
+					count = 20
+				}
+				c := clustertest.Start(t, clustertest.Options{SnapshotCount: count})
 				for i := range 100 {
-					mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(fmt.Sprintf("/k%d", i)), Quorum: true})
+					mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 				}
-				return
-			}
-			for range 2 { // it does not come up empty the second time either
-				n, err := cluster.Open(t.Context(), *c.Config(0))
-				if err == nil {
-					n.Close()
-					t.Fatal("it started")
+				if compacted {
+					awaitSnapshot(t, c, int(catalog.Key(0).Shard))
 				}
-				if !strings.Contains(err.Error(), "restore a backup") {
-					t.Errorf("error %q", err)
+				c.Stop(0)
+				corruptTables(t, c, 0, 0)
+				if !compacted {
+					c.Restart(0)
+					for i := range 100 {
+						mustGet(t, c.Nodes[0], cluster.Read{Key: store.ParseKey(fmt.Sprintf("/k%d", i)), Quorum: true})
+					}
+					return
 				}
-			}
+				for range 2 { // it does not come up empty the second time either
+					n, err := cluster.Open(t.Context(), *c.Config(0))
+					if err == nil {
+						n.Close()
+						t.Fatal("it started")
+					}
+					if !strings.Contains(err.Error(), "restore a backup") {
+						t.Errorf("error %q", err)
+					}
+				}
+			})
 		})
 	}
 }
@@ -120,86 +132,105 @@ func TestDamagedStoreOfSingleMember(t *testing.T) {
 // A missing store is rebuilt, not created empty.
 func TestStoreIsGone(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3, SnapshotCount: 20})
-	for i := range 100 {
-		mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
-	}
-	c.Stop(1)
-	mustRemove(t, filepath.Join(c.Config(1).DataDir, "group-0"))
-	c.Restart(1)
-	mustGet(t, c.Nodes[1], cluster.Read{Key: store.ParseKey("/k7")})
-	clustertest.SameHashes(t, c)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3, SnapshotCount: 20})
+		for i := range 100 {
+			mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
+		}
+		c.Stop(1)
+		mustRemove(t, filepath.Join(c.Config(1).DataDir, "group-0"))
+		c.Restart(1)
+		mustGet(t, c.Nodes[1], cluster.Read{Key: store.ParseKey("/k7")})
+		clustertest.SameHashes(t, c)
+	})
 }
 
 // A member whose log has lost its end must not start. The store is rolled back too, so only the
 // high-water mark shows the loss.
 func TestRaftLogLostItsEnd(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	for i := range 20 {
-		mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
-	}
-	c.Stop(0)
-	data := c.Config(0).DataDir
-	copied := t.TempDir()
-	mustCopy(t, data, copied)
-	c.Restart(0)
-	for i := range 20 {
-		mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "later")
-	}
-	c.Stop(0)
-	for _, part := range []string{raftHostDir(t, c, 0), filepath.Join(data, "group-0")} {
-		mustRemove(t, part)
-		rel, err := filepath.Rel(data, part)
-		if err != nil {
-			t.Fatal(err)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		for i := range 20 {
+			mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "v")
 		}
-		mustCopy(t, filepath.Join(copied, rel), part)
-	}
-	n, err := cluster.Open(t.Context(), *c.Config(0))
-	if err == nil {
-		n.Close()
-		t.Fatal("it started")
-	}
-	if !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), "member remove") {
-		t.Errorf("error %q", err)
-	}
+		c.Stop(0)
+		data := c.Config(0).DataDir
+		copied := t.TempDir()
+		mustCopy(t, data, copied)
+		c.Restart(0)
+		for i := range 20 {
+			mustPut(t, c.Nodes[0], fmt.Sprintf("/k%d", i), "later")
+		}
+		c.Stop(0)
+		for _, part := range []string{raftHostDir(t, c, 0), filepath.Join(data, "group-0")} {
+			mustRemove(t, part)
+			rel, err := filepath.Rel(data, part)
+			if err != nil {
+				t.Fatal(err)
+			}
+			mustCopy(t, filepath.Join(copied, rel), part)
+		}
+		n, err := cluster.Open(t.Context(), *c.Config(0))
+		if err == nil {
+			n.Close()
+			t.Fatal("it started")
+		}
+		if !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), "member remove") {
+			t.Errorf("error %q", err)
+		}
+	})
 }
 
 // A flipped bit in the identity is detected even if the JSON stays valid.
 func TestIdentityHasAChecksum(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	c.Stop(0)
-	path := filepath.Join(c.Config(0).DataDir, "identity.json")
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	was := string(b)
-	if !strings.Contains(was, `"firstIndex": 3`) {
-		t.Fatal(was)
-	}
-	mustWrite(t, path, strings.Replace(was, `"firstIndex": 3`, `"firstIndex": 1`, 1))
-	n, err := cluster.Open(t.Context(), *c.Config(0))
-	if err == nil {
-		n.Close()
-		t.Fatal("it started")
-	}
-	if !strings.Contains(err.Error(), "checksum") {
-		t.Errorf("error %q", err)
-	}
-	mustWrite(t, path, was)
-	c.Restart(0)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		c.Stop(0)
+		path := filepath.Join(c.Config(0).DataDir, "identity.json")
+		b, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		was := string(b)
+		if !strings.Contains(was, `"firstIndex": 3`) {
+			t.Fatal(was)
+		}
+		mustWrite(t, path, strings.Replace(was, `"firstIndex": 3`, `"firstIndex": 1`, 1))
+		n, err := cluster.Open(t.Context(), *c.Config(0))
+		if err == nil {
+			n.Close()
+			t.Fatal("it started")
+		}
+		if !strings.Contains(err.Error(), "checksum") {
+			t.Errorf("error %q", err)
+		}
+		mustWrite(t, path, was)
+		c.Restart(0)
+	})
 }
 
 // Open reports damage in Dragonboat's files with advice, and does not panic. It ignores damage in
 // files that are not needed.
 func TestDamagedRaftFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts members many times")
-	}
 	t.Parallel()
+	var stopped cluster.Config
+	dir := t.TempDir()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{SnapshotCount: 2})
+		c.Config(0).DataDir = dir
+		c.Restart(0)
+		for range 5 {
+			mustPut(t, c.Nodes[0], "/k", "v")
+		}
+		for range 3 { // each start writes to the meta group
+			c.Stop(0)
+			c.Restart(0)
+		}
+		awaitSnapshot(t, c, catalog.MetaShard)
+		stopped = *c.Config(0)
+	})
 	for _, tc := range []struct {
 		name, pattern, refused string
 		damage                 func(b []byte) []byte
@@ -211,17 +242,11 @@ func TestDamagedRaftFiles(t *testing.T) {
 		{"the number of the host", "../../NODEHOST.ID", "", func(b []byte) []byte { b[9] ^= 1; return b }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := clustertest.Start(t, clustertest.Options{SnapshotCount: 2})
-			for range 5 {
-				mustPut(t, c.Nodes[0], "/k", "v")
-			}
-			for range 3 { // each start writes to the meta group
-				c.Stop(0)
-				c.Restart(0)
-			}
-			awaitSnapshot(t, c, catalog.MetaShard)
-			c.Stop(0)
-			files, err := filepath.Glob(filepath.Join(raftHostDir(t, c, 0), "*", tc.pattern))
+			t.Parallel()
+			cfg := stopped
+			cfg.DataDir, cfg.Logger = t.TempDir(), zerolog.Nop()
+			mustCopy(t, stopped.DataDir, cfg.DataDir)
+			files, err := filepath.Glob(filepath.Join(cfg.DataDir, "raft", "*", "*", tc.pattern))
 			if err != nil || len(files) == 0 {
 				t.Fatalf("%d files: %v", len(files), err)
 			}
@@ -232,16 +257,29 @@ func TestDamagedRaftFiles(t *testing.T) {
 				}
 				mustWrite(t, path, string(tc.damage(b)))
 			}
-			n, err := cluster.Open(t.Context(), *c.Config(0))
-			if n != nil {
-				defer n.Close()
+			if tc.refused == "" {
+				simtest.Run(t, func(t *testing.T) {
+					c := clustertest.Prepare(t, clustertest.Options{})
+					c.Config(0).DataDir = cfg.DataDir
+					c.Restart(0)
+				})
+				return
 			}
-			switch {
-			case tc.refused == "" && err != nil:
-				t.Error(err)
-			case tc.refused != "" && (err == nil || !strings.Contains(err.Error(), tc.refused) || !strings.Contains(err.Error(), "member remove")):
+			// A Pebble that fails to open leaves goroutines behind, which simulated time does not allow. The
+			// start fails before it waits for anything.
+			cfg.PeerNetwork, cfg.SyncDelay = unplugged{}, nil
+			if err := refusedStart(t, &cfg); !strings.Contains(err.Error(), tc.refused) || !strings.Contains(err.Error(), "member remove") {
 				t.Errorf("error %v", err)
 			}
 		})
 	}
 }
+
+// unplugged is the network of a machine that reaches no other.
+type unplugged struct{}
+
+func (unplugged) Listen(_ context.Context, address string) (net.Listener, error) {
+	return memnet.New().Listen(netip.MustParseAddrPort(address))
+}
+
+func (unplugged) Dial(context.Context, string) (net.Conn, error) { return nil, syscall.ENETUNREACH }

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -59,60 +60,64 @@ func checkAbove(t *testing.T, c *clustertest.Cluster, old numbers) {
 
 func TestNumbersNeverGoBack(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	sunday, _ := clustertest.Backup(t, c.Nodes[0])
-	raiseNumbers(t, c.Nodes[0], "sunday")
-	monday, _ := clustertest.Backup(t, c.Nodes[0])
-	seen := raiseNumbers(t, c.Nodes[0], "monday")
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		sunday, _ := clustertest.Backup(t, c.Nodes[0])
+		raiseNumbers(t, c.Nodes[0], "sunday")
+		monday, _ := clustertest.Backup(t, c.Nodes[0])
+		seen := raiseNumbers(t, c.Nodes[0], "monday")
 
-	restore := func(name string, file []byte, o clustertest.Options) {
+		restore := func(name string, file []byte, o clustertest.Options) {
+			c.Stop(0)
+			c = clustertest.Restore(t, o, file)
+			checkAbove(t, c, seen)
+			seen = raiseNumbers(t, c.Nodes[0], name)
+		}
+		restore("of monday", monday, clustertest.Options{})
+		restore("of sunday", sunday, clustertest.Options{Groups: 2})
+		tuesday, _ := clustertest.Backup(t, c.Nodes[0])
+		restore("of a restored cluster", tuesday, clustertest.Options{})
+
+		// A copy of the directory lacks the last changes, like a survivor that was behind.
 		c.Stop(0)
-		c = clustertest.Restore(t, o, file)
+		stale := t.TempDir()
+		mustCopy(t, c.Config(0).DataDir, stale)
+		c.Restart(0)
+		seen = raiseNumbers(t, c.Nodes[0], "lost")
+		c.Stop(0)
+		c.Config(0).DataDir, c.Config(0).ForceNewCluster = stale, true
+		c.Restart(0)
 		checkAbove(t, c, seen)
-		seen = raiseNumbers(t, c.Nodes[0], name)
-	}
-	restore("of monday", monday, clustertest.Options{})
-	restore("of sunday", sunday, clustertest.Options{Groups: 2})
-	tuesday, _ := clustertest.Backup(t, c.Nodes[0])
-	restore("of a restored cluster", tuesday, clustertest.Options{})
+		seen = raiseNumbers(t, c.Nodes[0], "recovered")
 
-	// A copy of the directory lacks the last changes, like a survivor that was behind.
-	c.Stop(0)
-	stale := t.TempDir()
-	mustCopy(t, c.Config(0).DataDir, stale)
-	c.Restart(0)
-	seen = raiseNumbers(t, c.Nodes[0], "lost")
-	c.Stop(0)
-	c.Config(0).DataDir, c.Config(0).ForceNewCluster = stale, true
-	c.Restart(0)
-	checkAbove(t, c, seen)
-	seen = raiseNumbers(t, c.Nodes[0], "recovered")
-
-	restore("of sunday again", sunday, clustertest.Options{})
+		restore("of sunday again", sunday, clustertest.Options{})
+	})
 }
 
 // A founder whose clock is wrong does not choose the number, and one that starts late does not change it.
 func TestFoundersAgreeOnTheFirstNumber(t *testing.T) {
 	t.Parallel()
-	file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
-	c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 2})
-	for i := range c.Nodes {
-		if _, err := offline.Restore(t.Context(), c.Config(i).Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
-			t.Fatal(err)
+	simtest.Run(t, func(t *testing.T) {
+		file, _ := clustertest.Backup(t, clustertest.Start(t, clustertest.Options{}).Nodes[0])
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 2})
+		for i := range c.Nodes {
+			if _, err := offline.Restore(t.Context(), c.Config(i).Offline(), bytes.NewReader(file), offline.DefaultIndexBump); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	before := time.Now()
-	c.Config(0).Now = func() time.Time { return time.Unix(0, 0).Add(time.Since(before)) }
-	c.Restart(0, 1)
-	seen := raiseNumbers(t, c.Nodes[0], "a")
-	c.Restart(2)
-	clustertest.SameHashes(t, c)
-	micros := uint64(before.UnixMicro())
-	checkAbove(t, c, numbers{micros, micros, int64(micros)})
-	if e, err := watchOne(t, c.Nodes[2], store.ParseKey("/"), seen.index); err != nil || e.Index != seen.index {
-		t.Errorf("the first change: %v, %v", e, err)
-	}
-	if next := raiseNumbers(t, c.Nodes[2], "b"); next.revision != seen.revision+1 || next.users != seen.users+1 {
-		t.Errorf("%+v follows %+v", next, seen)
-	}
+		before := time.Now()
+		c.Config(0).Now = func() time.Time { return time.Unix(0, 0).Add(time.Since(before)) }
+		c.Restart(0, 1)
+		seen := raiseNumbers(t, c.Nodes[0], "a")
+		c.Restart(2)
+		clustertest.SameHashes(t, c)
+		micros := uint64(before.UnixMicro())
+		checkAbove(t, c, numbers{micros, micros, int64(micros)})
+		if e, err := watchOne(t, c.Nodes[2], store.ParseKey("/"), seen.index); err != nil || e.Index != seen.index {
+			t.Errorf("the first change: %v, %v", e, err)
+		}
+		if next := raiseNumbers(t, c.Nodes[2], "b"); next.revision != seen.revision+1 || next.users != seen.users+1 {
+			t.Errorf("%+v follows %+v", next, seen)
+		}
+	})
 }

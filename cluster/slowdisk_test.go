@@ -14,8 +14,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/permit"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
@@ -42,6 +44,52 @@ func exists(t *testing.T, n *cluster.Node, key string) bool {
 	return err == nil
 }
 
+// holder is a client of one member, with auth enabled, a lease and the key /held. Both last 600 s.
+type holder struct {
+	node  *cluster.Node
+	space flatapi.Space
+	lease int64
+}
+
+func newHolder(t *testing.T, n *cluster.Node) holder {
+	t.Helper()
+	enableFlatAuth(t, n)
+	space := spaceOf(t, n)
+	lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustDo(t, n, withTTL("/held", 600, false))
+	return holder{n, space, lease.ID}
+}
+
+// keepRenewing renews the lease and the key for longer than an election timeout, and than a lease on the users
+// and roles. It measures that with a key on a healthy member, and returns the last refresh.
+func (h holder) keepRenewing(t *testing.T, healthy *cluster.Node) (last cluster.Answer) {
+	t.Helper()
+	mustDo(t, healthy, withTTL("/timer", 2, false))
+	poll.Until(t, "the timer has expired", func() bool {
+		over := !exists(t, healthy, "/timer")
+		if _, err := h.node.FlatAuth(t.Context()); err != nil {
+			t.Fatalf("users and roles: %v", err)
+		}
+		renewed, err := h.space.LeaseKeepAlive(t.Context(), h.lease, h.lease^1)
+		if err != nil || renewed[0].TTL != 600 || renewed[1].TTL != 0 {
+			t.Fatalf("renewed %v, %v", renewed, err)
+		}
+		if last = mustDo(t, h.node, withTTL("/held", 500, true)); !last.Event.Refresh || last.Event.Node.TTL != 500 {
+			t.Fatalf("refreshed %+v", last.Event.Node)
+		}
+		return over
+	})
+	return last
+}
+
+func letLeadAll(t *testing.T, n *cluster.Node) {
+	t.Helper()
+	poll.Until(t, "a member leads all groups", n.LeadAll)
+}
+
 func TestRenewalsPassAStalledDisk(t *testing.T) {
 	t.Parallel()
 	for role, leader := range map[string]int{"leader": 0, "follower": 1} {
@@ -50,14 +98,8 @@ func TestRenewalsPassAStalledDisk(t *testing.T) {
 			simtest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 1 + leader})
 				slow, other := c.Nodes[0], c.Nodes[1]
-				enableFlatAuth(t, slow)
-				space := spaceOf(t, slow)
-				lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
-				if err != nil {
-					t.Fatal(err)
-				}
-				mustDo(t, slow, withTTL("/held", 600, false))
-				clustertest.Eventually(t, "a member leads all groups", c.Nodes[leader].LeadAll)
+				h := newHolder(t, slow)
+				letLeadAll(t, c.Nodes[leader])
 
 				resume := c.Host(0).StallDisk()
 				ctx, leave := context.WithCancel(t.Context())
@@ -67,22 +109,7 @@ func TestRenewalsPassAStalledDisk(t *testing.T) {
 						_, _ = slow.Do(ctx, store.Command{Op: store.OpCreate, Key: store.ParseKey("/held"), Value: fmt.Sprint(i)}, 0)
 					})
 				}
-				mustDo(t, other, withTTL("/timer", 2, false)) // it outlasts a lease on the users and roles
-				var last cluster.Answer
-				clustertest.Eventually(t, "the timer has expired", func() bool {
-					over := !exists(t, other, "/timer")
-					if _, err := slow.FlatAuth(t.Context()); err != nil {
-						t.Fatalf("users and roles: %v", err)
-					}
-					renewed, err := space.LeaseKeepAlive(t.Context(), lease.ID, lease.ID^1)
-					if err != nil || renewed[0].TTL != 600 || renewed[1].TTL != 0 {
-						t.Fatalf("renewed %v, %v", renewed, err)
-					}
-					if last = mustDo(t, slow, withTTL("/held", 500, true)); !last.Event.Refresh || last.Event.Node.TTL != 500 {
-						t.Fatalf("refreshed %+v", last.Event.Node)
-					}
-					return over
-				})
+				last := h.keepRenewing(t, other)
 				leave()
 				writers.Wait()
 
@@ -103,35 +130,29 @@ func TestRenewalDoesNotOvertakeTheClock(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-		var readings atomic.Int64 // two groups read the time twenty times a second
-		c.Config(0).Now = func() time.Time { readings.Add(1); return time.Now() }
 		for i := range 3 {
 			c.Config(i).ElectionTimeout = 2 * time.Second
 		}
 		c.Restart(0, 1, 2)
 		leader, follower := c.Nodes[0], c.Nodes[1]
-		clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
+		letLeadAll(t, leader)
 		mustDo(t, follower, withTTL("/held", 600, false))
-		afterReadings := func(n int64) {
-			n += readings.Load()
-			clustertest.Eventually(t, "the clock was read", func() bool { return readings.Load() >= n })
-		}
-		afterReadings(8)
+		time.Sleep(200 * time.Millisecond)
 
 		resume := c.Host(0).StallDisk()
-		afterReadings(36)
+		time.Sleep(900 * time.Millisecond)
 		sent := time.Now()
 		renewed := make(chan error)
 		go func() {
 			_, err := follower.Do(t.Context(), withTTL("/held", 2, true), 0)
 			renewed <- err
 		}()
-		afterReadings(4)
+		time.Sleep(100 * time.Millisecond)
 		resume()
 		if err := <-renewed; err != nil {
 			t.Fatal(err)
 		}
-		clustertest.Eventually(t, "the key has expired", func() bool { return !exists(t, follower, "/held") })
+		poll.Until(t, "the key has expired", func() bool { return !exists(t, follower, "/held") })
 		if lasted := time.Since(sent); lasted < 2*time.Second {
 			t.Errorf("a TTL of 2 s has ended after %v", lasted)
 		}
@@ -150,11 +171,11 @@ func TestWaitingWriteDoesNotLandLate(t *testing.T) {
 		}
 
 		// The follower's disk does not hold a write back.
-		clustertest.Eventually(t, "a member leads all groups", c.Nodes[1].LeadAll)
+		letLeadAll(t, c.Nodes[1])
 		resume := c.Host(0).StallDisk()
 		mustPut(t, c.Nodes[1], "/before", "")
 		go put(t.Context(), "/forwarded")
-		clustertest.Eventually(t, "the leader has the write", func() bool { return exists(t, c.Nodes[1], "/forwarded") })
+		poll.Until(t, "the leader has the write", func() bool { return exists(t, c.Nodes[1], "/forwarded") })
 		resume()
 		if err := <-done; err != nil {
 			t.Fatal(err)
@@ -163,7 +184,7 @@ func TestWaitingWriteDoesNotLandLate(t *testing.T) {
 		// Without a leader, one caller leaves and another loses its permission.
 		c.Stop(1)
 		c.Stop(2)
-		clustertest.Eventually(t, "there is no leader", func() bool { return n.Status().Groups[0].Leader == 0 })
+		poll.Until(t, "there is no leader", func() bool { return n.Status().Groups[0].Leader == 0 })
 		ctx, leave := context.WithCancel(t.Context())
 		go put(permit.With(ctx, func() error { leave(); return nil }), "/abandoned")
 		if err := <-done; !errors.Is(err, context.Canceled) {
@@ -192,13 +213,8 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		slow, leader := c.Nodes[0], c.Nodes[1]
-		enableFlatAuth(t, slow)
-		space := spaceOf(t, slow)
-		lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
-		if err != nil {
-			t.Fatal(err)
-		}
-		clustertest.Eventually(t, "a member leads all groups", leader.LeadAll)
+		h := newHolder(t, slow)
+		letLeadAll(t, leader)
 		var enforced atomic.Uint64
 		defer slow.OnAuthChange(func() {
 			table, _ := slow.LocalFlatAuth()
@@ -215,9 +231,9 @@ func TestUsersChangeDuringAStall(t *testing.T) {
 			if err != nil || got.Encode() != want.Encode() || !bytes.Equal(got.TokenKey, want.TokenKey) {
 				t.Fatalf("after %s: %v, %v", op, got, err)
 			}
-			clustertest.Eventually(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
+			poll.Until(t, "the change is enforced", func() bool { return enforced.Load() == want.Version })
 			permitted := permit.With(t.Context(), func() error { return nil })
-			if renewed, err := space.LeaseKeepAlive(permitted, lease.ID); err != nil || renewed[0].TTL != 600 {
+			if renewed, err := h.space.LeaseKeepAlive(permitted, h.lease); err != nil || renewed[0].TTL != 600 {
 				t.Fatalf("renewed %v, %v", renewed, err)
 			}
 		}

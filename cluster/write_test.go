@@ -11,6 +11,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -18,6 +19,7 @@ import (
 // Writes that share a log entry get their own results and are applied once, in one order. A
 // cancelled write is applied at most once.
 func TestWritesThatShareEntries(t *testing.T) {
+	t.Parallel()
 	forGroups(t, func(t *testing.T, groups int) {
 		n := clustertest.Start(t, clustertest.Options{Groups: groups}).Nodes[0]
 		start := mustPut(t, n, "/d0/start", "")
@@ -103,54 +105,56 @@ func firstAfter(t *testing.T, n *cluster.Node, index uint64) *store.Event {
 // bundle still get their results.
 func TestDriverOfBundleIsCancelled(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-	// This makes the request timeout 65 s, enough to restart two members on a busy machine.
-	c.Config(0).ElectionTimeout = 30 * time.Second
-	c.Restart(0, 1, 2)
-	n := c.Nodes[0]
-	mustPut(t, n, "/k", "")
-	c.Stop(1)
-	c.Stop(2)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
+		// This makes the request timeout 65 s, which outlasts the restart of two members.
+		c.Config(0).ElectionTimeout = 30 * time.Second
+		c.Restart(0, 1, 2)
+		n := c.Nodes[0]
+		mustPut(t, n, "/k", "")
+		c.Stop(1)
+		c.Stop(2)
 
-	// Without a quorum no write completes. The first bundles are in flight and the others are
-	// queued.
-	const writers = 40
-	type outcome struct {
-		key string
-		err error
-	}
-	outcomes := make(chan outcome, writers)
-	leaving, leave := context.WithCancel(t.Context())
-	var entered sync.WaitGroup
-	for i := range writers {
-		ctx := t.Context()
-		if i%2 == 0 {
-			ctx = leaving
+		// Without a quorum no write completes. The first bundles are in flight and the others are
+		// queued.
+		const writers = 40
+		type outcome struct {
+			key string
+			err error
 		}
-		key := fmt.Sprintf("/w%d", i)
-		entered.Add(1)
-		go func() {
-			entered.Done()
-			_, err := n.Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: key}, 0)
-			outcomes <- outcome{key, err}
-		}()
-	}
-	entered.Wait()
-	leave()
-	for range writers / 2 {
-		if o := <-outcomes; !errors.Is(o.err, context.Canceled) {
-			t.Fatalf("set %s: %v, although nothing but leaving can have ended it", o.key, o.err)
+		outcomes := make(chan outcome, writers)
+		leaving, leave := context.WithCancel(t.Context())
+		var entered sync.WaitGroup
+		for i := range writers {
+			ctx := t.Context()
+			if i%2 == 0 {
+				ctx = leaving
+			}
+			key := fmt.Sprintf("/w%d", i)
+			entered.Add(1)
+			go func() {
+				entered.Done()
+				_, err := n.Do(ctx, store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: key}, 0)
+				outcomes <- outcome{key, err}
+			}()
 		}
-	}
-	c.Restart(1, 2)
-	for range writers / 2 {
-		o := <-outcomes
-		if o.err != nil {
-			t.Fatalf("set %s: %v", o.key, o.err)
+		entered.Wait()
+		leave()
+		for range writers / 2 {
+			if o := <-outcomes; !errors.Is(o.err, context.Canceled) {
+				t.Fatalf("set %s: %v, although nothing but leaving can have ended it", o.key, o.err)
+			}
 		}
-		got := mustGet(t, n, cluster.Read{Key: store.ParseKey(o.key), Quorum: true})
-		if got.Event.Node.Value != o.key {
-			t.Errorf("%s holds %q", o.key, got.Event.Node.Value)
+		c.Restart(1, 2)
+		for range writers / 2 {
+			o := <-outcomes
+			if o.err != nil {
+				t.Fatalf("set %s: %v", o.key, o.err)
+			}
+			got := mustGet(t, n, cluster.Read{Key: store.ParseKey(o.key), Quorum: true})
+			if got.Event.Node.Value != o.key {
+				t.Errorf("%s holds %q", o.key, got.Event.Node.Value)
+			}
 		}
-	}
+	})
 }
