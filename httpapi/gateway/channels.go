@@ -145,13 +145,17 @@ func (c *channels) connect(member url.URL) (*http.ClientConn, error) {
 }
 
 func (c *channels) dial(ctx context.Context, member url.URL, address string) (net.Conn, error) {
-	dialer := newDialer(c.config.DialTimeout)
-	if member.Scheme == "https" && c.config.ClientTLS == nil {
-		return (&tls.Dialer{NetDialer: dialer, Config: &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}}}).DialContext(ctx, "tcp", address)
-	}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	conn, err := c.config.dial(ctx, address)
 	if err != nil || member.Scheme != "https" {
 		return conn, err
+	}
+	if c.config.ClientTLS == nil {
+		secure := tls.Client(conn, &tls.Config{ServerName: member.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}})
+		if err := secure.HandshakeContext(ctx); err != nil {
+			_ = conn.Close() // it has failed already
+			return nil, err
+		}
+		return secure, nil
 	}
 	conn, err = c.config.ClientTLS.ClientHTTP2(ctx, conn, member.Hostname())
 	return conn, cmp.Or(certificateError(err), err)

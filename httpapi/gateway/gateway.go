@@ -65,6 +65,9 @@ type Config struct {
 	// read on that connection, so ReadTimeout also ends idle watches. 0 means no limit.
 	DialTimeout, WriteTimeout, ReadTimeout time.Duration
 
+	// Dial connects to a member's HOST:PORT. Nil means TCP. With PeerTLS or ClientTLS it must return sockets.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+
 	// PeerTLS is for the https URLs of peer ports, where the members are listed, and
 	// ClientTLS for those of client ports. nil means the system's CAs and no certificate.
 	PeerTLS, ClientTLS *tlsconn.Credentials

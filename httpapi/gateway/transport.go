@@ -21,18 +21,24 @@ const (
 	maxIdle = 256
 )
 
-func newDialer(timeout time.Duration) *net.Dialer {
-	return &net.Dialer{
-		Timeout: timeout,
-		// A watch can be idle for hours. TCP keep-alive detects a dead member within 30 s.
-		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3},
+// dial connects to a member within DialTimeout.
+func (c *Config) dial(ctx context.Context, address string) (net.Conn, error) {
+	if c.DialTimeout != 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.DialTimeout)
+		defer cancel()
 	}
+	if c.Dial != nil {
+		return c.Dial(ctx, address)
+	}
+	// A watch can be idle for hours. TCP keep-alive detects a dead member within 30 s.
+	dialer := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}}
+	return dialer.DialContext(ctx, "tcp", address)
 }
 
 // newTransport returns a transport for connections to members. It does not ask for compression and
 // ignores HTTP_PROXY.
 func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
-	dialer := newDialer(c.DialTimeout)
 	timed := func(conn net.Conn, err error) (net.Conn, error) {
 		if err != nil || c.ReadTimeout == 0 && c.WriteTimeout == 0 {
 			return conn, err
@@ -40,12 +46,12 @@ func newTransport(c Config, credentials *tlsconn.Credentials) *http.Transport {
 		return &timedConn{Conn: conn, read: c.ReadTimeout, write: c.WriteTimeout}, nil
 	}
 	t := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: upstreamIdle}
-	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return timed(dialer.DialContext(ctx, network, address))
+	t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+		return timed(c.dial(ctx, address))
 	}
 	if credentials != nil {
-		t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dialer.DialContext(ctx, network, address)
+		t.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			conn, err := c.dial(ctx, address)
 			if err != nil {
 				return nil, err
 			}
