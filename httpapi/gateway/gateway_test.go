@@ -19,15 +19,19 @@ import (
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // testTimeout bounds every wait.
 const testTimeout = time.Minute
 
-// testClient keeps no idle connections. Those of http.DefaultClient are closed with every
-// httptest.Server, which can fail a request of a parallel test.
-var testClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: testTimeout}}
+// clientOf returns a client on the test's network. It keeps no idle connections.
+func clientOf(t *testing.T) *http.Client {
+	transport := simtest.Transport(t, simtest.NetworkOf(t))
+	transport.DisableKeepAlives, transport.ExpectContinueTimeout = true, testTimeout
+	return &http.Client{Transport: transport}
+}
 
 // backend is a fake member that counts its requests.
 type backend struct {
@@ -38,12 +42,14 @@ type backend struct {
 func startBackend(t *testing.T, h http.HandlerFunc) *backend {
 	t.Helper()
 	b := &backend{}
-	b.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	counting := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/health" { // health checks come at any time
 			b.asked.Add(1)
 		}
 		h(w, r)
-	}))
+	})
+	b.Server = &httptest.Server{Listener: simtest.Listen(t, simtest.NetworkOf(t)), Config: &http.Server{Handler: counting}}
+	b.Start()
 	t.Cleanup(func() {
 		b.CloseClientConnections()
 		b.Close()
@@ -72,7 +78,7 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 // unreachableURL returns a URL where nobody listens.
 func unreachableURL(t *testing.T) string {
 	t.Helper()
-	return "http://" + freeport.Address(t)
+	return "http://" + simtest.NetworkOf(t).FreeAddress()
 }
 
 // startGateway starts a gateway with the given endpoints, and returns it with its URL.
@@ -82,12 +88,12 @@ func startGateway(t *testing.T, c Config, urls ...string) (*Gateway, string) {
 	c.Refresh = cmp.Or(c.Refresh, time.Hour)
 	c.FailureWait = cmp.Or(c.FailureWait, time.Hour)
 	c.healthTimeout = cmp.Or(c.healthTimeout, testTimeout)
+	if w := simtest.Of(t); w != nil {
+		c.Dial = w.Client.Dial
+	}
 	g := Open(c)
 	setEndpoints(g, urls...)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := simtest.Listen(t, simtest.NetworkOf(t))
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
@@ -136,7 +142,7 @@ func newRequest(t *testing.T, method, target, body string) *http.Request {
 // send returns the status and the body of a response.
 func send(t *testing.T, req *http.Request) (int, string) {
 	t.Helper()
-	resp, err := testClient.Do(req)
+	resp, err := clientOf(t).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,16 +152,6 @@ func send(t *testing.T, req *http.Request) (int, string) {
 		t.Fatal(err)
 	}
 	return resp.StatusCode, string(body)
-}
-
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(testTimeout); !is(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s: not in %v", what, testTimeout)
-		}
-	}
 }
 
 // TestFailover sends a request to two endpoints: a faulty one and then a healthy one.
@@ -197,30 +193,32 @@ func TestFailover(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			var c Config
-			if strings.HasPrefix(tc.name, "silent") {
-				c.ReadTimeout = 5 * time.Second // also applies to the healthy member
-			}
-			first := unreachableURL(t)
-			if tc.first != nil {
-				first = startBackend(t, tc.first).URL
-			}
-			second := startBackend(t, echo)
-			g, base := startGateway(t, c, first, second.URL)
-			body := ""
-			if tc.method == "PUT" || tc.method == "POST" {
-				body = "value=x"
-			}
-			status, got := send(t, newRequest(t, tc.method, base+"/v2/keys/a", body))
-			if status != tc.status || !strings.Contains(got, tc.body) {
-				t.Errorf("got %d %q, want %d %q", status, got, tc.status, tc.body)
-			}
-			if n := second.asked.Load(); n != tc.second {
-				t.Errorf("the second member was asked %d times, want %d", n, tc.second)
-			}
-			if blamed := g.endpoints.candidates()[0] == parse(second.URL); blamed != tc.blamed {
-				t.Errorf("the order is %v", urlStrings(g.endpoints.candidates()))
-			}
+			simtest.Run(t, func(t *testing.T) {
+				var c Config
+				if strings.HasPrefix(tc.name, "silent") {
+					c.ReadTimeout = 5 * time.Second // also applies to the healthy member
+				}
+				first := unreachableURL(t)
+				if tc.first != nil {
+					first = startBackend(t, tc.first).URL
+				}
+				second := startBackend(t, echo)
+				g, base := startGateway(t, c, first, second.URL)
+				body := ""
+				if tc.method == "PUT" || tc.method == "POST" {
+					body = "value=x"
+				}
+				status, got := send(t, newRequest(t, tc.method, base+"/v2/keys/a", body))
+				if status != tc.status || !strings.Contains(got, tc.body) {
+					t.Errorf("got %d %q, want %d %q", status, got, tc.status, tc.body)
+				}
+				if n := second.asked.Load(); n != tc.second {
+					t.Errorf("the second member was asked %d times, want %d", n, tc.second)
+				}
+				if blamed := g.endpoints.candidates()[0] == parse(second.URL); blamed != tc.blamed {
+					t.Errorf("the order is %v", urlStrings(g.endpoints.candidates()))
+				}
+			})
 		})
 	}
 }
@@ -300,15 +298,12 @@ func TestClose(t *testing.T) {
 	}))
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour})
 	setEndpoints(g, member.URL)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := simtest.Listen(t, simtest.NetworkOf(t))
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	base := "http://" + l.Addr().String()
 
-	watch, err := testClient.Do(newRequest(t, "GET", base+"/v2/keys/a?wait=true", ""))
+	watch, err := clientOf(t).Do(newRequest(t, "GET", base+"/v2/keys/a?wait=true", ""))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -337,7 +332,7 @@ func TestClose(t *testing.T) {
 		t.Error(err)
 	}
 	member.Close()
-	eventually(t, "no goroutine is left", func() bool { return goleak.Find(leaks) == nil })
+	poll.Until(t, "no goroutine is left", func() bool { return goleak.Find(leaks) == nil })
 }
 
 // Close aborts a hanging write when its context ends.
@@ -345,22 +340,19 @@ func TestCloseAbortsRequests(t *testing.T) {
 	member := startBackend(t, hang)
 	g := Open(Config{Logger: zerolog.Nop(), Refresh: time.Hour, FailureWait: time.Hour})
 	setEndpoints(g, member.URL)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := simtest.Listen(t, simtest.NetworkOf(t))
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	answered := make(chan error, 1)
 	go func() {
-		resp, err := testClient.Do(newRequest(t, "PUT", "http://"+l.Addr().String()+"/v2/keys/a", "value=x"))
+		resp, err := clientOf(t).Do(newRequest(t, "PUT", "http://"+l.Addr().String()+"/v2/keys/a", "value=x"))
 		if err == nil {
 			_ = resp.Body.Close()
 			err = errors.New(resp.Status)
 		}
 		answered <- err
 	}()
-	eventually(t, "the write arrives", func() bool { return member.asked.Load() > 0 })
+	poll.Until(t, "the write arrives", func() bool { return member.asked.Load() > 0 })
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := g.Close(ctx); !errors.Is(err, context.Canceled) {

@@ -194,7 +194,7 @@ func TestCORS(t *testing.T) {
 		for _, method := range []string{"GET", "OPTIONS"} {
 			req := newRequest(t, method, base+"/v2/keys/a", "")
 			req.Header.Set("Origin", tc.origin)
-			resp, err := testClient.Do(req)
+			resp, err := clientOf(t).Do(req)
 			if err != nil {
 				t.Fatal(err)
 			}

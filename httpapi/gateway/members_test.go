@@ -10,6 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // startPeer starts a fake peer port that serves the content of list at /members.
@@ -43,77 +46,86 @@ func (g *Gateway) has(clients ...string) func() bool {
 
 // TestFollow changes the member list while a gateway polls it.
 func TestFollow(t *testing.T) {
-	var list atomic.Value
-	list.Store("[]")
-	peer := startPeer(t, &list)
-	file := filepath.Join(t.TempDir(), "new", "proxy", "cluster")
-	g, _ := startGateway(t, Config{File: file, Refresh: 10 * time.Millisecond})
-	g.Follow([]string{unreachableURL(t), peer.URL})
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		var list atomic.Value
+		list.Store("[]")
+		peer := startPeer(t, &list)
+		file := filepath.Join(t.TempDir(), "new", "proxy", "cluster")
+		g, _ := startGateway(t, Config{File: file, Refresh: 10 * time.Millisecond})
+		g.Follow([]string{unreachableURL(t), peer.URL})
 
-	asked := peer.asked.Load()
-	for _, nothing := range []string{"[]", "nonsense", `{"a":1}`, "[" + memberJSON(peer.URL, "") + "]", `[{"clientURLs":["http://x:1"]}]`, "[" + memberJSON(peer.URL, "unix://x") + "]"} {
-		list.Store(nothing)
-		asked = peer.asked.Load()
-		eventually(t, "a look at "+nothing, func() bool { return peer.asked.Load() > asked+1 })
-		if !g.endpoints.empty() {
-			t.Fatalf("%s gave %v", nothing, urlStrings(g.endpoints.candidates()))
+		asked := peer.asked.Load()
+		for _, nothing := range []string{"[]", "nonsense", `{"a":1}`, "[" + memberJSON(peer.URL, "") + "]", `[{"clientURLs":["http://x:1"]}]`, "[" + memberJSON(peer.URL, "unix://x") + "]"} {
+			list.Store(nothing)
+			asked = peer.asked.Load()
+			poll.Until(t, "a look at "+nothing, func() bool { return peer.asked.Load() > asked+1 })
+			if !g.endpoints.empty() {
+				t.Fatalf("%s gave %v", nothing, urlStrings(g.endpoints.candidates()))
+			}
 		}
-	}
-	if _, err := os.Stat(file); !os.IsNotExist(err) {
-		t.Errorf("the file is there before a member is: %v", err)
-	}
+		if _, err := os.Stat(file); !os.IsNotExist(err) {
+			t.Errorf("the file is there before a member is: %v", err)
+		}
 
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:1", "http://b:1/") + "," + memberJSON("http://localhost:2", "") + "]")
-	eventually(t, "two members", g.has("http://a:1", "http://b:1"))
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:2", "http://c:1") + "]")
-	eventually(t, "other two members", g.has("http://a:1", "http://c:1"))
-	want := []string{peer.URL, "http://localhost:2"}
-	eventually(t, "the file", func() bool {
-		got, err := SavedPeers(file)
-		return err == nil && slices.Equal(got, want)
+		list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:1", "http://b:1/") + "," + memberJSON("http://localhost:2", "") + "]")
+		poll.Until(t, "two members", g.has("http://a:1", "http://b:1"))
+		list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://localhost:2", "http://c:1") + "]")
+		poll.Until(t, "other two members", g.has("http://a:1", "http://c:1"))
+		want := []string{peer.URL, "http://localhost:2"}
+		poll.Until(t, "the file", func() bool {
+			got, err := SavedPeers(file)
+			return err == nil && slices.Equal(got, want)
+		})
+		if info, err := os.Stat(filepath.Dir(file)); err != nil || info.Mode().Perm() != 0o700 {
+			t.Errorf("the directory: %v, %v", info.Mode(), err)
+		}
+
+		// The endpoints stay when polls fail.
+		list.Store("nonsense")
+		asked = peer.asked.Load()
+		poll.Until(t, "a look", func() bool { return peer.asked.Load() > asked+1 })
+		if !g.has("http://a:1", "http://c:1")() {
+			t.Errorf("got %v", urlStrings(g.endpoints.candidates()))
+		}
 	})
-	if info, err := os.Stat(filepath.Dir(file)); err != nil || info.Mode().Perm() != 0o700 {
-		t.Errorf("the directory: %v, %v", info.Mode(), err)
-	}
-
-	// The endpoints stay when polls fail.
-	list.Store("nonsense")
-	asked = peer.asked.Load()
-	eventually(t, "a look", func() bool { return peer.asked.Load() > asked+1 })
-	if !g.has("http://a:1", "http://c:1")() {
-		t.Errorf("got %v", urlStrings(g.endpoints.candidates()))
-	}
 }
 
 // A failed request triggers a poll of the member list, long before the next is due.
 func TestRefreshAfterFailure(t *testing.T) {
-	var list atomic.Value
-	old := unreachableURL(t)
-	list.Store("[" + memberJSON("http://p:1", old) + "]")
-	peer := startPeer(t, &list)
-	list.Store("[" + memberJSON(peer.URL, old) + "]")
-	member := startBackend(t, echo)
-	g, base := startGateway(t, Config{Refresh: time.Hour})
-	g.Follow([]string{peer.URL})
-	eventually(t, "the old member", g.has(old))
-	list.Store("[" + memberJSON(peer.URL, member.URL) + "]")
-	if status, _ := send(t, newRequest(t, "GET", base+"/v2/keys/a", "")); status != http.StatusBadGateway {
-		t.Errorf("got %d", status)
-	}
-	eventually(t, "the new member", g.has(member.URL))
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		var list atomic.Value
+		old := unreachableURL(t)
+		list.Store("[" + memberJSON("http://p:1", old) + "]")
+		peer := startPeer(t, &list)
+		list.Store("[" + memberJSON(peer.URL, old) + "]")
+		member := startBackend(t, echo)
+		g, base := startGateway(t, Config{Refresh: time.Hour})
+		g.Follow([]string{peer.URL})
+		poll.Until(t, "the old member", g.has(old))
+		list.Store("[" + memberJSON(peer.URL, member.URL) + "]")
+		if status, _ := send(t, newRequest(t, "GET", base+"/v2/keys/a", "")); status != http.StatusBadGateway {
+			t.Errorf("got %d", status)
+		}
+		poll.Until(t, "the new member", g.has(member.URL))
+	})
 }
 
 // The gateway polls again soon if a member has not started yet.
 func TestUnstarted(t *testing.T) {
-	var list atomic.Value
-	list.Store("[]")
-	peer := startPeer(t, &list)
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://q:1", "") + "]")
-	g, _ := startGateway(t, Config{Refresh: time.Hour})
-	g.Follow([]string{peer.URL})
-	eventually(t, "the first member", g.has("http://a:1"))
-	list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://q:1", "http://b:1") + "]")
-	eventually(t, "both members", g.has("http://a:1", "http://b:1"))
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		var list atomic.Value
+		list.Store("[]")
+		peer := startPeer(t, &list)
+		list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://q:1", "") + "]")
+		g, _ := startGateway(t, Config{Refresh: time.Hour})
+		g.Follow([]string{peer.URL})
+		poll.Until(t, "the first member", g.has("http://a:1"))
+		list.Store("[" + memberJSON(peer.URL, "http://a:1") + "," + memberJSON("http://q:1", "http://b:1") + "]")
+		poll.Until(t, "both members", g.has("http://a:1", "http://b:1"))
+	})
 }
 
 func TestSavedPeers(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // TestWatch reads a watch through the gateway while its member sends.
@@ -46,7 +48,7 @@ func TestWatch(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			// The header arrives before any event.
-			resp, err := testClient.Do(newRequest(t, "GET", base+"/v2/keys/a"+tc.query, ""))
+			resp, err := clientOf(t).Do(newRequest(t, "GET", base+"/v2/keys/a"+tc.query, ""))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -89,12 +91,12 @@ func TestClientGone(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			if resp, err := testClient.Do(req); err == nil {
+			if resp, err := clientOf(t).Do(req); err == nil {
 				_, _ = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
 			}
 		}()
-		eventually(t, "the watch arrives", func() bool { return member.asked.Load() > 0 })
+		poll.Until(t, "the watch arrives", func() bool { return member.asked.Load() > 0 })
 		gone()
 		<-done
 		<-ended
@@ -164,62 +166,60 @@ func TestHungMember(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			asked := make(chan string, 10)
-			healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path != "/health" {
-					asked <- r.URL.RawQuery
+			simtest.Run(t, func(t *testing.T) {
+				asked := make(chan string, 10)
+				healthy := startBackend(t, func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Path != "/health" {
+						asked <- r.URL.RawQuery
+					}
+					fmt.Fprint(w, next)
+				})
+				hung := startHungBackend(t, tc.events)
+				g, base := startGateway(t, Config{healthTimeout: time.Second}, hung.URL, healthy.URL)
+				type reply struct {
+					status int
+					body   string
 				}
-				fmt.Fprint(w, next)
-			})
-			hung := startHungBackend(t, tc.events)
-			g, base := startGateway(t, Config{healthTimeout: time.Second}, hung.URL, healthy.URL)
-			type reply struct {
-				status int
-				body   string
-			}
-			got, begun := make(chan reply, 1), make(chan struct{})
-			go func() {
-				resp, err := testClient.Do(newRequest(t, tc.method, base+"/v2/keys/a?"+tc.query, ""))
-				if err != nil {
+				got, begun := make(chan reply, 1), make(chan struct{})
+				go func() {
+					resp, err := clientOf(t).Do(newRequest(t, tc.method, base+"/v2/keys/a?"+tc.query, ""))
+					if err != nil {
+						close(begun)
+						got <- reply{body: err.Error()}
+						return
+					}
+					defer resp.Body.Close()
+					in := bufio.NewReader(resp.Body)
+					_, _ = in.Peek(len(tc.events))
 					close(begun)
-					got <- reply{body: err.Error()}
-					return
+					body, err := io.ReadAll(in)
+					if err != nil {
+						t.Error(err)
+					}
+					got <- reply{resp.StatusCode, string(body)}
+				}()
+				poll.Until(t, "the request arrives", func() bool { return hung.asked.Load() > 0 })
+				if tc.query != "" {
+					<-begun // a watch must not be aborted before its header and events have passed
 				}
-				defer resp.Body.Close()
-				in := bufio.NewReader(resp.Body)
-				_, _ = in.Peek(len(tc.events))
-				close(begun)
-				body, err := io.ReadAll(in)
-				if err != nil {
-					t.Error(err)
+				var known map[url.URL]healthState
+				poll.Until(t, "the request is answered", func() bool {
+					known = g.checkHealth(t.Context(), known)
+					return len(got) > 0
+				})
+				r := <-got
+				if r.status != tc.status || !strings.Contains(r.body, tc.body) {
+					t.Errorf("got %d %q, want %d %q", r.status, r.body, tc.status, tc.body)
 				}
-				got <- reply{resp.StatusCode, string(body)}
-			}()
-			eventually(t, "the request arrives", func() bool { return hung.asked.Load() > 0 })
-			if tc.query != "" {
-				<-begun // a watch must not be aborted before its header and events have passed
-			}
-			var known map[url.URL]healthState
-			var r reply
-			for answered := false; !answered; {
-				known = g.checkHealth(t.Context(), known)
+				query := "none"
 				select {
-				case r = <-got:
-					answered = true
+				case query = <-asked:
 				default:
 				}
-			}
-			if r.status != tc.status || !strings.Contains(r.body, tc.body) {
-				t.Errorf("got %d %q, want %d %q", r.status, r.body, tc.status, tc.body)
-			}
-			query := "none"
-			select {
-			case query = <-asked:
-			default:
-			}
-			if query != tc.asked {
-				t.Errorf("the other member was asked for %q, want %q", query, tc.asked)
-			}
+				if query != tc.asked {
+					t.Errorf("the other member was asked for %q, want %q", query, tc.asked)
+				}
+			})
 		})
 	}
 }

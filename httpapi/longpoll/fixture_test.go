@@ -22,6 +22,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/longpoll"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/watch"
 )
@@ -84,10 +86,7 @@ func newFixture(t *testing.T, c longpoll.Config, by transport) *fixture {
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, testTimeout)
 	s.pool = longpoll.New(c)
 	s.http = &http.Server{Handler: c.Handler, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := simtest.Listen(t, simtest.NetworkOf(t))
 	s.address = l.Addr().String()
 	if by == encrypted {
 		l = s.encrypt(t, l)
@@ -127,7 +126,7 @@ func (s *fixture) close(t *testing.T) {
 	if n := s.pool.Watches(); n != 0 {
 		t.Errorf("%d watches are still counted", n)
 	}
-	eventually(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/longpoll.(") })
+	poll.Until(t, "no goroutine is left", func() bool { return !strings.Contains(stacks(), "httpapi/longpoll.(") })
 }
 
 // encrypt returns l with mutual TLS.
@@ -203,16 +202,7 @@ func (s *fixture) set(key, value string) {
 // awaitWatchers waits until n watchers are on the hub.
 func (s *fixture) awaitWatchers(t *testing.T, n int) {
 	t.Helper()
-	eventually(t, fmt.Sprint(n, " watchers"), func() bool { return s.hub.Watchers() == n })
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
+	poll.Until(t, fmt.Sprint(n, " watchers"), func() bool { return s.hub.Watchers() == n })
 }
 
 func stacks() string {
@@ -225,12 +215,12 @@ type client struct {
 	t *testing.T
 	net.Conn
 	r   *bufio.Reader
-	tcp *net.TCPConn // Conn, or what is below its TLS
+	tcp *net.TCPConn // Conn, or what is below its TLS; nil in simulated time
 }
 
 func (s *fixture) dial(t *testing.T) *client {
 	t.Helper()
-	c, err := net.Dial("tcp", s.address)
+	c, err := simtest.NetworkOf(t).Dial(t.Context(), s.address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +230,8 @@ func (s *fixture) dial(t *testing.T) *client {
 	if s.tls != nil {
 		conn = tls.Client(c, s.tls)
 	}
-	return &client{t, conn, bufio.NewReader(conn), c.(*net.TCPConn)}
+	tcp, _ := c.(*net.TCPConn)
+	return &client{t, conn, bufio.NewReader(conn), tcp}
 }
 
 func (c *client) send(text string) {

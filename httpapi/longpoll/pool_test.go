@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -236,72 +238,43 @@ func TestManyWatches(t *testing.T) {
 	}
 	s.awaitWatchers(t, 0)
 	// A few workers stay, and the store may be about to write.
-	eventually(t, "the goroutines are gone", func() bool { return runtime.NumGoroutine() <= before+2*runtime.GOMAXPROCS(0)+4 })
-}
-
-// withTimeout runs a test whose client must act within a timeout of the server. If the test
-// reports that the machine was too slow for that, it runs again with a longer timeout.
-func withTimeout(t *testing.T, test func(limit time.Duration) (inTime bool)) {
-	t.Helper()
-	for limit := 250 * time.Millisecond; limit < testTimeout/2; limit *= 4 {
-		if test(limit) {
-			return
-		}
-	}
-	t.Error("the client never met the timeout")
-}
-
-// sendBefore sends text, and reports whether a response or EOF arrived before the deadline.
-func (c *client) sendBefore(deadline time.Time, text string) bool {
-	_, _ = io.WriteString(c, text)
-	_, _ = c.r.Peek(1)
-	return time.Now().Before(deadline)
+	poll.Until(t, "the goroutines are gone", func() bool { return runtime.NumGoroutine() <= before+2*runtime.GOMAXPROCS(0)+4 })
 }
 
 // The idle timeout closes an idle connection, but not one with a watch.
 func TestIdleTimeout(t *testing.T) {
-	withTimeout(t, func(limit time.Duration) bool {
+	simtest.Run(t, func(t *testing.T) {
+		const limit = time.Second
 		s := newFixture(t, longpoll.Config{IdleTimeout: limit}, intercepted)
-		defer s.close(t)
 		watching, idle := s.dial(t), s.dial(t)
 		for _, c := range []*client{watching, idle} {
 			c.send(get("/a?wait=true"))
 			c.expect(chunkedHead)
 		}
-		deadline := time.Now().Add(limit)
 		s.set("/a", "v")
 		for _, c := range []*client{watching, idle} {
 			c.expect(chunk("4 v\n") + lastChunk)
 		}
-		if !watching.sendBefore(deadline, get("/a?wait=true")) {
-			return false
-		}
+		watching.send(get("/a?wait=true"))
 		watching.expect(chunkedHead)
 		idle.expectEnd()
-		time.Sleep(limit / 2) // well past the timeout, which must not end the watch
+		time.Sleep(limit) // well past the timeout, which must not end the watch
 		s.set("/a", "v")
 		watching.expect(chunk("5 v\n") + lastChunk)
 		watching.expectEnd()
-		return true
 	})
 }
 
 // An incomplete request after a watch times out like an incomplete first request.
 func TestIncompleteRequest(t *testing.T) {
-	withTimeout(t, func(limit time.Duration) bool {
+	simtest.Run(t, func(t *testing.T) {
+		const limit = time.Second
 		s := newFixture(t, longpoll.Config{HeaderTimeout: limit}, intercepted)
-		defer s.close(t)
-		deadline := time.Now().Add(limit)
 		fresh, used := s.dial(t), s.dial(t)
 		fresh.send("GET /a?wai")
-		if !used.sendBefore(deadline, get("/a?wait=true")) {
-			return false
-		}
-		eventually(t, "the fresh connection is handed off", func() bool { return s.pool.Connections() == 1 })
-		if time.Now().After(deadline) {
-			return false
-		}
+		used.send(get("/a?wait=true"))
 		used.expect(chunkedHead)
+		poll.Until(t, "the fresh connection is handed off", func() bool { return s.pool.Connections() == 1 })
 		s.set("/a", "v")
 		used.expect(chunk("4 v\n") + lastChunk)
 		used.send("GET /a?wai")
@@ -311,7 +284,6 @@ func TestIncompleteRequest(t *testing.T) {
 		}
 		used.expect(string(want))
 		used.expectEnd()
-		return true
 	})
 }
 
@@ -387,7 +359,7 @@ func TestCloseUnderLoad(t *testing.T) {
 				}
 			})
 		}
-		eventually(t, "some rounds", func() bool { return rounds.Load() > 200 })
+		poll.Until(t, "some rounds", func() bool { return rounds.Load() > 200 })
 		s.close(t)
 		clients.Wait()
 		stop.Store(true)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // A disconnect frees the watcher and the connection, whatever the client has sent after its request
@@ -36,7 +37,7 @@ func TestClientLeaves(t *testing.T) {
 					s.awaitWatchers(t, 1)
 					_, _ = c.Write([]byte(text)) // fails if the server has closed the connection
 					leave(c.tcp)
-					eventually(t, fmt.Sprintf("nobody is there after %s and a %s", what, how), func() bool {
+					poll.Until(t, fmt.Sprintf("nobody is there after %s and a %s", what, how), func() bool {
 						return s.hub.Watchers() == 0 && s.pool.Connections() == 0
 					})
 				}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi/longpoll"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // value makes an event larger than maxCopiedBytes.
@@ -22,7 +23,7 @@ func stallStream(t *testing.T, s *fixture) (c *client, written int) {
 	c = s.dial(t)
 	c.send(get("/a?wait=true&stream=true&from=4"))
 	s.awaitWatchers(t, 1)
-	eventually(t, "the stream is stuck", func() bool {
+	poll.Until(t, "the stream is stuck", func() bool {
 		s.set("/a", value)
 		written++
 		return strings.Contains(stacks(), "longpoll.(*conn).writeBlocking(")
@@ -76,11 +77,11 @@ func TestWriteTimeout(t *testing.T) {
 	s := newFixture(t, longpoll.Config{WriteTimeout: 100 * time.Millisecond}, intercepted)
 	s.dial(t).send(get("/a?wait=true&stream=true"))
 	s.awaitWatchers(t, 1)
-	eventually(t, "it is cut off", func() bool {
+	poll.Until(t, "it is cut off", func() bool {
 		s.set("/a", value)
 		return s.hub.Watchers() == 0
 	})
-	eventually(t, "nobody writes to it", func() bool { return !strings.Contains(stacks(), "writeBlocking") })
+	poll.Until(t, "nobody writes to it", func() bool { return !strings.Contains(stacks(), "writeBlocking") })
 }
 
 // Close aborts blocked writes when its context ends.
@@ -90,7 +91,7 @@ func TestCloseCutsOff(t *testing.T) {
 	c.send(get("/a?wait=true&stream=true"))
 	c.expect(chunkedHead)
 	s.set("/a", strings.Repeat("x", 8<<20)) // more than the sockets hold, so the write cannot finish
-	eventually(t, "the write blocks", func() bool { return strings.Contains(stacks(), "writeBlocking") })
+	poll.Until(t, "the write blocks", func() bool { return strings.Contains(stacks(), "writeBlocking") })
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.pool.Close(ctx); !errors.Is(err, context.Canceled) {
@@ -119,7 +120,7 @@ func TestMaxStalled(t *testing.T) {
 			reader.expect(chunk("4 " + large + "\n"))
 		}
 	}
-	eventually(t, "most are cut off", func() bool { return s.hub.Watchers() <= 2 })
+	poll.Until(t, "most are cut off", func() bool { return s.hub.Watchers() <= 2 })
 }
 
 // Answers that are too small for a deadline of their own fill the socket, too.

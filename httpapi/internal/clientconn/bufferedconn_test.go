@@ -7,10 +7,11 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // serveBufferedConn serves one unbuffered in-memory connection and returns its client end. A write
@@ -157,9 +158,7 @@ func TestBufferedConnDeadlineWhileReading(t *testing.T) {
 			_, err := r.Read(make([]byte, 2))
 			ended <- err
 		}()
-		for !r.isReading() {
-			runtime.Gosched()
-		}
+		poll.Until(t, "the read has begun", r.isReading)
 		_ = r.SetReadDeadline(time.Unix(1, 0))
 		if err := <-ended; !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatal(err)

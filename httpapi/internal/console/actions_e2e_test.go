@@ -11,7 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // open goes to a route, such as "#/cluster". A page that is open already is not loaded again.
@@ -48,16 +49,10 @@ func (p *page) narrow(kind, what string) *page {
 // retry calls attempt until it succeeds, because pages load and render again at any time.
 func (p *page) retry(what string, attempt func() error) {
 	p.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(25 * time.Millisecond) {
-		err := attempt()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			var text string
-			_ = p.tryEval(`location.href + "\n" + document.body.innerText.slice(0, 4000)`, &text)
-			p.t.Fatalf("%s %v: %v\nThe page shows %s", what, p.scope, err, text)
-		}
+	if err := poll.For(patience, attempt); err != nil {
+		var text string
+		_ = p.tryEval(`location.href + "\n" + document.body.innerText.slice(0, 4000)`, &text)
+		p.t.Fatalf("%s %v: %v\nThe page shows %s", what, p.scope, err, text)
 	}
 }
 
