@@ -15,12 +15,13 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show. Its parts run in turn on one member.
+// TestV2UnderAuthOfV3 has what TestAccessMatrix cannot show.
 func TestV2UnderAuthOfV3(t *testing.T) {
 	t.Parallel()
-	node := startTwoAPIs(t).Node
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T, twoAPIs)
@@ -33,9 +34,8 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 		{"foreign page", testUnprotectedRefusesForeignPage},
 	} {
 		t.Run(part.name, func(t *testing.T) {
-			m := twoAPIs{node, t}
-			m.setAuth(false, false)
-			part.run(t, m)
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) { part.run(t, startTwoAPIs(t)) })
 		})
 	}
 }
@@ -122,7 +122,7 @@ func testUnprotectedFlag(t *testing.T, m twoAPIs) {
 	config := httpapi.Config{UnprotectedAPI: "v2", Logger: zerolog.New(io.Discard).Hook(&warnings)}
 	v2Open, v3Open := serve(t, m, config), serve(t, m, httpapi.Config{UnprotectedAPI: "v3"})
 	m.setAuth(false, true)
-	eventually(t, "the change is warned of", func() bool { return warnings.Load() == 1 })
+	poll.Until(t, "the change is warned of", func() bool { return warnings.Load() == 1 })
 	serve(t, m, config)
 	m.changeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "other"})
 	if n := warnings.Load(); n != 2 {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // twoAPIs is a member that has users in both APIs. v2's have the password "pw", and v3's "v3". In each API, root and
@@ -52,7 +52,7 @@ func (m twoAPIs) changeV3(c flatauth.Command) {
 // setAuth enables or disables the auth of each API, and reports whether that has changed anything.
 func (m twoAPIs) setAuth(v2, v3 bool) (changed bool) {
 	m.t.Helper()
-	clustertest.Eventually(m.t, "auth is switched", func() bool { // a change that fails is tried again
+	poll.Until(m.t, "auth is switched", func() bool { // a change that fails is tried again
 		ctx := m.t.Context()
 		hasV2, hasV3, err := m.AuthTables(ctx)
 		switch {
@@ -73,7 +73,7 @@ func (m twoAPIs) setAuth(v2, v3 bool) (changed bool) {
 
 // putLeasedKey makes sure of the lease 1 and its key app/e/1.
 func (m twoAPIs) putLeasedKey(ctx context.Context) {
-	clustertest.Eventually(m.t, "the key is put", func() bool {
+	poll.Until(m.t, "the key is put", func() bool {
 		space, err := m.Flat()
 		if err == nil {
 			_, _ = space.LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: 1, TTL: 3600}) // it may exist

@@ -30,10 +30,11 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // TestAccessMatrix sends each request of access_rows_test.go and of accessRows, as each caller, in each state.
-// With -short it has only the states in which one API locks the other.
+// With -short it has only the states in which one API locks the other. It runs in real time, because TLS needs sockets.
 func TestAccessMatrix(t *testing.T) {
 	t.Parallel()
 	x := &matrix{twoAPIs: startTwoAPIs(t), ca: tlstest.NewCA(t), authorization: map[string]string{
@@ -154,7 +155,7 @@ func (x *matrix) enter(s accessState) {
 		logins = map[string][2]string{"v2-root-token": {"root", "pw"}}
 	}
 	for caller, login := range logins {
-		eventually(x.t, caller+" logs in", func() bool {
+		poll.Until(x.t, caller+" logs in", func() bool {
 			resp, err := pb.NewAuthClient(x.clients[""].grpc).Authenticate(x.t.Context(), &pb.AuthenticateRequest{Name: login[0], Password: login[1]})
 			x.authorization[caller] = resp.GetToken()
 			return err == nil
@@ -218,7 +219,7 @@ func (x *matrix) check(c class, what string, send sender) {
 			continue
 		}
 		var answer string
-		eventually(x.t, what+" is answered", func() bool {
+		poll.Until(x.t, what+" is answered", func() bool {
 			ctx, cancel := context.WithTimeout(x.t.Context(), testTimeout)
 			defer cancel()
 			answer = send(ctx, x.clients[name], x.authorization[caller])

@@ -7,25 +7,28 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 const foreignPage = "Origin: https://page.example"
 
 func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 	t.Parallel()
-	member := serve(t, flatNode(t), httpapi.Config{})
-	for _, address := range []string{member, serveGateway(t, member, 0)} {
-		for _, line := range []string{
-			"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",
-			"PUT /v2/auth/enable", "PUT /v2/auth/users/root", "PUT /v2/auth/roles/r", "PUT /config/local/log",
-			"POST /v3/kv/deleterange", "POST /v3beta/kv/put", "PUT /v3/keys/q", "DELETE /v3/keys/q",
-		} {
-			for _, header := range []string{foreignPage, "Origin: null", "Sec-Fetch-Site: cross-site"} {
-				expect(t, address, line, "", http.StatusForbidden, "another origin", header)
+	simtest.Run(t, func(t *testing.T) {
+		member := serve(t, flatNode(t), httpapi.Config{})
+		for _, address := range []string{member, serveGateway(t, member, 0)} {
+			for _, line := range []string{
+				"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",
+				"PUT /v2/auth/enable", "PUT /v2/auth/users/root", "PUT /v2/auth/roles/r", "PUT /config/local/log",
+				"POST /v3/kv/deleterange", "POST /v3beta/kv/put", "PUT /v3/keys/q", "DELETE /v3/keys/q",
+			} {
+				for _, header := range []string{foreignPage, "Origin: null", "Sec-Fetch-Site: cross-site"} {
+					expect(t, address, line, "", http.StatusForbidden, "another origin", header)
+				}
 			}
+			expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
 		}
-		expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
-	}
+	})
 }
 
 func TestAllowedPagesWriteWithoutAuth(t *testing.T) {

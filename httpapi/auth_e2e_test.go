@@ -19,7 +19,7 @@ func TestE2EAuthAsEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	common, _, _ := strings.Cut(string(text), "\n\n# From here on etcd differs.")
-	etcd := &session{address: strings.TrimPrefix(witantest.StartEtcd(t).URL, "http://")}
+	etcd := &session{tb: t, address: strings.TrimPrefix(witantest.StartEtcd(t).URL, "http://")}
 	defer etcd.close()
 	for block := range strings.SplitSeq(common, "\n\n") {
 		asked, step := splitBlock(block)
@@ -88,7 +88,7 @@ func TestE2EAuthClients(t *testing.T) {
 	}
 	t.Run("python-etcd", func(t *testing.T) {
 		const python = "/usr/bin/python3" // the one that has the distribution's modules
-		if err := exec.Command(python, "-c", "import etcd").Run(); err != nil {
+		if err := exec.Command(python, "-c", "import etcd").Run(); err != nil && os.Getenv("CI") == "" {
 			t.Skip("python3-etcd is not installed:", err)
 		}
 		port := members[0].URL[strings.LastIndexByte(members[0].URL, ':')+1:]

@@ -202,8 +202,8 @@ func TestPathTricks(t *testing.T) {
 		setKey(t, b, "/app/seed", "open")
 		addUser(t, b, "app", "/app/*", "/app/*")
 		enableAuth(t, b)
-		h, user, writes := httpapi.NewServer(b, httpapi.Config{}).Handler(), basic("app:pw"), 0
-		rapid.Check(t, func(rt *rapid.T) {
+		h, user, writes := newServer(t, b, httpapi.Config{}).Handler(), basic("app:pw"), 0
+		rapid.Check(struct{ testing.TB }{t}, func(rt *rapid.T) { // it would ask t for a deadline, which simulated time has not
 			rest := rapid.SampledFrom([]string{"/", "/app/"}).Draw(rt, "start") + trickyPath().Draw(rt, "rest")
 			prefix := rapid.SampledFrom([]string{"/v2/keys", "//v2/./keys", "/version/../v2/keys", "/v2%2fkeys", "http://evil/v2/keys"}).Draw(rt, "prefix")
 			decoded, _ := url.PathUnescape(rest)

@@ -14,6 +14,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -45,12 +47,14 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// fillUp writes more than the buffers of a connection hold.
+// fillMiB is more than the buffers of a backup and of a simulated connection hold.
+const fillMiB = 8
+
 func fillUp(t *testing.T, m *member) {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{})
 	value := make([]byte, 1<<20)
-	for i := range 32 {
+	for i := range fillMiB {
 		_, _ = random.Read(value)
 		m.apply(store.Command{Op: store.OpSet, Key: store.ParseKey(fmt.Sprintf("/k%d", i)), Value: string(value)})
 	}
@@ -59,7 +63,7 @@ func fillUp(t *testing.T, m *member) {
 // openBackup begins to read a backup.
 func openBackup(t *testing.T, address string) io.ReadCloser {
 	t.Helper()
-	resp, err := http.Get("http://" + address + "/v2/backup")
+	resp, err := httpClient(t).Get("http://" + address + "/v2/backup")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,51 +75,57 @@ func openBackup(t *testing.T, address string) io.ReadCloser {
 
 // TestBackupBreaksOff closes the store during a backup. The response must not look complete.
 func TestBackupBreaksOff(t *testing.T) {
-	m := newMember(t)
-	fillUp(t, m)
-	body := openBackup(t, serve(t, m, httpapi.Config{}))
-	defer body.Close()
-	closed := make(chan error, 1)
-	go func() { closed <- m.st.Close() }()
-	eventually(t, "the store closes", func() bool { return errors.Is(m.st.Err(), store.ErrClosed) })
-	if n, err := io.Copy(io.Discard, body); err == nil || n == 0 {
-		t.Errorf("%d bytes and the end", n)
-	}
-	if err := <-closed; err != nil {
-		t.Error(err)
-	}
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		fillUp(t, m)
+		body := openBackup(t, serve(t, m, httpapi.Config{}))
+		defer body.Close()
+		closed := make(chan error, 1)
+		go func() { closed <- m.st.Close() }()
+		poll.Until(t, "the store closes", func() bool { return errors.Is(m.st.Err(), store.ErrClosed) })
+		if n, err := io.Copy(io.Discard, body); err == nil || n == 0 {
+			t.Errorf("%d bytes and the end", n)
+		}
+		if err := <-closed; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestBackupsAtOnce exceeds the limit of concurrent backups, and then frees a slot.
 func TestBackupsAtOnce(t *testing.T) {
-	m := newMember(t)
-	fillUp(t, m)
-	address := serve(t, m, httpapi.Config{})
-	first, second := openBackup(t, address), openBackup(t, address)
-	resp, body := request(t, address, http.MethodGet, "/v2/backup", "")
-	if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "2 backups") {
-		t.Errorf("a third one: %d %s", resp.StatusCode, body)
-	}
-	if _, err := strconv.Atoi(resp.Header.Get("Retry-After")); err != nil {
-		t.Error(err)
-	}
-	first.Close()
-	eventually(t, "there is room again", func() bool {
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/v2/backup", nil)
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		fillUp(t, m)
+		address := serve(t, m, httpapi.Config{})
+		first, second := openBackup(t, address), openBackup(t, address)
+		resp, body := request(t, address, http.MethodGet, "/v2/backup", "")
+		if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "2 backups") {
+			t.Errorf("a third one: %d %s", resp.StatusCode, body)
 		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return false
+		if _, err := strconv.Atoi(resp.Header.Get("Retry-After")); err != nil {
+			t.Error(err)
 		}
-		defer resp.Body.Close()
-		return resp.StatusCode == http.StatusOK
+		first.Close()
+		poll.Until(t, "there is room again", func() bool {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/v2/backup", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			resp, err := httpClient(t).Do(req)
+			if err != nil {
+				return false
+			}
+			defer resp.Body.Close()
+			return resp.StatusCode == http.StatusOK
+		})
+		if n, err := io.Copy(io.Discard, second); err != nil || n < fillMiB<<20 {
+			t.Errorf("the other one: %d bytes, %v", n, err)
+		}
+		second.Close()
 	})
-	if n, err := io.Copy(io.Discard, second); err != nil || n < 32<<20 {
-		t.Errorf("the other one: %d bytes, %v", n, err)
-	}
-	second.Close()
 }

@@ -15,10 +15,11 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/doctor"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // awaitReport asks for reports until the states of the members and the findings contain all of want.
-// A starved member may be late for any single one.
 func awaitReport(t *testing.T, address, user string, want ...string) (report doctor.Report, text string) {
 	t.Helper()
 	var headers []string
@@ -26,7 +27,7 @@ func awaitReport(t *testing.T, address, user string, want ...string) (report doc
 		headers = []string{"Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(user))}
 	}
 	defer func() { t.Logf("the last report: %s", text) }()
-	clustertest.Eventually(t, fmt.Sprintf("a report with %q", want), func() bool {
+	poll.Until(t, fmt.Sprintf("a report with %q", want), func() bool {
 		resp, body := request(t, address, "GET", "/v2/cluster", "", headers...)
 		report = doctor.Report{}
 		if err := json.Unmarshal([]byte(body), &report); err != nil || resp.StatusCode != http.StatusOK {
@@ -50,61 +51,65 @@ func awaitReport(t *testing.T, address, user string, want ...string) (report doc
 // The client URLs of these members lead nowhere, so all that is reported has come over the peer ports.
 func TestClusterReport(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Members: 3})
-	config := httpapi.Config{BcryptCost: bcrypt.MinCost, AuthGuest: "none"}
-	address := serve(t, c.Nodes[0], config)
-	config.Observer = observe.New(observe.Config{})
-	config.Observer.Register(c.Nodes[1].Metrics())
-	second := serve(t, c.Nodes[1], config)
-	for _, put := range [][2]string{
-		{"/v2/keys/services/web/a?value=%7Bbroken"}, {"/v2/keys/services/secret/b?value=%7Bbroken"},
-		{"/v2/auth/roles/web", `{"role":"web","permissions":{"kv":{"read":["/services/web/*"]}}}`},
-		{"/v2/auth/users/web", `{"user":"web","password":"pw","roles":["web"]}`},
-		{"/v2/auth/users/root", `{"user":"root","password":"pw"}`},
-		{"/v2/auth/enable"},
-	} {
-		if resp, body := request(t, address, "PUT", put[0], put[1]); resp.StatusCode >= http.StatusMultipleChoices {
-			t.Fatalf("%s: %s", put[0], body)
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3})
+		config := httpapi.Config{BcryptCost: bcrypt.MinCost, AuthGuest: "none"}
+		address := serveMember(t, c, 0, config)
+		config.Observer = observe.New(observe.Config{})
+		config.Observer.Register(c.Nodes[1].Metrics())
+		second := serveMember(t, c, 1, config)
+		for _, put := range [][2]string{
+			{"/v2/keys/services/web/a?value=%7Bbroken"}, {"/v2/keys/services/secret/b?value=%7Bbroken"},
+			{"/v2/auth/roles/web", `{"role":"web","permissions":{"kv":{"read":["/services/web/*"]}}}`},
+			{"/v2/auth/users/web", `{"user":"web","password":"pw","roles":["web"]}`},
+			{"/v2/auth/users/root", `{"user":"root","password":"pw"}`},
+			{"/v2/auth/enable"},
+		} {
+			if resp, body := request(t, address, "PUT", put[0], put[1]); resp.StatusCode >= http.StatusMultipleChoices {
+				t.Fatalf("%s: %s", put[0], body)
+			}
 		}
-	}
 
-	report, _ := awaitReport(t, address, "root:pw", "quorum=true m0=ready m1=ready m2=unready", "m2 is not ready: it is starting", "/services/secret/b")
-	if own, other := report.Members[0], report.Members[1]; own.ID != report.Self || own.Figures.Traffic.Writes != 2 ||
-		own.Figures.Traffic.Reads+other.Figures.Traffic.Reads != 0 || len(report.Groups[0].Voters) != 3 {
-		t.Errorf("traffic %+v and %+v, groups %+v", own.Figures.Traffic, other.Figures.Traffic, report.Groups)
-	}
-	for _, tt := range []struct{ user, shown, hidden string }{{"web:pw", "/services/web/a", "secret"}, {"web:wrong", "", "/services"}, {"", "", "/services"}} {
-		if _, text := awaitReport(t, address, tt.user, "quorum=true", tt.shown); strings.Contains(text, tt.hidden) {
-			t.Errorf("%q is told: %s", tt.user, text)
+		report, _ := awaitReport(t, address, "root:pw", "quorum=true m0=ready m1=ready m2=unready", "m2 is not ready: it is starting", "/services/secret/b")
+		if own, other := report.Members[0], report.Members[1]; own.ID != report.Self || own.Figures.Traffic.Writes != 2 ||
+			own.Figures.Traffic.Reads+other.Figures.Traffic.Reads != 0 || len(report.Groups[0].Voters) != 3 {
+			t.Errorf("traffic %+v and %+v, groups %+v", own.Figures.Traffic, other.Figures.Traffic, report.Groups)
 		}
-	}
-	resp, err := http.Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
-	if err != nil || resp.StatusCode != http.StatusUnauthorized {
-		t.Fatalf("a caller that is no member: %v, %v", resp, err)
-	}
-	resp.Body.Close()
+		for _, tt := range []struct{ user, shown, hidden string }{{"web:pw", "/services/web/a", "secret"}, {"web:wrong", "", "/services"}, {"", "", "/services"}} {
+			if _, text := awaitReport(t, address, tt.user, "quorum=true", tt.shown); strings.Contains(text, tt.hidden) {
+				t.Errorf("%q is told: %s", tt.user, text)
+			}
+		}
+		resp, err := httpClient(t).Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
+		if err != nil || resp.StatusCode != http.StatusUnauthorized {
+			t.Fatalf("a caller that is no member: %v, %v", resp, err)
+		}
+		resp.Body.Close()
 
-	// m2 is replaced by what e413b1c answers, and m1 by a port that answers nothing.
-	status := c.Nodes[2].Status()
-	takePort := func(i int) net.Listener {
-		c.Stop(i)
-		l, err := net.Listen("tcp", strings.TrimPrefix(c.Config(i).ListenPeerURLs[0], "http://"))
-		if err != nil {
-			t.Fatal(err)
+		// m2 is replaced by what e413b1c answers, and m1 by a port that answers nothing.
+		status := c.Nodes[2].Status()
+		takePort := func(i int) net.Listener {
+			c.Stop(i)
+			l, err := c.Host(i).Listen(t.Context(), strings.TrimPrefix(c.Config(i).ListenPeerURLs[0], "http://"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { l.Close() })
+			return l
 		}
-		t.Cleanup(func() { l.Close() })
-		return l
-	}
-	older := http.NewServeMux()
-	older.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("X-Etcd-Cluster-Id", fmt.Sprintf("%x", status.ClusterID))
-		w.Header().Set("X-Witan-Member", fmt.Sprintf("%x", status.ID))
+		older := http.NewServeMux()
+		older.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("X-Etcd-Cluster-Id", fmt.Sprintf("%x", status.ClusterID))
+			w.Header().Set("X-Witan-Member", fmt.Sprintf("%x", status.ID))
+		})
+		port := takePort(2)
+		server := &http.Server{Handler: older}
+		defer server.Close()
+		go func() { _ = server.Serve(port) }()
+		takePort(1)
+		awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=reachable", "m1 cannot be reached: it has not answered", "m2 runs an older release")
+
+		// A survey may still run while its member closes.
+		awaitReport(t, second, "", "quorum=false")
 	})
-	port := takePort(2)
-	go func() { _ = http.Serve(port, older) }()
-	takePort(1)
-	awaitReport(t, address, "root:pw", "quorum=false m0=unready m1=unreachable m2=reachable", "m1 cannot be reached: it has not answered", "m2 runs an older release")
-
-	// A survey may still run while its member closes.
-	awaitReport(t, second, "", "quorum=false")
 }

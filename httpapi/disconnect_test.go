@@ -9,6 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -40,24 +42,26 @@ func (m *hangingMember) WaitIndex(ctx context.Context, _ store.Key, _ uint64, _ 
 // The context of a request that waits for the cluster ends when its client disconnects.
 func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 	t.Parallel()
-	m := &hangingMember{member: newMember(t)}
-	address := serve(t, m, httpapi.Config{})
-	var clients []*conn
-	for line, body := range map[string]string{
-		"PUT /v2/keys/a?raw=true":       "value",
-		"DELETE /v2/keys/a":             "",
-		"POST /v2/batch":                `{"ops":[{"op":"set","key":"/a"}]}`,
-		"GET /v2/keys/a?quorum=true":    "",
-		"GET /v2/keys/a?minIndex=99":    "",
-		"GET /v2/history/a?quorum=true": "",
-	} {
-		c := openConn(t, address)
-		fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", line, len(body), body)
-		clients = append(clients, c)
-	}
-	eventually(t, "all requests wait", func() bool { return int(m.waiting.Load()) == len(clients) })
-	for _, c := range clients {
-		c.close()
-	}
-	eventually(t, "all contexts have ended", func() bool { return m.waiting.Load() == 0 })
+	simtest.Run(t, func(t *testing.T) {
+		m := &hangingMember{member: newMember(t)}
+		address := serve(t, m, httpapi.Config{})
+		var clients []*conn
+		for line, body := range map[string]string{
+			"PUT /v2/keys/a?raw=true":       "value",
+			"DELETE /v2/keys/a":             "",
+			"POST /v2/batch":                `{"ops":[{"op":"set","key":"/a"}]}`,
+			"GET /v2/keys/a?quorum=true":    "",
+			"GET /v2/keys/a?minIndex=99":    "",
+			"GET /v2/history/a?quorum=true": "",
+		} {
+			c := openConn(t, address)
+			fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", line, len(body), body)
+			clients = append(clients, c)
+		}
+		poll.Until(t, "all requests wait", func() bool { return int(m.waiting.Load()) == len(clients) })
+		for _, c := range clients {
+			c.close()
+		}
+		poll.Until(t, "all contexts have ended", func() bool { return m.waiting.Load() == 0 })
+	})
 }

@@ -17,9 +17,11 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
@@ -54,7 +56,7 @@ var testNow = time.Date(2016, 1, 1, 0, 0, 0, 500_000_000, time.UTC)
 func newMember(tb testing.TB) *member {
 	tb.Helper()
 	o := store.Options{Dir: tb.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()}
-	if testing.Short() {
+	if _, benchmark := tb.(*testing.B); !benchmark {
 		o.MemoryBytes = 64 << 20 // small buffers, which are quick to allocate
 	}
 	st, err := store.Open(o)
@@ -75,12 +77,16 @@ func newMember(tb testing.TB) *member {
 // serve starts a server for b that ends with the test, and returns its address.
 func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) {
 	tb.Helper()
+	return run(tb, httpapi.NewServer(b, forTests(c)))
+}
+
+func forTests(c httpapi.Config) httpapi.Config {
 	c.BcryptCost = 4                                                 // the lowest
 	c.Limits.WriteTimeout = cmp.Or(c.Limits.WriteTimeout, time.Hour) // tests pause their clients
 	if c.Now == nil {
 		c.Now = func() time.Time { return testNow }
 	}
-	return run(tb, httpapi.NewServer(b, c))
+	return c
 }
 
 // serveWith is like serve with a write timeout, and also returns the server.
@@ -90,24 +96,51 @@ func serveWith(tb testing.TB, b httpapi.Backend, writeTimeout time.Duration) (s 
 	return s, run(tb, s)
 }
 
+// run serves s on the test's network until the test ends.
 func run(tb testing.TB, s *httpapi.Server) (address string) {
 	tb.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return runOn(tb, s, l)
+	return runOn(tb, s, simtest.Listen(tb, simtest.NetworkOf(tb)))
 }
 
-func runOn(tb testing.TB, s *httpapi.Server, l net.Listener) (address string) {
+// serveMember is like serve for a member of a simulated cluster, on that member's host.
+func serveMember(tb testing.TB, c *clustertest.Cluster, i int, config httpapi.Config) (address string) {
+	tb.Helper()
+	return runOn(tb, httpapi.NewServer(c.Nodes[i], forTests(config)), simtest.Listen(tb, c.Host(i)))
+}
+
+// newServer returns a server that is closed when the test ends, even if it has never listened.
+func newServer(tb testing.TB, b httpapi.Backend, c httpapi.Config) *httpapi.Server {
+	s := httpapi.NewServer(b, c)
+	tb.Cleanup(func() { closeServer(tb, s) })
+	return s
+}
+
+// listening is a member's server or a gateway.
+type listening interface {
+	Serve(net.Listener) error
+	Close(context.Context) error
+}
+
+func closeServer(tb testing.TB, s listening) {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	defer cancel()
+	if err := s.Close(ctx); err != nil {
+		tb.Errorf("close the server: %v", err)
+	}
+}
+
+// clientIP returns the address from which the test's clients connect.
+func clientIP(tb testing.TB) string {
+	ip, _, _ := net.SplitHostPort(simtest.NetworkOf(tb).FreeAddress())
+	return ip
+}
+
+// runOn serves s on l until the test ends.
+func runOn(tb testing.TB, s listening, l net.Listener) (address string) {
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
 	tb.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-		defer cancel()
-		if err := s.Close(ctx); err != nil {
-			tb.Errorf("close the server: %v", err)
-		}
+		closeServer(tb, s)
 		if err := <-served; err != nil {
 			tb.Errorf("serve: %v", err)
 		}
@@ -326,7 +359,7 @@ func (m *member) change(id uint64, do func(i int)) error {
 // request sends one request and returns its response with the body read.
 func request(t *testing.T, address, method, target, body string, headers ...string) (*http.Response, string) {
 	t.Helper()
-	c, err := dial(address)
+	c, err := dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -346,16 +379,6 @@ func request(t *testing.T, address, method, target, body string, headers ...stri
 	return resp, string(text)
 }
 
-// eventually waits until ok.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
-
 func set(m *member, key, value string) {
 	m.apply(store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value})
 }
@@ -363,7 +386,7 @@ func set(m *member, key, value string) {
 // openConn dials or fails the test.
 func openConn(t *testing.T, address string) *conn {
 	t.Helper()
-	c, err := dial(address)
+	c, err := dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,6 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 )
 
@@ -23,7 +22,7 @@ import (
 // allocates nothing. Most of what is counted is grpc-go's.
 func TestAllocationsOfACall(t *testing.T) {
 	const limit = 75
-	address := serve(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{})
+	address := serve(t, flatNode(t), httpapi.Config{})
 	c := dialGRPC(t, address)
 	expectStatus(t, "put", c.put(64), "OK")
 	message, _ := proto.Marshal(&pb.RangeRequest{Key: c.key(), Serializable: true})

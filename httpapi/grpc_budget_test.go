@@ -8,33 +8,35 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // The only request of a server may exceed the budget. Its own body must not count as another one.
 func TestBodyAndResponseAreOneUserOfTheBudget(t *testing.T) {
 	t.Parallel()
-	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	fresh := func() string {
-		return serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 << 20}})
-	}
-	c := dialGRPC(t, fresh())
-	expectStatus(t, "put", c.put(1<<20), "OK")
-	txn := &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: c.key(), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: make([]byte, 100<<10)}}},
-		Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.key()}}}},
-	}
-	if _, err := dialGRPC(t, fresh()).Txn(c.ctx, txn); err != nil {
-		t.Errorf("gRPC: %v", err)
-	}
-	for path, body := range map[string]string{
-		"/v3/kv/txn": protojson.Format(txn),
-		"/v2/batch":  `{"ops":[{"op":"set","key":"/big","value":"` + strings.Repeat("v", 500<<10) + `"}]}`,
-	} {
-		if resp, text := request(t, fresh(), http.MethodPost, path, body); resp.StatusCode != http.StatusOK {
-			t.Errorf("%s: %s %.200s", path, resp.Status, text)
+	simtest.Run(t, func(t *testing.T) {
+		node := flatNode(t)
+		fresh := func() string {
+			return serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 << 20}})
 		}
-	}
+		c := dialGRPC(t, fresh())
+		expectStatus(t, "put", c.put(1<<20), "OK")
+		txn := &pb.TxnRequest{
+			Compare: []*pb.Compare{{Key: c.key(), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: make([]byte, 100<<10)}}},
+			Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.key()}}}},
+		}
+		if _, err := dialGRPC(t, fresh()).Txn(c.ctx, txn); err != nil {
+			t.Errorf("gRPC: %v", err)
+		}
+		for path, body := range map[string]string{
+			"/v3/kv/txn": protojson.Format(txn),
+			"/v2/batch":  `{"ops":[{"op":"set","key":"/big","value":"` + strings.Repeat("v", 500<<10) + `"}]}`,
+		} {
+			if resp, text := request(t, fresh(), http.MethodPost, path, body); resp.StatusCode != http.StatusOK {
+				t.Errorf("%s: %s %.200s", path, resp.Status, text)
+			}
+		}
+	})
 }

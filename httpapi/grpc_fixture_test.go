@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // faultyNode is a real member whose flat key space can be made to fail.
@@ -62,9 +63,11 @@ type grpcClient struct {
 	ctx context.Context
 }
 
+// dialGRPC connects on the test's network.
 func dialGRPC(t *testing.T, address string, options ...grpc.DialOption) *grpcClient {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+address, append([]grpc.DialOption{
+		grpc.WithContextDialer(simtest.NetworkOf(t).Dial),
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithStaticStreamWindowSize(64 << 10), // so that a stream that is not read stalls
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32)),

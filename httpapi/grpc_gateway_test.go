@@ -27,7 +27,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
@@ -46,7 +46,7 @@ func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
 	open := c.watch(c.ctx)
 	var trailer metadata.MD
 	expectStatus(t, "put", c.put(300<<10, grpc.Trailer(&trailer), grpc.UseCompressor("gzip")), "OK")
-	if got := fmt.Sprint(<-seen, trailer["last"]); got != "[abc] [127.0.0.1] 1 true[word]" {
+	if got := fmt.Sprint(<-seen, trailer["last"]); got != "[abc] ["+clientIP(t)+"] 1 true[word]" {
 		t.Errorf("metadata, deadline and trailer: %s", got)
 	}
 	if r, err := open.Recv(); err != nil || len(r.Events[0].Kv.Value) != 300<<10 {
@@ -68,7 +68,7 @@ func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
 // A call passes members that are down or starting. One that has reached a member moves only if it is a read.
 func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
 	good, starting := "http://"+serve(t, node, httpapi.Config{}), "http://"+run(t, httpapi.NewStartingServer(httpapi.Config{}))
-	down := "http://" + freeport.Address(t)
+	down := "http://" + simtest.NetworkOf(t).FreeAddress()
 	for range 4 { // the order of the members is random
 		expectStatus(t, "put", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, down, starting, good)).put(1), "OK")
 	}
@@ -76,10 +76,7 @@ func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
 
 	var calls atomic.Int64
 	crashing := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := simtest.Listen(t, simtest.NetworkOf(t))
 		s := &http.Server{Protocols: new(http.Protocols)}
 		s.Protocols.SetUnencryptedHTTP2(true)
 		s.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { calls.Add(1); _ = s.Close() })
@@ -134,14 +131,11 @@ func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 func testGatewayForwardsJSONStreams(t *testing.T, node *cluster.Node) {
 	const key, create = "/v3/keys//json/../gateway", `{"create_request":{"key":"L2pzb24vLi4vZ2F0ZXdheQ=="}}`
 	address := serveGateway(t, serve(t, node, httpapi.Config{}), 0)
-	socket, err := websocket.Dial("ws://"+address+"/v3/watch", "", "http://"+address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer socket.Close()
+	socket := dialSocket(t, address, "/v3/watch")
 	conn := dialHTTP2(t, address, fmt.Sprintf("POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(create), create))
 	chunks := bufio.NewReader(conn)
 	for line := ""; line != "\r\n"; {
+		var err error
 		if line, err = chunks.ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}

@@ -33,6 +33,8 @@ import (
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/observe"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 func testRequestSize(t *testing.T, node *cluster.Node) {
@@ -67,12 +69,12 @@ func testCallsInFlight(t *testing.T, node *cluster.Node) {
 	waiting, giveUp := context.WithCancel(c.ctx)
 	defer giveUp()
 	calls.Go(func() { _, _ = v3lockpb.NewLockClient(c).Lock(waiting, lock) })
-	eventually(t, "the second lock waits", func() bool {
+	poll.Until(t, "the second lock waits", func() bool {
 		r, err := c.Range(c.ctx, &pb.RangeRequest{Key: append(c.key(), '/'), RangeEnd: append(c.key(), '0')})
 		expectStatus(t, "range", err, "OK")
 		return r.Count == 2
 	})
-	eventually(t, "a put takes the slot", func() bool { // the last range may hold it a moment beyond its response
+	poll.Until(t, "a put takes the slot", func() bool { // the last range may hold it a moment beyond its response
 		refused := make(chan error, 1)
 		calls.Go(func() { refused <- c.put(1) })
 		select {
@@ -90,13 +92,13 @@ func testCallsInFlight(t *testing.T, node *cluster.Node) {
 	expectStatus(t, "a health check", errOf(healthpb.NewHealthClient(c).Check(c.ctx, &healthpb.HealthCheckRequest{})), "OK")
 
 	slow := dialGRPC(t, serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}))
-	eventually(t, "the rate is exceeded", func() bool { return strings.Contains(fmt.Sprint(slow.get()), "--max-request-rate is 1") })
+	poll.Until(t, "the rate is exceeded", func() bool { return strings.Contains(fmt.Sprint(slow.get()), "--max-request-rate is 1") })
 }
 
 // dialHTTP2 opens a connection and sends start on it.
 func dialHTTP2(t *testing.T, address, start string) net.Conn {
 	t.Helper()
-	conn, err := net.Dial("tcp", address)
+	conn, err := simtest.NetworkOf(t).Dial(t.Context(), address)
 	if err == nil {
 		t.Cleanup(func() { _ = conn.Close() })
 		_ = conn.SetDeadline(time.Now().Add(testTimeout))
@@ -150,13 +152,14 @@ func testIdlePings(t *testing.T, node *cluster.Node) {
 func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 	const size = 100 << 10
 	var held atomic.Int64
-	c := dialGRPC(t, serve(t, &faultyNode{Node: node, put: func(ctx context.Context, r *pb.PutRequest) error {
+	c := dialGRPC(t, serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
 		defer held.Add(-1)
 		if n := held.Add(1); n > 3 {
 			return fmt.Errorf("%d requests are in memory", n)
 		}
 		r.Value = nil
-		return node.Healthy(ctx) // takes a moment
+		time.Sleep(10 * time.Millisecond)
+		return nil
 	}}, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 10 * size}}))
 	var puts sync.WaitGroup
 	for range 32 {
@@ -171,14 +174,11 @@ func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 
 // Responses count until they are written, and a client that reads none loses its connection.
 func testUnreadResponses(t *testing.T, node *cluster.Node) {
-	if testing.Short() {
-		t.Skip("it waits for a connection to count as stalled")
-	}
 	address := serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20, WriteTimeout: time.Second}})
 	c, stalled := dialGRPC(t, address), dialGRPC(t, address)
 	expectStatus(t, "put", c.put(1<<20), "OK")
 	var unread []grpc.ClientStream
-	eventually(t, "unread responses exhaust the budget", func() bool {
+	poll.Until(t, "unread responses exhaust the budget", func() bool {
 		stream, err := stalled.NewStream(stalled.ctx, &grpc.StreamDesc{}, pb.KV_Range_FullMethodName)
 		if err == nil && stream.SendMsg(&pb.RangeRequest{Key: c.key()}) == nil {
 			if header, _ := stream.Header(); header != nil {
@@ -192,7 +192,7 @@ func testUnreadResponses(t *testing.T, node *cluster.Node) {
 		t.Errorf("%d responses of 1 MiB are held in a budget of 8 MiB", len(unread))
 	}
 	expectStatus(t, "a small call of another client", errOf(c.Range(c.ctx, &pb.RangeRequest{Key: c.key(), KeysOnly: true})), "OK")
-	eventually(t, "the memory is free again", func() bool { return c.get() == nil })
+	poll.Until(t, "the memory is free again", func() bool { return c.get() == nil })
 	if err := unread[0].RecvMsg(&pb.RangeResponse{}); status.Code(err) != codes.Unavailable {
 		t.Errorf("an unread response: %v", err)
 	}
@@ -240,12 +240,12 @@ func testCallsAreRecorded(t *testing.T, node *cluster.Node) {
 	if strings.Join(got, "\n") != want {
 		t.Errorf("audit log:\n%s\nwant:\n%s", strings.Join(got, "\n"), want)
 	}
-	eventually(t, "the put has a span in its client's trace", func() bool {
+	poll.Until(t, "the put has a span in its client's trace", func() bool {
 		return slices.ContainsFunc(spans.Ended(), func(span sdktrace.ReadOnlySpan) bool {
 			return span.Name() == "etcdserverpb.KV/Put" && span.SpanContext().TraceID().String() == traceID
 		})
 	})
-	eventually(t, "the call is in the access log", func() bool {
+	poll.Until(t, "the call is in the access log", func() bool {
 		lines, _ := os.ReadFile(logFile)
 		return strings.Contains(string(lines), `"requestId":"mine","method":"POST","path":"/etcdserverpb.KV/Put"`) &&
 			strings.Contains(string(lines), `"code":"NotFound","traceId":"`+traceID)

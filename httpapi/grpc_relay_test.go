@@ -14,10 +14,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // smallGateway has a budget of 1 MiB.
@@ -26,51 +26,48 @@ var smallGateway = gateway.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 <<
 // serveFakeMember returns the URL of a member that is healthy, and passes its posts to post.
 func serveFakeMember(t *testing.T, post http.HandlerFunc) string {
 	t.Helper()
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			_, _ = io.WriteString(w, `{"health":"true"}`)
 			return
 		}
 		w.Header().Set("Content-Type", r.Header.Get("Content-Type"))
 		post(w, r)
-	}))
-	s.Config.Protocols = new(http.Protocols)
-	s.Config.Protocols.SetHTTP1(true)
-	s.Config.Protocols.SetUnencryptedHTTP2(true)
-	s.Start()
-	t.Cleanup(s.Close)
-	return s.URL
+	})
 }
 
 // The member never ends its message, so the client gets the start only if the gateway does not hold it.
 func TestGatewayHoldsNoLargeMessage(t *testing.T) {
 	t.Parallel()
-	start := append(binary.BigEndian.AppendUint32([]byte{0}, 1<<30), bytes.Repeat([]byte("abcdefg"), 1<<19)...)
-	address := serveGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
-		_, _ = w.Write(start)
-		<-r.Context().Done()
-	}))
-	for _, path := range []string{pb.KV_Range_FullMethodName, pb.Watch_Watch_FullMethodName, "/v3/watch"} {
-		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-		req := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+path, bytes.NewReader(make([]byte, 5)))
-		req.RequestURI = ""
-		transport := &http.Transport{Protocols: new(http.Protocols)}
-		if path != "/v3/watch" {
-			transport.Protocols.SetUnencryptedHTTP2(true)
-			req.Header.Set("Content-Type", "application/grpc")
+	simtest.Run(t, func(t *testing.T) {
+		start := append(binary.BigEndian.AppendUint32([]byte{0}, 1<<30), bytes.Repeat([]byte("abcdefg"), 1<<19)...)
+		address := serveGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
+			_, _ = w.Write(start)
+			<-r.Context().Done()
+		}))
+		for _, path := range []string{pb.KV_Range_FullMethodName, pb.Watch_Watch_FullMethodName, "/v3/watch"} {
+			ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+			req := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+path, bytes.NewReader(make([]byte, 5)))
+			req.RequestURI = ""
+			transport := simtest.Transport(t, simtest.NetworkOf(t))
+			transport.Protocols = new(http.Protocols)
+			if path != "/v3/watch" {
+				transport.Protocols.SetUnencryptedHTTP2(true)
+				req.Header.Set("Content-Type", "application/grpc")
+			}
+			resp, err := transport.RoundTrip(req)
+			if err != nil {
+				t.Fatalf("%s: %v", path, err)
+			}
+			got := make([]byte, len(start)/2)
+			if _, err := io.ReadFull(resp.Body, got); err != nil || !bytes.HasPrefix(start, got) {
+				t.Errorf("%s: got %.20q, %v", path, got, err)
+			}
+			cancel()
+			_ = resp.Body.Close()
+			transport.CloseIdleConnections()
 		}
-		resp, err := transport.RoundTrip(req)
-		if err != nil {
-			t.Fatalf("%s: %v", path, err)
-		}
-		got := make([]byte, len(start)/2)
-		if _, err := io.ReadFull(resp.Body, got); err != nil || !bytes.HasPrefix(start, got) {
-			t.Errorf("%s: got %.20q, %v", path, got, err)
-		}
-		cancel()
-		_ = resp.Body.Close()
-		transport.CloseIdleConnections()
-	}
+	})
 }
 
 // A read goes to another member if the client has got nothing of the response that broke off.
@@ -103,19 +100,21 @@ func TestGatewayPassesBinaryMetadataAndAnyStatus(t *testing.T) {
 
 func TestGatewayRelaysLargeResponses(t *testing.T) {
 	t.Parallel()
-	const size = 1<<20 + 7
-	member := serve(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
-	c := dialGRPC(t, serveGatewayWith(t, smallGateway, "http://"+member))
-	events := c.watch(c.ctx)
-	for range 2 {
-		expectStatus(t, "put", c.put(size), "OK")
-		if r, err := events.Recv(); err != nil || bytes.Count(r.Events[0].Kv.Value, []byte("v")) != size {
-			t.Fatalf("the event: %v", err)
+	simtest.Run(t, func(t *testing.T) {
+		const size = 1<<20 + 7
+		member := serve(t, flatNode(t), httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
+		c := dialGRPC(t, serveGatewayWith(t, smallGateway, "http://"+member))
+		events := c.watch(c.ctx)
+		for range 2 {
+			expectStatus(t, "put", c.put(size), "OK")
+			if r, err := events.Recv(); err != nil || bytes.Count(r.Events[0].Kv.Value, []byte("v")) != size {
+				t.Fatalf("the event: %v", err)
+			}
 		}
-	}
-	if r, err := c.Range(c.ctx, &pb.RangeRequest{Key: c.key()}); err != nil || bytes.Count(r.Kvs[0].Value, []byte("v")) != size {
-		t.Fatalf("the range: %v", err)
-	}
-	c.ctx = metadata.AppendToOutgoingContext(c.ctx, "long", strings.Repeat("x", 16<<10))
-	expectStatus(t, "a call that is the client's fault", c.get(), "Internal proxy: the metadata")
+		if r, err := c.Range(c.ctx, &pb.RangeRequest{Key: c.key()}); err != nil || bytes.Count(r.Kvs[0].Value, []byte("v")) != size {
+			t.Fatalf("the range: %v", err)
+		}
+		c.ctx = metadata.AppendToOutgoingContext(c.ctx, "long", strings.Repeat("x", 16<<10))
+		expectStatus(t, "a call that is the client's fault", c.get(), "Internal proxy: the metadata")
+	})
 }

@@ -20,19 +20,17 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/budget"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// TestGRPC runs the tests of gRPC on the client port. They share one member, and each has servers and keys
-// of its own.
+// TestGRPC runs the tests of gRPC on the client port.
 func TestGRPC(t *testing.T) {
 	t.Parallel()
-	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	for name, test := range map[string]func(*testing.T, *cluster.Node){
+	runParts(t, flatNode, parts{
 		"rows": testEveryMethodHasARow, "errors": testErrorsOfAMember, "hasleader": testHasLeader, "no space": testNoFlatSpace,
 		"start and stop": testStartAndStop, "split": testSplit, "users": testUsersOfV3, "no JSON": testNoJSONAPI,
 
@@ -40,19 +38,15 @@ func TestGRPC(t *testing.T) {
 		"large requests": testLargeRequestsQueue, "unread": testUnreadResponses, "records": testCallsAreRecorded,
 
 		"gateway": testGatewayForwardsCalls, "gateway fails over": testGatewayFailsOver, "gateway reads": testReadOnlyGateway,
-		"gateway with JSON": testGatewayForwardsJSONStreams, "TLS": testGRPCOverTLS,
+		"gateway with JSON": testGatewayForwardsJSONStreams,
 
 		"relay": testRelay, "relay and limits": testRelayKeepsLimits, "relay and pages": testRelayRefusesPages, "relay and stop": testRelayStops,
 		"relay and direct clients": testRelayTakesOnlyProxies,
 
 		"renewals": testRenewalsShareCommands, "range stream": testRangeStream,
 		"large range": testLargeRange, "unread large range": testUnreadLargeRange,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, node)
-		})
-	}
+	})
+	runPartsInRealTime(t, flatNode, parts{"TLS": testGRPCOverTLS})
 }
 
 // rowChecker is a grpc.ServiceRegistrar that compares methods with their rows.
@@ -160,41 +154,43 @@ func testNoFlatSpace(t *testing.T, node *cluster.Node) {
 
 func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	t.Parallel()
-	const locked = "PermissionDenied auth is enabled only in the v2 API"
-	address := serve(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{})
-	c := dialGRPC(t, address)
-	v2 := func(method, target, body string) {
-		t.Helper()
-		resp, text := request(t, address, method, target, body, "Content-Type: application/json", "Authorization: Basic cm9vdDpwdw==")
-		if resp.StatusCode >= http.StatusBadRequest {
-			t.Fatalf("%s %s: %s %s", method, target, resp.Status, text)
+	simtest.Run(t, func(t *testing.T) {
+		const locked = "PermissionDenied auth is enabled only in the v2 API"
+		address := serve(t, flatNode(t), httpapi.Config{})
+		c := dialGRPC(t, address)
+		v2 := func(method, target, body string) {
+			t.Helper()
+			resp, text := request(t, address, method, target, body, "Content-Type: application/json", "Authorization: Basic cm9vdDpwdw==")
+			if resp.StatusCode >= http.StatusBadRequest {
+				t.Fatalf("%s %s: %s %s", method, target, resp.Status, text)
+			}
 		}
-	}
-	expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte("health"), Value: []byte("secret")})), "OK")
-	open := c.watch(c.ctx)
-	v2("PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`)
-	v2("PUT", "/v2/auth/enable", "")
+		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte("health"), Value: []byte("secret")})), "OK")
+		open := c.watch(c.ctx)
+		v2("PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`)
+		v2("PUT", "/v2/auth/enable", "")
 
-	expectStatus(t, "an open watch", errOf(open.Recv()), locked)
-	expectOnlyChecks(c, locked)
-	for _, rt := range route.Table {
-		if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName ||
-			rt.Pattern == pb.Auth_Authenticate_FullMethodName {
-			continue
+		expectStatus(t, "an open watch", errOf(open.Recv()), locked)
+		expectOnlyChecks(c, locked)
+		for _, rt := range route.Table {
+			if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName ||
+				rt.Pattern == pb.Auth_Authenticate_FullMethodName {
+				continue
+			}
+			expectStatus(t, rt.Pattern, c.Invoke(c.ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
 		}
-		expectStatus(t, rt.Pattern, c.Invoke(c.ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
-	}
-	for _, r := range [][3]string{{"POST", "/v3/kv/range", `{"key":"YQ=="}`}, {"POST", "/v3/watch", "{}"}, {"GET", "/v3/keys/a"},
-		{"GET", "/v3/keys/?prefix=true"}, {"GET", "/v3/keys/a?wait=true"}, {"PUT", "/v3/keys/a?ttl=5", "x"}, {"DELETE", "/v3/keys/a"}} {
-		if resp, body := request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusForbidden || !strings.Contains(body, "auth is enabled") {
-			t.Errorf("%s: %s %s", r, resp.Status, body)
+		for _, r := range [][3]string{{"POST", "/v3/kv/range", `{"key":"YQ=="}`}, {"POST", "/v3/watch", "{}"}, {"GET", "/v3/keys/a"},
+			{"GET", "/v3/keys/?prefix=true"}, {"GET", "/v3/keys/a?wait=true"}, {"PUT", "/v3/keys/a?ttl=5", "x"}, {"DELETE", "/v3/keys/a"}} {
+			if resp, body := request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusForbidden || !strings.Contains(body, "auth is enabled") {
+				t.Errorf("%s: %s %s", r, resp.Status, body)
+			}
 		}
-	}
-	if _, body := request(t, address, "GET", "/v3/keys/health", ""); strings.Contains(body, "secret") {
-		t.Errorf("the key health is shown: %s", body)
-	}
-	v2("DELETE", "/v2/auth/enable", "")
-	expectStatus(t, "put after auth is disabled", c.put(1), "OK")
+		if _, body := request(t, address, "GET", "/v3/keys/health", ""); strings.Contains(body, "secret") {
+			t.Errorf("the key health is shown: %s", body)
+		}
+		v2("DELETE", "/v2/auth/enable", "")
+		expectStatus(t, "put after auth is disabled", c.put(1), "OK")
+	})
 }
 
 func testUsersOfV3(t *testing.T, node *cluster.Node) {
@@ -261,18 +257,18 @@ type trickle struct {
 func (c *trickle) Write(p []byte) (n int, err error) {
 	for ; c.sent < 30 && n < len(p) && err == nil; c.sent, n = c.sent+1, n+1 {
 		_, err = c.Conn.Write(p[n : n+1])
+		time.Sleep(time.Millisecond) // so that no read gets two
 	}
 	rest, err := c.Conn.Write(p[n:])
 	return n + rest, err
 }
 
-func dialTrickle(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	return &trickle{Conn: conn}, err
-}
-
 // Each protocol finds its server, however the first bytes are cut.
 func testSplit(t *testing.T, node *cluster.Node) {
+	dialTrickle := func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := simtest.NetworkOf(t).Dial(ctx, address)
+		return &trickle{Conn: conn}, err
+	}
 	member := serve(t, node, httpapi.Config{})
 	for _, address := range []string{member, serveGateway(t, member, 0)} {
 		expectStatus(t, "gRPC", dialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).put(1), "OK")

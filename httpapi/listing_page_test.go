@@ -15,6 +15,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -70,7 +72,7 @@ func setKey(t *testing.T, b httpapi.Backend, key, value string) uint64 {
 	return a.Event.Index
 }
 
-// onGroups runs a test through a gateway, on a member with one group and one with four.
+// onGroups runs a test in simulated time through a gateway, on a member with one group and one with four.
 // Under -short it runs once, with two.
 func onGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address string)) {
 	t.Helper()
@@ -81,8 +83,10 @@ func onGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address s
 	for _, groups := range counts {
 		t.Run(fmt.Sprint(groups, " groups"), func(t *testing.T) {
 			t.Parallel()
-			node := clustertest.Start(t, clustertest.Options{Groups: groups}).Nodes[0]
-			test(t, node, serveGateway(t, serve(t, node, httpapi.Config{}), 0))
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Groups: groups})
+				test(t, c.Nodes[0], serveGateway(t, serveMember(t, c, 0, httpapi.Config{}), 0))
+			})
 		})
 	}
 }
@@ -173,7 +177,7 @@ func TestLargeReadsNeedMemory(t *testing.T) {
 		if refused.StatusCode != http.StatusServiceUnavailable || served.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s without memory, %s with", target, refused.Status, served.Status)
 		}
-		eventually(t, "the memory is returned", func() bool { return s.MemoryUsed() == 0 })
+		poll.Until(t, "the memory is returned", func() bool { return s.MemoryUsed() == 0 })
 	}
 }
 
@@ -203,7 +207,7 @@ func TestRawRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Other goroutines allocate, too, so one quiet run is enough.
-	eventually(t, "a read of 1 MiB copies it once at most", func() bool {
+	poll.Until(t, "a read of 1 MiB copies it once at most", func() bool {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		h.ServeHTTP(discard{http.Header{}}, req)

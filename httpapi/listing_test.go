@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/jsontest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -118,8 +119,8 @@ func TestLongValues(t *testing.T) {
 	}
 }
 
-// socketOverflowBytes is more than the buffers of a connection hold.
-const socketOverflowBytes = 12 << 20
+// socketOverflowBytes is more than the buffers of a simulated connection hold.
+const socketOverflowBytes = 2 << 20
 
 // fillDir makes a directory whose listing is longer than socketOverflowBytes.
 func fillDir(m *member) {
@@ -132,7 +133,7 @@ func fillDir(m *member) {
 // stall sends a GET and reads only the response header.
 func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response) {
 	t.Helper()
-	c, err := net.Dial("tcp", address)
+	c, err := simtest.NetworkOf(t).Dial(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,67 +152,72 @@ func stall(t *testing.T, address, target string) (*bufio.Reader, *http.Response)
 // While the memory budget is exhausted, large responses are refused and small ones are served.
 func TestMemoryExhausted(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
-	fillDir(m)
-	set(m, "/long", strings.Repeat("v", 1<<20))
-	s, address := serveWith(t, m, time.Hour)
-	_, resp := stall(t, address, "/v2/keys/big")
-	if s.MemoryUsed() == 0 {
-		t.Error("an answer that is not read holds nothing")
-	}
-	release := s.HoldMemory()
-	for _, target := range []string{"/v2/keys/big", "/v2/keys/", "/v2/keys/?recursive=true", "/v2/keys/long", "/v2/keys/long?quorum=true"} {
-		refused, body := request(t, address, "GET", target, "")
-		if refused.StatusCode != http.StatusServiceUnavailable || refused.Header.Get("Retry-After") == "" || !strings.Contains(body, `"errorCode":300`) {
-			t.Errorf("GET %s: %s, %s", target, refused.Status, body)
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		fillDir(m)
+		set(m, "/long", strings.Repeat("v", 1<<20))
+		s, address := serveWith(t, m, time.Hour)
+		_, resp := stall(t, address, "/v2/keys/big")
+		if s.MemoryUsed() == 0 {
+			t.Error("an answer that is not read holds nothing")
 		}
-	}
-	for _, r := range [][3]string{
-		{"HEAD", "/v2/keys/big"}, {"HEAD", "/v2/keys/long"}, {"PUT", "/v2/keys/small", "value=1"}, {"GET", "/v2/keys/small"},
-	} {
-		if served, body := request(t, address, r[0], r[1], r[2]); served.StatusCode >= 300 {
-			t.Errorf("%s %s: %s, %s", r[0], r[1], served.Status, body)
+		release := s.HoldMemory()
+		for _, target := range []string{"/v2/keys/big", "/v2/keys/", "/v2/keys/?recursive=true", "/v2/keys/long", "/v2/keys/long?quorum=true"} {
+			refused, body := request(t, address, "GET", target, "")
+			if refused.StatusCode != http.StatusServiceUnavailable || refused.Header.Get("Retry-After") == "" || !strings.Contains(body, `"errorCode":300`) {
+				t.Errorf("GET %s: %s, %s", target, refused.Status, body)
+			}
 		}
-	}
-	release()
-	if body, err := io.ReadAll(resp.Body); err != nil || string(body) != wantListing(t, m, store.ParseKey("/big"), false) {
-		t.Errorf("the answer that had begun: %d bytes, %v", len(body), err)
-	}
-	eventually(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
-	if _, body := request(t, address, "GET", "/v2/keys/big", ""); body != wantListing(t, m, store.ParseKey("/big"), false) {
-		t.Error("not served again")
-	}
+		for _, r := range [][3]string{
+			{"HEAD", "/v2/keys/big"}, {"HEAD", "/v2/keys/long"}, {"PUT", "/v2/keys/small", "value=1"}, {"GET", "/v2/keys/small"},
+		} {
+			if served, body := request(t, address, r[0], r[1], r[2]); served.StatusCode >= 300 {
+				t.Errorf("%s %s: %s, %s", r[0], r[1], served.Status, body)
+			}
+		}
+		release()
+		if body, err := io.ReadAll(resp.Body); err != nil || string(body) != wantListing(t, m, store.ParseKey("/big"), false) {
+			t.Errorf("the answer that had begun: %d bytes, %v", len(body), err)
+		}
+		poll.Until(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
+		if _, body := request(t, address, "GET", "/v2/keys/big", ""); body != wantListing(t, m, store.ParseKey("/big"), false) {
+			t.Error("not served again")
+		}
+	})
 }
 
 // A client that does not read is disconnected, and its response does not look complete.
 func TestStalledReader(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
-	fillDir(m)
-	// A server that is kept from its processor for longer than this gives up before it has begun.
-	s, address := serveWith(t, m, 2*time.Second)
-	_, resp := stall(t, address, "/v2/keys/big")
-	eventually(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
-	if body, err := io.ReadAll(resp.Body); err == nil {
-		t.Errorf("%d bytes look complete", len(body))
-	}
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		fillDir(m)
+		s, address := serveWith(t, m, 2*time.Second)
+		_, resp := stall(t, address, "/v2/keys/big")
+		poll.Until(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
+		if body, err := io.ReadAll(resp.Body); err == nil {
+			t.Errorf("%d bytes look complete", len(body))
+		}
+	})
 }
 
 // An error in the middle of a response does not look like its end.
 func TestBrokenListing(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
-	fillDir(m)
-	address := serve(t, m, httpapi.Config{})
-	_, resp := stall(t, address, "/v2/keys/big")
-	closed := make(chan error)
-	go func() { closed <- m.st.Close() }()
-	eventually(t, "the store closes", func() bool { return m.st.Err() != nil })
-	body, err := io.ReadAll(resp.Body)
-	if err == nil || bytes.HasSuffix(body, []byte("}\n")) {
-		t.Errorf("%d bytes look complete", len(body))
-	}
-	if err := <-closed; err != nil {
-		t.Error(err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		fillDir(m)
+		address := serve(t, m, httpapi.Config{})
+		_, resp := stall(t, address, "/v2/keys/big")
+		closed := make(chan error)
+		go func() { closed <- m.st.Close() }()
+		poll.Until(t, "the store closes", func() bool { return m.st.Err() != nil })
+		body, err := io.ReadAll(resp.Body)
+		if err == nil || bytes.HasSuffix(body, []byte("}\n")) {
+			t.Errorf("%d bytes look complete", len(body))
+		}
+		if err := <-closed; err != nil {
+			t.Error(err)
+		}
+	})
 }

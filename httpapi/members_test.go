@@ -11,6 +11,8 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // sendJSON sends a request with a JSON body and returns the status and the body of its response.
@@ -21,7 +23,7 @@ func sendJSON(t *testing.T, method, url, body string) (int, string) {
 		t.Fatal(err)
 	}
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := httpClient(t).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,38 +55,41 @@ func TestMemberBodySize(t *testing.T) {
 // /v2/members and /v2/machines, which python-etcd and Patroni follow, show a change at once on the
 // member that made it, and eventually on the others.
 func TestMembersComeAndGo(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
-	one, two := "http://"+serve(t, c.Nodes[0], httpapi.Config{}), "http://"+serve(t, c.Nodes[1], httpapi.Config{})
-	status, text := sendJSON(t, http.MethodPost, one+"/v2/members", `{"peerURLs":["http://127.0.0.1:1"]}`)
-	var added struct{ ID string }
-	if err := json.Unmarshal([]byte(text), &added); err != nil || status != http.StatusCreated {
-		t.Fatalf("add: %d %s", status, text)
-	}
-	id := added.ID
-	entry := `{"id":"` + id + `","name":"","peerURLs":["http://127.0.0.1:1"],"clientURLs":[]}`
-	expectMembers(t, one, 4, entry)
-	clustertest.Eventually(t, "the other member lists it", func() bool { return strings.Contains(getText(t, two+"/v2/members"), entry) })
-	expectMachines(t, one, "http://127.0.0.1:1000, http://127.0.0.1:1001, http://127.0.0.1:1002")
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
+		one, two := "http://"+serveMember(t, c, 0, httpapi.Config{}), "http://"+serveMember(t, c, 1, httpapi.Config{})
+		status, text := sendJSON(t, http.MethodPost, one+"/v2/members", `{"peerURLs":["http://127.0.0.1:1"]}`)
+		var added struct{ ID string }
+		if err := json.Unmarshal([]byte(text), &added); err != nil || status != http.StatusCreated {
+			t.Fatalf("add: %d %s", status, text)
+		}
+		id := added.ID
+		entry := `{"id":"` + id + `","name":"","peerURLs":["http://127.0.0.1:1"],"clientURLs":[]}`
+		expectMembers(t, one, 4, entry)
+		poll.Until(t, "the other member lists it", func() bool { return strings.Contains(getText(t, two+"/v2/members"), entry) })
+		expectMachines(t, one, "http://127.0.0.1:1000, http://127.0.0.1:1001, http://127.0.0.1:1002")
 
-	if status, text := sendJSON(t, http.MethodPut, two+"/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2"]}`); status != http.StatusNoContent {
-		t.Errorf("update: %d %s", status, text)
-	}
-	expectMembers(t, two, 4, strings.Replace(entry, "127.0.0.1:1", "127.0.0.1:2", 1))
-	for _, leaving := range []string{id, formatID(c.Nodes[2])} {
-		removeMember(t, one+"/v2/members/"+leaving)
-		if status, text := sendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusGone {
-			t.Errorf("remove %s again: %d %s", leaving, status, text)
+		if status, text := sendJSON(t, http.MethodPut, two+"/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2"]}`); status != http.StatusNoContent {
+			t.Errorf("update: %d %s", status, text)
 		}
-	}
-	expectMembers(t, one, 2, "")
-	expectMachines(t, one, "http://127.0.0.1:1000, http://127.0.0.1:1001")
-	clustertest.Eventually(t, "the removed member knows", func() bool {
-		select {
-		case <-c.Nodes[2].Removed():
-			return true
-		default:
-			return false
+		expectMembers(t, two, 4, strings.Replace(entry, "127.0.0.1:1", "127.0.0.1:2", 1))
+		for _, leaving := range []string{id, formatID(c.Nodes[2])} {
+			removeMember(t, one+"/v2/members/"+leaving)
+			if status, text := sendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusGone {
+				t.Errorf("remove %s again: %d %s", leaving, status, text)
+			}
 		}
+		expectMembers(t, one, 2, "")
+		expectMachines(t, one, "http://127.0.0.1:1000, http://127.0.0.1:1001")
+		poll.Until(t, "the removed member knows", func() bool {
+			select {
+			case <-c.Nodes[2].Removed():
+				return true
+			default:
+				return false
+			}
+		})
 	})
 }
 
@@ -93,7 +98,7 @@ func TestMembersComeAndGo(t *testing.T) {
 func removeMember(t *testing.T, url string) {
 	t.Helper()
 	repeated := false
-	eventually(t, "the removal succeeds", func() bool {
+	poll.Until(t, "the removal succeeds", func() bool {
 		switch status, text := sendJSON(t, http.MethodDelete, url, ""); {
 		case status == http.StatusNoContent, status == http.StatusGone && repeated:
 			return true

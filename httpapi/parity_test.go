@@ -1,11 +1,9 @@
 package httpapi_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -19,6 +17,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // frontend is an address at which a member is reached, directly or through a gateway.
@@ -49,35 +49,32 @@ func serveGateway(t *testing.T, member string, grace time.Duration) string {
 // serveGatewayWith starts a gateway in front of the members with these client URLs, and returns its address.
 func serveGatewayWith(t *testing.T, c gateway.Config, urls ...string) string {
 	t.Helper()
-	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	peer := serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `[{"peerURLs":["http://%s"],"clientURLs":["%s"]}]`, r.Host, strings.Join(urls, `","`))
-	}))
-	t.Cleanup(peer.Close)
-	c.Logger, c.Refresh, c.FailureWait = zerolog.Nop(), time.Hour, time.Hour
-	g := gateway.Open(c)
-	g.Follow([]string{peer.URL})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	served := make(chan error, 1)
-	go func() { served <- g.Serve(l) }()
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-		defer cancel()
-		if err := g.Close(ctx); err != nil {
-			t.Errorf("close the gateway: %v", err)
-		}
-		if err := <-served; err != nil {
-			t.Errorf("serve: %v", err)
-		}
 	})
-	address := l.Addr().String()
-	eventually(t, "the gateway knows the member", func() bool {
+	c.Logger, c.Refresh, c.FailureWait = zerolog.Nop(), time.Hour, time.Hour
+	if w := simtest.Of(t); w != nil {
+		c.Dial = w.Client.Dial
+	}
+	g := gateway.Open(c)
+	g.Follow([]string{peer})
+	address := runOn(t, g, simtest.Listen(t, simtest.NetworkOf(t)))
+	poll.Until(t, "the gateway knows the member", func() bool {
 		resp, _ := request(t, address, "GET", "/readyz", "")
 		return resp.StatusCode == http.StatusOK
 	})
 	return address
+}
+
+// serveHandler serves h over HTTP/1 and plain HTTP/2 until the test ends, and returns its URL.
+func serveHandler(t *testing.T, h http.HandlerFunc) string {
+	t.Helper()
+	s := &httptest.Server{Listener: simtest.Listen(t, simtest.NetworkOf(t)), Config: &http.Server{Handler: h, Protocols: new(http.Protocols)}}
+	s.Config.Protocols.SetHTTP1(true)
+	s.Config.Protocols.SetUnencryptedHTTP2(true)
+	s.Start()
+	t.Cleanup(s.Close)
+	return s.URL
 }
 
 // sendRaw sends text, half-closes the connection, and returns the whole response.
@@ -88,7 +85,7 @@ func sendRaw(t *testing.T, address, text string) string {
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Conn.(*net.TCPConn).CloseWrite(); err != nil {
+	if err := c.Conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
 	answer, err := io.ReadAll(c.r)
@@ -96,19 +93,6 @@ func sendRaw(t *testing.T, address, text string) string {
 		t.Errorf("%q: %v", text, err)
 	}
 	return string(answer)
-}
-
-// sendRawToGateway is sendRaw, but repeats a watch that took over a second. A gateway ends a watch
-// one second after the half-close, which can be too early on a busy machine.
-func sendRawToGateway(t *testing.T, address, text string) string {
-	t.Helper()
-	for {
-		asked := time.Now()
-		answer := sendRaw(t, address, text)
-		if time.Since(asked) < time.Second || !strings.Contains(text, "wait=true") {
-			return answer
-		}
-	}
 }
 
 // varyingHeaders returns the headers that may differ between two responses for one path. A report has
@@ -135,52 +119,54 @@ func sortHead(path, answer string) string {
 // identical responses. The client half-closes after each request.
 func TestGatewayAnswersLikeMember(t *testing.T) {
 	t.Parallel()
-	const form = "Content-Type: application/x-www-form-urlencoded\r\n"
-	heads := []string{
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 7\r\nHost: x\r\n\r\nvalue=1",
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=2\r\n0\r\n\r\n",
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 99\r\nHost: x\r\n\r\nvalue=3",
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=4\r\n",
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\nzz\r\nvalue=5\r\n",
-		"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 7\r\nTransfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=5\r\n0\r\n\r\n",
-		"PUT /v2/keys/a HTTP/1.1\r\nContent-Type: application/json\r\nContent-Length: 2\r\nHost: x\r\n\r\n{}",
-		"PUT /v2/keys/a HTTP/1.0\r\n" + form + "Content-Length: 7\r\n\r\nvalue=6",
-		"PUT /v2/keys/b?value=Server=db1;Database=app HTTP/1.1\r\nHost: x\r\n\r\n",
-		"PUT /v2/keys/b HTTP/1.1\r\n" + form + "Content-Length: 29\r\nHost: x\r\n\r\nvalue=Server=db1;Database=app",
-		"PUT /v2/keys/b?value=%zz HTTP/1.1\r\nHost: x\r\n\r\n",
-		"POST /v2/keys/q HTTP/1.1\r\n" + form + "Content-Length: 7\r\nHost: x\r\n\r\nvalue=1",
-		"GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://page\r\n\r\n",
-		"GET /v2/keys/a HTTP/1.1\r\nHost: x\r\n" + form + "Content-Length: 7\r\n\r\nvalue=1",
-		"GET /v2/keys/?recursive=true HTTP/1.1\r\nHost: x\r\n\r\n",
-		"GET /v2/keys/a?wait=true&waitIndex=4 HTTP/1.1\r\nHost: x\r\n\r\n",
-		"GET /v2/keys/a?wait=true&waitIndex=1;2 HTTP/1.1\r\nHost: x\r\n\r\n",
-		"GET /v2/keys/a?wait=maybe HTTP/1.1\r\nHost: x\r\n\r\n",
-		"GET /v2/keys/a HTTP/1.1\r\n\r\n",
-		"GET /v2/keys/%zz HTTP/1.1\r\nHost: x\r\n\r\n",
-		"GET /v2/nothing HTTP/1.1\r\nHost: x\r\n\r\n",
-		"DELETE /v2/keys/a HTTP/1.1\r\nHost: x\r\n" + form + "Content-Length: 11\r\n\r\nprevValue=x",
-		"DELETE /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n",
-		"OPTIONS /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://page\r\n\r\n",
-		"PATCH /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n",
-		"POST /v2/members HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\n{}",
-	}
-	for _, path := range routes(t) {
-		heads = append(heads, "HEAD "+path+" HTTP/1.1\r\nHost: x\r\n\r\n", "PATCH "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
-	}
-	frontends := memberAndGateway(t, 0)
-	for _, text := range heads {
-		want, got := sendRaw(t, frontends[0].address, text), sendRawToGateway(t, frontends[1].address, text)
-		path := strings.Fields(text)[1]
-		if diff := cmp.Diff(sortHead(path, want), sortHead(path, got)); diff != "" || want == "" {
-			t.Errorf("%q: (-member +gateway)\n%s", text, diff)
+	simtest.Run(t, func(t *testing.T) {
+		const form = "Content-Type: application/x-www-form-urlencoded\r\n"
+		heads := []string{
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 7\r\nHost: x\r\n\r\nvalue=1",
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=2\r\n0\r\n\r\n",
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 99\r\nHost: x\r\n\r\nvalue=3",
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=4\r\n",
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Transfer-Encoding: chunked\r\nHost: x\r\n\r\nzz\r\nvalue=5\r\n",
+			"PUT /v2/keys/a HTTP/1.1\r\n" + form + "Content-Length: 7\r\nTransfer-Encoding: chunked\r\nHost: x\r\n\r\n7\r\nvalue=5\r\n0\r\n\r\n",
+			"PUT /v2/keys/a HTTP/1.1\r\nContent-Type: application/json\r\nContent-Length: 2\r\nHost: x\r\n\r\n{}",
+			"PUT /v2/keys/a HTTP/1.0\r\n" + form + "Content-Length: 7\r\n\r\nvalue=6",
+			"PUT /v2/keys/b?value=Server=db1;Database=app HTTP/1.1\r\nHost: x\r\n\r\n",
+			"PUT /v2/keys/b HTTP/1.1\r\n" + form + "Content-Length: 29\r\nHost: x\r\n\r\nvalue=Server=db1;Database=app",
+			"PUT /v2/keys/b?value=%zz HTTP/1.1\r\nHost: x\r\n\r\n",
+			"POST /v2/keys/q HTTP/1.1\r\n" + form + "Content-Length: 7\r\nHost: x\r\n\r\nvalue=1",
+			"GET /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://page\r\n\r\n",
+			"GET /v2/keys/a HTTP/1.1\r\nHost: x\r\n" + form + "Content-Length: 7\r\n\r\nvalue=1",
+			"GET /v2/keys/?recursive=true HTTP/1.1\r\nHost: x\r\n\r\n",
+			"GET /v2/keys/a?wait=true&waitIndex=4 HTTP/1.1\r\nHost: x\r\n\r\n",
+			"GET /v2/keys/a?wait=true&waitIndex=1;2 HTTP/1.1\r\nHost: x\r\n\r\n",
+			"GET /v2/keys/a?wait=maybe HTTP/1.1\r\nHost: x\r\n\r\n",
+			"GET /v2/keys/a HTTP/1.1\r\n\r\n",
+			"GET /v2/keys/%zz HTTP/1.1\r\nHost: x\r\n\r\n",
+			"GET /v2/nothing HTTP/1.1\r\nHost: x\r\n\r\n",
+			"DELETE /v2/keys/a HTTP/1.1\r\nHost: x\r\n" + form + "Content-Length: 11\r\n\r\nprevValue=x",
+			"DELETE /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n",
+			"OPTIONS /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://page\r\n\r\n",
+			"PATCH /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n",
+			"POST /v2/members HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\n{}",
 		}
-	}
+		for _, path := range routes(t) {
+			heads = append(heads, "HEAD "+path+" HTTP/1.1\r\nHost: x\r\n\r\n", "PATCH "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
+		}
+		frontends := memberAndGateway(t, 0)
+		for _, text := range heads {
+			want, got := sendRaw(t, frontends[0].address, text), sendRaw(t, frontends[1].address, text)
+			path := strings.Fields(text)[1]
+			if diff := cmp.Diff(sortHead(path, want), sortHead(path, got)); diff != "" || want == "" {
+				t.Errorf("%q: (-member +gateway)\n%s", text, diff)
+			}
+		}
+	})
 }
 
 // routes lists paths, one at least for each of the server's routes.
 func routes(t *testing.T) (paths []string) {
 	t.Helper()
-	for _, r := range httpapi.NewServer(newMember(t), httpapi.Config{}).Routes().Routes() {
+	for _, r := range newServer(t, newMember(t), httpapi.Config{}).Routes().Routes() {
 		paths = append(paths, strings.Replace(r.Pattern, "*", "leader", 1))
 	}
 	return append(paths, "/v2/keys/a", "/v2/nothing")
@@ -233,21 +219,23 @@ func TestTruncatedBody(t *testing.T) {
 // TestSlowBody stalls in the middle of a body until the server gives up.
 func TestSlowBody(t *testing.T) {
 	t.Parallel()
-	for _, d := range memberAndGateway(t, 20*time.Millisecond) {
-		for _, path := range someRoutes(t) {
-			for _, method := range []string{"GET", "POST", "PATCH"} {
-				c := openConn(t, d.address)
-				if _, err := io.WriteString(c, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+unfinished["short"]); err != nil {
-					t.Fatal(err)
+	simtest.Run(t, func(t *testing.T) {
+		for _, d := range memberAndGateway(t, 20*time.Millisecond) {
+			for _, path := range someRoutes(t) {
+				for _, method := range []string{"GET", "POST", "PATCH"} {
+					c := openConn(t, d.address)
+					if _, err := io.WriteString(c, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+unfinished["short"]); err != nil {
+						t.Fatal(err)
+					}
+					answer, err := io.ReadAll(c.r) // to the connection's end
+					if err != nil {
+						t.Errorf("%s: %s %s: %v", d.name, method, path, err)
+					}
+					expectRefusal(t, string(answer), 408, "the body of the request took too long", d.name, method, path)
 				}
-				answer, err := io.ReadAll(c.r) // to the connection's end
-				if err != nil {
-					t.Errorf("%s: %s %s: %v", d.name, method, path, err)
-				}
-				expectRefusal(t, string(answer), 408, "the body of the request took too long", d.name, method, path)
 			}
 		}
-	}
+	})
 }
 
 // expectRefusal expects an error of v2 or, below /v3, of v3, with "Connection: close".

@@ -20,11 +20,13 @@ import (
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // startHAProxy returns the address of an HAProxy with this server line. It adds no header, and shares
 // its connections among all clients.
-func startHAProxy(t *testing.T, server string) string {
+func startHAProxy(t *testing.T, program, server string) string {
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +42,7 @@ func startHAProxy(t *testing.T, server string) string {
 		" timeout connect 1m\n timeout client 1m\n timeout server 1m\n option abortonclose\n http-reuse always\n server s %s\n", server), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "haproxy", "-db", "-f", config)
+	cmd := exec.CommandContext(t.Context(), program, "-db", "-f", config)
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{socket}, os.Stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -51,9 +53,7 @@ func startHAProxy(t *testing.T, server string) string {
 
 // TestE2EHAProxy sends gRPC and JSON through HAProxy, in each way in which that can speak to a server.
 func TestE2EHAProxy(t *testing.T) {
-	if _, err := exec.LookPath("haproxy"); err != nil {
-		t.Skip("haproxy is not installed:", err)
-	}
+	haproxy := witantest.Program(t, "haproxy")
 	ca := tlstest.NewCA(t)
 	member := runOn(t, httpapi.NewServer(flatNode(t), httpapi.Config{}), listenTLS(t, ca))
 	front := serveGatewayWith(t, gateway.Config{}, "http://"+member)
@@ -68,7 +68,7 @@ func TestE2EHAProxy(t *testing.T) {
 		"both": secure + " alpn h2,http/1.1", "h2": secure + " alpn h2", "h2c": member + " proto h2",
 		"gateway": front, "gateway with h2c": front + " proto h2",
 	} {
-		t.Run(name, func(t *testing.T) { useThroughProxy(t, startHAProxy(t, server)) })
+		t.Run(name, func(t *testing.T) { useThroughProxy(t, startHAProxy(t, haproxy, server)) })
 	}
 }
 
@@ -89,10 +89,10 @@ func useThroughProxy(t *testing.T, address string) {
 	for version := 1; version <= 2; version++ {
 		web := newProxyClient(t, "http://"+address, version)
 		web.expect("POST /v3/kv/range", `{"key":"YQ=="}`, `"revision"`)
-		poll := web.open("GET /v2/keys/k?wait=true", nil)
+		longPoll := web.open("GET /v2/keys/k?wait=true", nil)
 		events := bufio.NewReader(web.open("POST /v3/watch", strings.NewReader(`{"create_request":{"key":"YQ=="}}`)).Body)
 		web.expect("PUT /v2/keys/k?value=v", "", `"value":"v"`)
-		if event, err := io.ReadAll(poll.Body); !strings.Contains(string(event), `"value":"v"`) {
+		if event, err := io.ReadAll(longPoll.Body); !strings.Contains(string(event), `"value":"v"`) {
 			t.Errorf("a long poll: %q, %v", event, err)
 		}
 		if line, err := events.ReadString('\n'); !strings.Contains(line, `"created":true`) {
@@ -110,7 +110,7 @@ func useThroughProxy(t *testing.T, address string) {
 	expectStatus(t, "lock", errOf(v3lockpb.NewLockClient(c).Lock(c.ctx, lock)), "OK")
 	waiting, giveUp := context.WithCancel(c.ctx)
 	go func() { _, _ = v3lockpb.NewLockClient(c).Lock(waiting, lock) }()
-	eventually(t, "a second lock waits", queued(2))
+	poll.Until(t, "a second lock waits", queued(2))
 	giveUp()
-	eventually(t, "it has left the queue with its client", queued(1))
+	poll.Until(t, "it has left the queue with its client", queued(1))
 }

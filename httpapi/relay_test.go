@@ -2,20 +2,15 @@ package httpapi_test
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/binary"
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/net/http2"
 	"google.golang.org/grpc/metadata"
@@ -24,10 +19,11 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
-	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // proxyClient sends any request in one version of HTTP, as a proxy does. With HTTP/2 all share a connection.
@@ -37,12 +33,13 @@ type proxyClient struct {
 	url string
 }
 
+// newProxyClient returns a client of url for HTTP/1 or HTTP/2.
 func newProxyClient(t *testing.T, url string, version int) proxyClient {
-	transport := &http.Transport{Protocols: new(http.Protocols), MaxConnsPerHost: version - 1}
+	transport := simtest.Transport(t, simtest.NetworkOf(t))
+	transport.Protocols, transport.MaxConnsPerHost = new(http.Protocols), version-1
 	transport.Protocols.SetHTTP1(version == 1)
 	transport.Protocols.SetHTTP2(version == 2)
 	transport.Protocols.SetUnencryptedHTTP2(version == 2)
-	t.Cleanup(transport.CloseIdleConnections)
 	return proxyClient{transport, t, url}
 }
 
@@ -99,9 +96,9 @@ func testRelay(t *testing.T, node *cluster.Node) {
 			c.call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: []byte("relay//a"), Value: []byte(large)}, "code 0", "Via", "2 proxy")
 			c.expect("GET /v3/keys/relay%2F%2Fa", "", large)
 			c.call(pb.KV_Range_FullMethodName, &pb.RangeRequest{}, "code 3 etcdserver: key is not provided")
-			poll := c.open("GET /v2/keys/relay?wait=true&stream=true", nil)
+			longPoll := c.open("GET /v2/keys/relay?wait=true&stream=true", nil)
 			c.expect("PUT /v2/keys/relay", "value=new", `"value":"new"`, "Content-Type", "application/x-www-form-urlencoded")
-			if event, err := bufio.NewReader(poll.Body).ReadString('\n'); !strings.Contains(event, `"value":"new"`) {
+			if event, err := bufio.NewReader(longPoll.Body).ReadString('\n'); !strings.Contains(event, `"value":"new"`) {
 				t.Fatalf("the event over HTTP/%d: %q, %v", version, event, err)
 			}
 		}
@@ -162,7 +159,7 @@ func testRelayKeepsLimits(t *testing.T, node *cluster.Node) {
 	full.expect("PUT /v3/keys/limit", "v", "503")
 
 	slow := relayed(t, serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}))
-	eventually(t, "the rate is exceeded", func() bool {
+	poll.Until(t, "the rate is exceeded", func() bool {
 		err := slow.get()
 		return err != nil && strings.Contains(err.Error(), "--max-request-rate")
 	})
@@ -184,48 +181,14 @@ func testRelayRefusesPages(t *testing.T, node *cluster.Node) {
 func testRelayStops(t *testing.T, node *cluster.Node) {
 	server, address := serveWith(t, node, time.Hour)
 	c := relayed(t, address)
-	watch, poll := c.watch(c.ctx), newProxyClient(t, "http://"+address, 2).open("GET /v2/keys/never?wait=true", nil)
+	watch, longPoll := c.watch(c.ctx), newProxyClient(t, "http://"+address, 2).open("GET /v2/keys/never?wait=true", nil)
 	if err := server.Close(c.ctx); err != nil {
 		t.Fatal(err)
 	}
 	expectStatus(t, "the watch", errOf(watch.Recv()), "Unavailable etcdserver: server stopped")
-	if body, err := io.ReadAll(poll.Body); len(body) > 0 || err != nil {
+	if body, err := io.ReadAll(longPoll.Body); len(body) > 0 || err != nil {
 		t.Errorf("the long poll: %q, %v", body, err)
 	}
-}
-
-func testRelayKnowsTheCaller(t *testing.T, node *cluster.Node) {
-	token := asRoot(t, node, httpapi.Config{}).addUser("far", below("f", authpb.Permission_READ)).token
-	file := filepath.Join(t.TempDir(), "audit.log")
-	trail, err := audit.Open(file, zerolog.Nop())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(trail.Close)
-	ca := tlstest.NewCA(t)
-	address := runOn(t, httpapi.NewServer(node, httpapi.Config{CertUsers: true, Audit: trail}), listenTLS(t, ca))
-	const get = pb.KV_Range_FullMethodName
-	mine := &pb.RangeRequest{Key: []byte("f/a")}
-	for version := 1; version <= 2; version++ {
-		c := newProxyClient(t, "https://"+address, version)
-		c.TLSClientConfig = ca.ClientConfig(ca.Issue("far"))
-		c.expect("GET /v3/auth/whoami", "", `"user":"far"`)
-		c.call(get, mine, "code 0")
-		c.call(get, mine, "user name is empty", "X-Forwarded-For", "192.0.2.1")
-		c.call(get, mine, "code 0", "X-Forwarded-For", "192.0.2.1", "Token", token)
-		c.call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: mine.Key}, "permission denied")
-		c.expect("PUT /v3/keys/f/a", "v", "permission denied")
-	}
-	eventually(t, "the audit log has the four writes, with their user and address", func() bool {
-		text, _ := os.ReadFile(file)
-		n := 0
-		for line := range bytes.Lines(text) {
-			if s := string(line); strings.Contains(s, `"user":"far"`) && strings.Contains(s, "denied") && strings.Contains(s, "127.0.0.1") {
-				n++
-			}
-		}
-		return n == 4
-	})
 }
 
 // listenTLS returns a listener that asks for certificates of ca.

@@ -18,6 +18,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/watch"
 )
 
@@ -56,9 +58,10 @@ func TestRefusedWatchIsServedOnce(t *testing.T) {
 	}
 }
 
+// expectMetric waits until /metrics has a line.
 func expectMetric(t *testing.T, address, line string) {
 	t.Helper()
-	eventually(t, line, func() bool {
+	poll.Until(t, line, func() bool {
 		_, metrics := request(t, address, "GET", "/metrics", "")
 		return strings.Contains(metrics, line+"\n")
 	})
@@ -73,7 +76,8 @@ const (
 // call makes a gRPC call with an empty message, and returns its status code and message.
 func call(t *testing.T, address, method string) string {
 	t.Helper()
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := simtest.Transport(t, simtest.NetworkOf(t))
+	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	resp, err := (&http.Client{Transport: transport}).Post("http://"+address+method, "application/grpc", bytes.NewReader(make([]byte, 5)))
@@ -110,14 +114,16 @@ func TestCallsAreCounted(t *testing.T) {
 // Such a Backend's calls are refused in gRPC's shape, and count once against a limit.
 func TestCallsAreRefused(t *testing.T) {
 	t.Parallel()
-	s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 2}})
-	address := run(t, s)
-	expectCall(t, address, memberList, "14 the member has not started yet")
+	simtest.Run(t, func(t *testing.T) {
+		s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 2}})
+		address := run(t, s)
+		expectCall(t, address, memberList, "14 the member has not started yet")
 
-	s.Start(newMember(t))
-	expectCall(t, address, "/etcdserverpb.Maintenance/Status", "0 ") // it reads four routes
-	eventually(t, "the rate is exceeded", func() bool {
-		return strings.HasPrefix(call(t, address, memberList), "14 address 127.0.0.1 sends too many requests")
+		s.Start(newMember(t))
+		expectCall(t, address, "/etcdserverpb.Maintenance/Status", "0 ") // it reads four routes
+		poll.Until(t, "the rate is exceeded", func() bool {
+			return strings.HasPrefix(call(t, address, memberList), "14 address "+clientIP(t)+" sends too many requests")
+		})
+		expectCall(t, address, alarms, "0 ") // a health check
 	})
-	expectCall(t, address, alarms, "0 ") // a health check
 }

@@ -17,17 +17,20 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/net/websocket"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the server answers into testdata")
 
 // testTimeout bounds every wait for a response.
-const testTimeout = time.Minute
+const testTimeout = poll.Limit
 
 // TestScripts sends the requests in testdata/*.txt and compares the answers to
 // the byte. A step of a script is a line, perhaps with lines of request headers
@@ -45,7 +48,7 @@ func TestScripts(t *testing.T) {
 	for _, file := range scripts(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			m := newMember(t)
-			runScript(t, file, &session{member: m, address: serve(t, m, httpapi.Config{MaxValueBytes: 100})})
+			runScript(t, file, &session{tb: t, member: m, address: serve(t, m, httpapi.Config{MaxValueBytes: 100})})
 		})
 	}
 }
@@ -53,7 +56,7 @@ func TestScripts(t *testing.T) {
 // TestScriptsOnCluster runs the same scripts on a member with raft, but for
 // those that begin with "# local": they stop the clock or break things.
 func TestScriptsOnCluster(t *testing.T) {
-	if testing.Short() || *rewrite {
+	if *rewrite {
 		t.Skip("TestScripts has run them")
 	}
 	for _, file := range scripts(t) {
@@ -62,8 +65,10 @@ func TestScriptsOnCluster(t *testing.T) {
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Start(t, clustertest.Options{})
-			runScript(t, file, &session{address: serve(t, c.Nodes[0], httpapi.Config{MaxValueBytes: 100})})
+			simtest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				runScript(t, file, &session{tb: t, address: serveMember(t, c, 0, httpapi.Config{MaxValueBytes: 100})})
+			})
 		})
 	}
 }
@@ -133,6 +138,7 @@ func splitBlock(block string) (asked string, step []string) {
 
 // session is the state of one script.
 type session struct {
+	tb      testing.TB
 	member  *member // nil on a cluster
 	address string
 	conn    *conn
@@ -175,7 +181,7 @@ func (s *session) run(step []string) (string, error) {
 		return "", nil
 	}
 	if s.conn == nil {
-		c, err := dial(s.address)
+		c, err := dial(s.tb, s.address)
 		if err != nil {
 			return "", err
 		}
@@ -219,7 +225,7 @@ func failureNamed(text string) error {
 
 func (s *session) watch(rest string) (string, error) {
 	name, target, _ := strings.Cut(rest, " ")
-	c, err := dial(s.address)
+	c, err := dial(s.tb, s.address)
 	if err != nil {
 		return "", err
 	}
@@ -275,14 +281,32 @@ func renderBody(text []byte) string {
 	}
 }
 
+// dialSocket opens a WebSocket that is closed when the test ends.
+func dialSocket(t *testing.T, address, path string, protocols ...string) *websocket.Conn {
+	t.Helper()
+	config, _ := websocket.NewConfig("ws://"+address+path, "http://"+address) // the URLs are valid
+	config.Protocol = protocols
+	socket, err := websocket.NewClient(config, openConn(t, address).Conn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return socket
+}
+
+// httpClient returns a client on the test's network.
+func httpClient(t *testing.T) *http.Client {
+	return &http.Client{Transport: simtest.Transport(t, simtest.NetworkOf(t))}
+}
+
 // conn is a raw HTTP client that can send malformed requests.
 type conn struct {
 	net.Conn
 	r *bufio.Reader
 }
 
-func dial(address string) (*conn, error) {
-	c, err := net.Dial("tcp", address)
+// dial connects on the test's network.
+func dial(tb testing.TB, address string) (*conn, error) {
+	c, err := simtest.NetworkOf(tb).Dial(tb.Context(), address)
 	if err != nil {
 		return nil, err
 	}

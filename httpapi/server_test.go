@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -55,7 +56,7 @@ func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.S
 	})
 	answer = make(chan string, 1)
 	wg.Go(func() {
-		c, err := dial(l.Addr().String())
+		c, err := dial(t, l.Addr().String())
 		if err != nil {
 			t.Error(err)
 			return
@@ -77,9 +78,9 @@ func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.S
 func TestCloseDrains(t *testing.T) {
 	m := newMember(t)
 	before := goleak.IgnoreCurrent()
-	defer eventually(t, "no goroutine is left", func() bool { return goleak.Find(before) == nil })
+	defer poll.Until(t, "no goroutine is left", func() bool { return goleak.Find(before) == nil })
 	g, s, address, answer := startBlockedWrite(t, m)
-	c, err := dial(address)
+	c, err := dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +107,7 @@ func TestCloseDrains(t *testing.T) {
 	if err := <-closed; err != nil {
 		t.Errorf("close: %v", err)
 	}
-	if _, err := dial(address); err == nil {
+	if _, err := dial(t, address); err == nil {
 		t.Error("the server still accepts connections")
 	}
 }
@@ -167,14 +168,14 @@ func TestAccessLog(t *testing.T) {
 		address := serve(t, newMember(t), httpapi.Config{Logger: zerolog.New(&out).Level(level)})
 		request(t, address, "PUT", "/v2/keys/a%0ab?prevExist=true", "value=secret")
 		if want {
-			eventually(t, "a line in the log", func() bool { return strings.Contains(out.String(), `"path":"/v2/keys/a\nb"`) })
+			poll.Until(t, "a line in the log", func() bool { return strings.Contains(out.String(), `"path":"/v2/keys/a\nb"`) })
 		}
 		log := out.String()
 		if strings.Contains(log, "secret") || strings.Contains(log, "prevExist") || strings.Contains(log, `"status":404`) != want {
 			t.Errorf("at level %v the log says %q", level, log)
 		}
 		// Streams pass through the recorder.
-		c, err := dial(address)
+		c, err := dial(t, address)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -293,7 +294,7 @@ func TestMalformedRequests(t *testing.T) {
 		"unknown encoding":    "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: xyz\r\n\r\n",
 		"control in the path": "GET /v2/keys/a\x01b HTTP/1.1\r\nHost: x\r\n\r\n",
 	} {
-		c, err := dial(address)
+		c, err := dial(t, address)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,7 +16,7 @@ func TestStarting(t *testing.T) {
 	s := httpapi.NewStartingServer(httpapi.Config{})
 	s.Waiting("it waits for infra2")
 	address := run(t, s)
-	c, err := dial(address)
+	c, err := dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}

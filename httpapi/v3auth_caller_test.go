@@ -5,13 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -21,12 +19,12 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {
@@ -52,13 +50,7 @@ func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {
 		expect(t, address, "POST /v3/kv/range", read, 403, "another origin", foreign, basic("hal:pw"))
 		expect(t, address, "POST /v3/kv/range", read, 200, b64("value"), foreign, "Authorization: "+token)
 
-		config, _ := websocket.NewConfig("ws://"+address+"/v3/watch", "http://"+address) // the URLs are valid
-		config.Protocol = []string{"Bearer", token}
-		socket, err := websocket.DialConfig(config)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = socket.SetDeadline(time.Now().Add(testTimeout))
+		socket := dialSocket(t, address, "/v3/watch", "Bearer", token)
 		fmt.Fprint(socket, watchRequest("h/a"))
 		var got string
 		if err := websocket.Message.Receive(socket, &got); err != nil || !strings.Contains(got, `"created":true`) || strings.Contains(got, "canceled") {
@@ -110,10 +102,11 @@ func testV3Certificates(t *testing.T, node *cluster.Node) {
 	forwarded.logIn("cert", "pw").try(get, mine, "OK")
 	expect(t, front, "GET /v3/keys/c/a", "", 401, "user name is empty")
 
-	handler := httpapi.NewServer(node, httpapi.Config{CertUsers: true, CORS: []string{"*"}}).Handler()
-	for header, want := range map[string]int{"Accept: */*": 200, "Via: 1.1 proxy": 400, "Origin: https://page.example": 403} {
-		if got := direct(handler, http.MethodPost, "/v3/auth/user/list", "", "CN: root", header); got.Code != want {
-			t.Errorf("JSON with a certificate and %s: %d %s, want %d", header, got.Code, got.Body, want)
+	web := newProxyClient(t, "https://"+address, 1)
+	web.TLSClientConfig = ca.ClientConfig(own)
+	for header, want := range map[[2]string]int{{"Accept", "*/*"}: 200, {"Via", "1.1 proxy"}: 400, {"Origin", "https://page.example"}: 403} {
+		if got := web.open("POST /v3/auth/user/list", nil, header[:]...); got.StatusCode != want {
+			t.Errorf("JSON with a certificate and %s: %s, want %d", header, got.Status, want)
 		}
 	}
 }
@@ -150,7 +143,7 @@ func testV3AuthAudit(t *testing.T, node *cluster.Node) {
 			t.Logf("missing: %q", missing)
 		}
 	}()
-	clustertest.Eventually(t, "the audit log has the calls", func() bool {
+	poll.Until(t, "the audit log has the calls", func() bool {
 		text, _ = os.ReadFile(file)
 		for line := range bytes.Lines(text) {
 			var e audit.Entry
@@ -166,4 +159,38 @@ func testV3AuthAudit(t *testing.T, node *cluster.Node) {
 			t.Errorf("the audit log has %s:\n%s", secret, text)
 		}
 	}
+}
+
+func testRelayKnowsTheCaller(t *testing.T, node *cluster.Node) {
+	token := asRoot(t, node, httpapi.Config{}).addUser("far", below("f", authpb.Permission_READ)).token
+	file := filepath.Join(t.TempDir(), "audit.log")
+	trail, err := audit.Open(file, zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(trail.Close)
+	ca := tlstest.NewCA(t)
+	address := runOn(t, httpapi.NewServer(node, httpapi.Config{CertUsers: true, Audit: trail}), listenTLS(t, ca))
+	const get = pb.KV_Range_FullMethodName
+	mine := &pb.RangeRequest{Key: []byte("f/a")}
+	for version := 1; version <= 2; version++ {
+		c := newProxyClient(t, "https://"+address, version)
+		c.TLSClientConfig = ca.ClientConfig(ca.Issue("far"))
+		c.expect("GET /v3/auth/whoami", "", `"user":"far"`)
+		c.call(get, mine, "code 0")
+		c.call(get, mine, "user name is empty", "X-Forwarded-For", "192.0.2.1")
+		c.call(get, mine, "code 0", "X-Forwarded-For", "192.0.2.1", "Token", token)
+		c.call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: mine.Key}, "permission denied")
+		c.expect("PUT /v3/keys/f/a", "v", "permission denied")
+	}
+	poll.Until(t, "the audit log has the four writes, with their user and address", func() bool {
+		text, _ := os.ReadFile(file)
+		n := 0
+		for line := range bytes.Lines(text) {
+			if s := string(line); strings.Contains(s, `"user":"far"`) && strings.Contains(s, "denied") && strings.Contains(s, "127.0.0.1") {
+				n++
+			}
+		}
+		return n == 4
+	})
 }

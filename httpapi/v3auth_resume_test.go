@@ -10,30 +10,25 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// The watch of etcd's Go client lasts as long as the client has the right password.
+// The watch of etcd's Go client lasts as long as the client has the right password. It waits on a global
+// channel, which would stop a fake clock.
 func TestWatchLastsWithTheRightPassword(t *testing.T) {
 	t.Parallel()
-	guest := visit(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], httpapi.Config{})
+	guest := visit(t, flatNode(t), httpapi.Config{})
 	watch := func(user, password string) clientv3.WatchChan {
-		client, err := clientv3.New(clientv3.Config{
-			Endpoints: []string{guest.address}, Username: user, Password: password, Context: guest.ctx, Logger: zap.NewNop(),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = client.Close() })
+		client := newEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: user, Password: password, Context: guest.ctx})
 		return client.Watch(guest.ctx, "k")
 	}
 	expect := func(name string, events clientv3.WatchChan, value string) {
@@ -65,41 +60,39 @@ func TestWatchLastsWithTheRightPassword(t *testing.T) {
 // etcd's Go client logs in and repeats a call that waits. A stream ends with a status on which programs open it again.
 func TestWaitsOutlastEnablingAuth(t *testing.T) {
 	t.Parallel()
-	guest := visit(t, flatNode(t), httpapi.Config{})
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{guest.address}, Username: "root", Password: "pw", Context: guest.ctx, Logger: zap.NewNop()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	locks, elections := v3lockpb.NewLockClient(client.ActiveConnection()), v3electionpb.NewElectionClient(client.ActiveConnection())
-	guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:1 TTL:9000", "OK")
-	guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:2 TTL:9000", "OK")
-	guest.try(v3lockpb.Lock_Lock_FullMethodName, `name:"q/l" lease:1`, "OK")
-	guest.try(v3electionpb.Election_Campaign_FullMethodName, `name:"q/e" lease:1`, "OK")
-	waits := make(chan error, 2)
-	go func() { waits <- errOf(locks.Lock(guest.ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 2})) }()
-	go func() {
-		waits <- errOf(elections.Campaign(guest.ctx, &v3electionpb.CampaignRequest{Name: []byte("q/e"), Lease: 2}))
-	}()
-	eventually(t, "both wait", func() bool {
-		r, _ := guest.Range(guest.ctx, &pb.RangeRequest{Key: []byte("q/"), RangeEnd: []byte("q0")})
-		return r.GetCount() == 4
-	})
-	observe := func() v3electionpb.Election_ObserveClient {
-		stream, err := elections.Observe(guest.ctx, &v3electionpb.LeaderRequest{Name: []byte("q/e")})
-		expectStatus(t, "observing", err, "OK")
-		expectStatus(t, "the leader", errOf(stream.Recv()), "OK")
-		return stream
-	}
-	observer := observe()
+	simtest.Run(t, func(t *testing.T) {
+		guest := visit(t, flatNode(t), httpapi.Config{})
+		client := newEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: "root", Password: "pw", Context: guest.ctx})
+		locks, elections := v3lockpb.NewLockClient(client.ActiveConnection()), v3electionpb.NewElectionClient(client.ActiveConnection())
+		guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:1 TTL:9000", "OK")
+		guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:2 TTL:9000", "OK")
+		guest.try(v3lockpb.Lock_Lock_FullMethodName, `name:"q/l" lease:1`, "OK")
+		guest.try(v3electionpb.Election_Campaign_FullMethodName, `name:"q/e" lease:1`, "OK")
+		waits := make(chan error, 2)
+		go func() { waits <- errOf(locks.Lock(guest.ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 2})) }()
+		go func() {
+			waits <- errOf(elections.Campaign(guest.ctx, &v3electionpb.CampaignRequest{Name: []byte("q/e"), Lease: 2}))
+		}()
+		poll.Until(t, "both wait", func() bool {
+			r, _ := guest.Range(guest.ctx, &pb.RangeRequest{Key: []byte("q/"), RangeEnd: []byte("q0")})
+			return r.GetCount() == 4
+		})
+		observe := func() v3electionpb.Election_ObserveClient {
+			stream, err := elections.Observe(guest.ctx, &v3electionpb.LeaderRequest{Name: []byte("q/e")})
+			expectStatus(t, "observing", err, "OK")
+			expectStatus(t, "the leader", errOf(stream.Recv()), "OK")
+			return stream
+		}
+		observer := observe()
 
-	root := guest.enable()
-	root.try(pb.Lease_LeaseRevoke_FullMethodName, "ID:1", "OK")
-	expectStatus(t, "a wait", <-waits, "OK")
-	expectStatus(t, "the other", <-waits, "OK")
-	expectStatus(t, "the observer", errOf(observer.Recv()), "Unavailable etcdserver: auth was enabled")
-	observe()
-	guest.try(v3electionpb.Election_Observe_FullMethodName, `name:"q/e"`, userEmpty)
+		root := guest.enable()
+		root.try(pb.Lease_LeaseRevoke_FullMethodName, "ID:1", "OK")
+		expectStatus(t, "a wait", <-waits, "OK")
+		expectStatus(t, "the other", <-waits, "OK")
+		expectStatus(t, "the observer", errOf(observer.Recv()), "Unavailable etcdserver: auth was enabled")
+		observe()
+		guest.try(v3electionpb.Election_Observe_FullMethodName, `name:"q/e"`, userEmpty)
+	})
 }
 
 // laggingNode is a real member that has not applied the latest changes of v3's users, until it reads from a quorum.
@@ -124,67 +117,73 @@ func (n *laggingNode) CurrentMembers(ctx context.Context) ([]cluster.Member, err
 // A client learns of a change from the first member that applies it, and may log in at any other.
 func TestLoginAtALaggingMember(t *testing.T) {
 	t.Parallel()
-	lagging := &laggingNode{Node: flatNode(t)}
-	ahead, behind := visit(t, lagging.Node, httpapi.Config{}), visit(t, lagging, httpapi.Config{})
-	lag := func() {
-		table, _ := lagging.LocalFlatAuth()
-		lagging.old.Store(table)
-	}
-	lag()
-	root := ahead.enable()
-	behind.logIn("root", "pw")
-	lag()
-	root.addUser("new")
-	behind.logIn("new", "pw")
-	lag()
-	if behind.logIn("new", "pw"); lagging.old.Load() == nil {
-		t.Error("the login of a known user has waited for the member to catch up")
-	}
+	simtest.Run(t, func(t *testing.T) {
+		lagging := &laggingNode{Node: flatNode(t)}
+		ahead, behind := visit(t, lagging.Node, httpapi.Config{}), visit(t, lagging, httpapi.Config{})
+		lag := func() {
+			table, _ := lagging.LocalFlatAuth()
+			lagging.old.Store(table)
+		}
+		lag()
+		root := ahead.enable()
+		behind.logIn("root", "pw")
+		lag()
+		root.addUser("new")
+		behind.logIn("new", "pw")
+		lag()
+		if behind.logIn("new", "pw"); lagging.old.Load() == nil {
+			t.Error("the login of a known user has waited for the member to catch up")
+		}
+	})
 }
 
 func TestV2KeepsTheSamePassword(t *testing.T) {
 	t.Parallel()
-	m := startTwoAPIs(t)
-	m.setAuth(true, false)
-	guest := visit(t, m, httpapi.Config{})
-	setPassword := func(password string) {
-		expect(t, guest.address, "PUT /v2/auth/users/root", `{"user":"root","password":"`+password+`"}`, 200, "", basic("root:pw"))
-	}
-	name, value, _ := strings.Cut(basic("root:pw"), ": ")
-	events := bufio.NewReader(newProxyClient(t, "http://"+guest.address, 1).open("GET /v2/keys/k?wait=true&stream=true", nil, name, value).Body)
-	root := guest.logIn("root", "pw")
+	simtest.Run(t, func(t *testing.T) {
+		m := startTwoAPIs(t)
+		m.setAuth(true, false)
+		guest := visit(t, m, httpapi.Config{})
+		setPassword := func(password string) {
+			expect(t, guest.address, "PUT /v2/auth/users/root", `{"user":"root","password":"`+password+`"}`, 200, "", basic("root:pw"))
+		}
+		name, value, _ := strings.Cut(basic("root:pw"), ": ")
+		events := bufio.NewReader(newProxyClient(t, "http://"+guest.address, 1).open("GET /v2/keys/k?wait=true&stream=true", nil, name, value).Body)
+		root := guest.logIn("root", "pw")
 
-	setPassword("pw")
-	root.try(pb.Auth_UserList_FullMethodName, "", "OK")
-	expect(t, guest.address, "PUT /v2/keys/k?value=same", "", 201, "", basic("root:pw"))
-	if event, err := events.ReadString('\n'); !strings.Contains(event, "same") {
-		t.Fatalf("after the same password: %q, %v", event, err)
-	}
+		setPassword("pw")
+		root.try(pb.Auth_UserList_FullMethodName, "", "OK")
+		expect(t, guest.address, "PUT /v2/keys/k?value=same", "", 201, "", basic("root:pw"))
+		if event, err := events.ReadString('\n'); !strings.Contains(event, "same") {
+			t.Fatalf("after the same password: %q, %v", event, err)
+		}
 
-	setPassword("new")
-	root.try(pb.Auth_UserList_FullMethodName, "", invalidToken)
-	expect(t, guest.address, "PUT /v2/keys/k?value=secret", "", 200, "", basic("root:new"))
-	if event, _ := events.ReadString('\n'); event != "" {
-		t.Errorf("after another password: %q", event)
-	}
+		setPassword("new")
+		root.try(pb.Auth_UserList_FullMethodName, "", invalidToken)
+		expect(t, guest.address, "PUT /v2/keys/k?value=secret", "", 200, "", basic("root:new"))
+		if event, _ := events.ReadString('\n'); event != "" {
+			t.Errorf("after another password: %q", event)
+		}
+	})
 }
 
 // etcd takes such passwords, so imported hashes may be of them.
 func TestPasswordWithAZeroByte(t *testing.T) {
 	t.Parallel()
-	m := startTwoAPIs(t)
-	guest := visit(t, m, httpapi.Config{})
-	for i, password := range []string{"a\x00b", "a\x00", "\x00a"} {
-		user := fmt.Sprint("imported", i)
-		hash, _ := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
-		changeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: user, Hash: string(hash), GrantRoles: []string{auth.Root}})
-		m.changeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
+	simtest.Run(t, func(t *testing.T) {
+		m := startTwoAPIs(t)
+		guest := visit(t, m, httpapi.Config{})
+		for i, password := range []string{"a\x00b", "a\x00", "\x00a"} {
+			user := fmt.Sprint("imported", i)
+			hash, _ := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
+			changeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: user, Hash: string(hash), GrantRoles: []string{auth.Root}})
+			m.changeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
 
-		m.setAuth(true, false)
-		expect(t, guest.address, "GET /v2/auth/users", "", 200, "", basic(user+":"+password))
-		guest.logIn(user, password).try(pb.Auth_UserList_FullMethodName, "", "OK")
-		m.setAuth(true, true)
-		guest.logIn(user, password)
-		guest.try(pb.Auth_Authenticate_FullMethodName, `name:"`+user+`" password:"a"`, loginFailed)
-	}
+			m.setAuth(true, false)
+			expect(t, guest.address, "GET /v2/auth/users", "", 200, "", basic(user+":"+password))
+			guest.logIn(user, password).try(pb.Auth_UserList_FullMethodName, "", "OK")
+			m.setAuth(true, true)
+			guest.logIn(user, password)
+			guest.try(pb.Auth_Authenticate_FullMethodName, `name:"`+user+`" password:"a"`, loginFailed)
+		}
+	})
 }

@@ -7,13 +7,12 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 const canceledForPermission = " canceled (rpc error: code = PermissionDenied desc = etcdserver: permission denied)"
@@ -39,7 +38,7 @@ func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
 	root := asRoot(t, node, httpapi.Config{})
 	user := root.addUser("wanda", below("q", authpb.Permission_READWRITE))
 	queued := func(want int64) {
-		clustertest.Eventually(t, "the queue has its length", func() bool {
+		poll.Until(t, "the queue has its length", func() bool {
 			r, err := root.Range(root.ctx, &pb.RangeRequest{Key: []byte("q/l/"), RangeEnd: []byte("q/l0")})
 			return err == nil && r.Count == want
 		})
@@ -59,8 +58,8 @@ func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
 	expectStatus(t, "a stream of renewals", err, "OK")
 	expectStatus(t, "asking for one", renewals.Send(&pb.LeaseKeepAliveRequest{ID: 11}), "OK")
 	expectStatus(t, "a renewal", errOf(renewals.Recv()), "OK")
-	poll := openConn(t, root.address)
-	if _, err := poll.Write([]byte("GET /v3/keys/q/none?wait=true HTTP/1.1\r\nHost: a\r\nAuthorization: " + user.token + "\r\n\r\n")); err != nil {
+	longPoll := openConn(t, root.address)
+	if _, err := longPoll.Write([]byte("GET /v3/keys/q/none?wait=true HTTP/1.1\r\nHost: a\r\nAuthorization: " + user.token + "\r\n\r\n")); err != nil {
 		t.Fatal(err)
 	}
 
@@ -68,7 +67,7 @@ func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
 	expectStatus(t, "the waiter", <-waiter, permissionDenied)
 	queued(1)
 	expectStatus(t, "the observer", errOf(observer.Recv()), permissionDenied)
-	if resp, err := http.ReadResponse(poll.r, nil); err != nil || resp.StatusCode != http.StatusForbidden {
+	if resp, err := http.ReadResponse(longPoll.r, nil); err != nil || resp.StatusCode != http.StatusForbidden {
 		t.Errorf("the long poll: %v, %v", resp, err)
 	}
 	root.try(pb.Auth_UserDelete_FullMethodName, `name:"wanda"`, "OK")
@@ -84,7 +83,7 @@ func testWatchesWaitForTheLease(t *testing.T, node *cluster.Node) {
 
 	doubting.expired.Store(true)
 	root.set("gone/a", "no")
-	clustertest.Eventually(t, "the stream waits", func() bool { return doubting.doubts.Load() > 1 })
+	poll.Until(t, "the stream waits", func() bool { return doubting.doubts.Load() > 1 })
 	root.set("held/a", "yes")
 	root.revokeBelow("dora", "gone")
 	doubting.expired.Store(false)
@@ -95,13 +94,7 @@ func testWatchesWaitForTheLease(t *testing.T, node *cluster.Node) {
 func testGoClientLogsInAgain(t *testing.T, node *cluster.Node) {
 	root := asRoot(t, node, httpapi.Config{})
 	root.addUser("gopher", below("go", authpb.Permission_READWRITE))
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{root.address}, Username: "gopher", Password: "pw", Context: root.ctx, Logger: zap.NewNop(),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
+	client := newEtcdClient(t, clientv3.Config{Endpoints: []string{root.address}, Username: "gopher", Password: "pw", Context: root.ctx})
 	root.try(pb.Auth_UserChangePassword_FullMethodName, `name:"gopher" password:"pw"`, "OK") // which ends its token
 	put, err := client.Put(root.ctx, "go/a", "b")
 	if err != nil {

@@ -3,8 +3,6 @@ package httpapi_test
 import (
 	"encoding/base64"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,38 +16,38 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// TestV3Auth enables auth on one member, and runs its parts there, each with users and keys of its own.
-func TestV3Auth(t *testing.T) {
-	t.Parallel()
+// authNode starts a member and enables auth, which ends a watch that was open before.
+func authNode(t *testing.T) *cluster.Node {
+	t.Helper()
 	node := flatNode(t)
 	nobody := visit(t, node, httpapi.Config{})
 	open := nobody.watches("early")
 	nobody.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
 	nobody.enable().set("early", "x")
 	expectStatus(t, "the watches", errOf(open.Recv()), "Unavailable etcdserver: auth was enabled")
+	return node
+}
 
-	runOnOneNode(t, node, map[string]func(*testing.T, *cluster.Node){
+func TestV3Auth(t *testing.T) {
+	t.Parallel()
+	runPartsInRealTime(t, authNode, parts{
+		"certificates":                testV3Certificates,
+		"the relay":                   testRelayKnowsTheCaller,
+		"the Go client logs in again": testGoClientLogsInAgain,
+	})
+	runParts(t, authNode, parts{
 		"what requests need":            testV3Permissions,
 		"leases":                        testV3LeasePermissions,
 		"users and passwords":           testV3Passwords,
 		"a revocation ends watches":     testRevocationEndsWatches,
 		"a revocation ends other waits": testRevocationEndsWaits,
 		"a member in doubt":             testWatchesWaitForTheLease,
-		"the Go client logs in again":   testGoClientLogsInAgain,
 		"credentials over HTTP":         testV3CredentialsOverHTTP,
-		"certificates":                  testV3Certificates,
-		"the relay":                     testRelayKnowsTheCaller,
 		"the audit log":                 testV3AuthAudit,
 	})
-}
-
-// runOnOneNode runs tests that share a member, always in the same order.
-func runOnOneNode(t *testing.T, node *cluster.Node, tests map[string]func(*testing.T, *cluster.Node)) {
-	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		t.Run(name, func(t *testing.T) { tests[name](t, node) })
-	}
 }
 
 // asRoot starts a server, and logs in as root.
@@ -183,38 +181,40 @@ func testV3Passwords(t *testing.T, node *cluster.Node) {
 // While only v2 has auth enabled, its root administers v3 with a token that lasts as long as its password and role.
 func TestV2RootInV3(t *testing.T) {
 	t.Parallel()
-	const users, notRoot = pb.Auth_UserList_FullMethodName, "PermissionDenied auth is enabled only in the v2 API, so this needs"
-	node := flatNode(t)
-	enableAuth(t, node)
-	addUser(t, node, "bob", "/*", "/*")
-	changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", GrantRoles: []string{auth.Root}})
-	nobody := visit(t, node, httpapi.Config{UnprotectedAPI: "v3"})
+	simtest.Run(t, func(t *testing.T) {
+		const users, notRoot = pb.Auth_UserList_FullMethodName, "PermissionDenied auth is enabled only in the v2 API, so this needs"
+		node := flatNode(t)
+		enableAuth(t, node)
+		addUser(t, node, "bob", "/*", "/*")
+		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", GrantRoles: []string{auth.Root}})
+		nobody := visit(t, node, httpapi.Config{UnprotectedAPI: "v3"})
 
-	bob := nobody.logIn("bob", "pw")
-	bob.try(users, "", "OK")
-	nobody.try(users, "", notRoot)
-	nobody.with("token", bob.token[:len(bob.token)-4]+"AAAA").try(users, "", invalidToken)
-	changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", RevokeRoles: []string{auth.Root}})
-	bob.try(users, "", notRoot)
+		bob := nobody.logIn("bob", "pw")
+		bob.try(users, "", "OK")
+		nobody.try(users, "", notRoot)
+		nobody.with("token", bob.token[:len(bob.token)-4]+"AAAA").try(users, "", invalidToken)
+		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", RevokeRoles: []string{auth.Root}})
+		bob.try(users, "", notRoot)
 
-	// Other clients with a password go on without a token, and an outdated token does no harm.
-	for _, login := range []string{`name:"bob" password:"pw"`, `name:"root" password:"other"`, `name:"app" password:"pw"`} {
-		nobody.try(pb.Auth_Authenticate_FullMethodName, login, "FailedPrecondition etcdserver: authentication is not enabled")
-	}
-	nobody.with("token", "outdated").set("a", "b")
+		// Other clients with a password go on without a token, and an outdated token does no harm.
+		for _, login := range []string{`name:"bob" password:"pw"`, `name:"root" password:"other"`, `name:"app" password:"pw"`} {
+			nobody.try(pb.Auth_Authenticate_FullMethodName, login, "FailedPrecondition etcdserver: authentication is not enabled")
+		}
+		nobody.with("token", "outdated").set("a", "b")
 
-	root := nobody.logIn("root", "pw")
-	hash, err := bcrypt.GenerateFromPassword([]byte("new"), bcrypt.MinCost)
-	if err != nil {
-		t.Fatal(err)
-	}
-	changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: auth.Root, Hash: string(hash)})
-	root.try(users, "", invalidToken)
+		root := nobody.logIn("root", "pw")
+		hash, err := bcrypt.GenerateFromPassword([]byte("new"), bcrypt.MinCost)
+		if err != nil {
+			t.Fatal(err)
+		}
+		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: auth.Root, Hash: string(hash)})
+		root.try(users, "", invalidToken)
 
-	root = nobody.logIn("root", "new")
-	root.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
-	v3Root := root.enable()
-	root.try(users, "", invalidToken)
-	v3Root.try(pb.Auth_AuthDisable_FullMethodName, "", "OK")
-	v3Root.try(users, "", invalidToken)
+		root = nobody.logIn("root", "new")
+		root.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
+		v3Root := root.enable()
+		root.try(users, "", invalidToken)
+		v3Root.try(pb.Auth_AuthDisable_FullMethodName, "", "OK")
+		v3Root.try(users, "", invalidToken)
+	})
 }

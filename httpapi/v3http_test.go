@@ -2,6 +2,8 @@ package httpapi_test
 
 import (
 	"encoding/base64"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -12,17 +14,53 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/internal/route"
+	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
 // flatNode starts a member, and waits for its flat key space.
 func flatNode(t *testing.T) *cluster.Node {
 	t.Helper()
 	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
-		space, err := node.Flat()
+	awaitFlat(t, node)
+	return node
+}
+
+// awaitFlat returns the flat key space of a member when it has a leader.
+func awaitFlat(t *testing.T, node *cluster.Node) (space flatapi.Space) {
+	t.Helper()
+	poll.Until(t, "the flat key space has a leader", func() bool {
+		var err error
+		space, err = node.Flat()
 		return err == nil && space.Leader() != 0
 	})
-	return node
+	return space
+}
+
+// parts are the subtests of one test, by name.
+type parts map[string]func(*testing.T, *cluster.Node)
+
+// runParts runs each part in simulated time, on a member of its own from start.
+func runParts(t *testing.T, start func(*testing.T) *cluster.Node, all parts) {
+	for name, part := range all {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) { part(t, start(t)) })
+		})
+	}
+}
+
+// runPartsInRealTime is like runParts, for parts that cannot be simulated: package tlsconn needs sockets, and a
+// watch of etcd's Go client waits on a global channel, which stops a fake clock.
+func runPartsInRealTime(t *testing.T, start func(*testing.T) *cluster.Node, all parts) {
+	for name, part := range all {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			part(t, start(t))
+		})
+	}
 }
 
 // expect sends a request, and fails unless the response has the status and its body the text.
@@ -51,16 +89,17 @@ func TestV3Scripts(t *testing.T) {
 	for name, config := range map[string]httpapi.Config{"rest": {}, "json": {CORS: []string{"https://page.example"}}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			runScript(t, "testdata/v3/"+name+".txt", &session{address: serve(t, flatNode(t), config), mask: mask})
+			simtest.Run(t, func(t *testing.T) {
+				runScript(t, "testdata/v3/"+name+".txt", &session{tb: t, address: serve(t, flatNode(t), config), mask: mask})
+			})
 		})
 	}
 }
 
-// TestV3OverHTTP runs its parts on one member, each with a server and keys of its own.
+// TestV3OverHTTP runs its parts each on a member of its own: some count all leases or revisions.
 func TestV3OverHTTP(t *testing.T) {
 	t.Parallel()
-	node := flatNode(t)
-	for name, test := range map[string]func(*testing.T, *cluster.Node){
+	runParts(t, flatNode, parts{
 		"every path reaches its method":      testEveryJSONPath,
 		"a stream is full duplex":            testDuplexStream,
 		"streams are watches":                testStreamsAreWatches,
@@ -77,9 +116,7 @@ func TestV3OverHTTP(t *testing.T) {
 		"large pages":                        testLargePages,
 		"server-sent events":                 testRESTEventStream,
 		"the generated client":               testGeneratedV3Client,
-	} {
-		t.Run(name, func(t *testing.T) { test(t, node) })
-	}
+	})
 }
 
 func b64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
@@ -121,7 +158,7 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 	s.expect(`"ID":"1"`)
 	s.send(`{"endless":"` + strings.Repeat("v", 4<<20))
 	s.expect(`"grpc_code":8`)
-	eventually(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
+	poll.Until(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
 
 	defer server.HoldMemory()()
 	expect(t, address, "POST /v3/kv/range", put(0), 503, "holds as much")
@@ -131,15 +168,48 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 // While v2's auth is enabled, v3's keys are refused, even to root.
 func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
 	t.Parallel()
-	address := serve(t, flatNode(t), httpapi.Config{})
-	expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
-	expect(t, address, "PUT /v2/auth/enable", "", 200, "")
-	for _, line := range []string{
-		"GET /v3/keys/a", "GET /v3/keys/health", "GET /v3/keys?prefix=true", "GET /v3/keys/health?prefix=true", "GET /v3/keys/a?prefix=true&revision=1",
-		"GET /v3/keys/a?wait=true", "PUT /v3/keys/a", "PUT /v3/keys/a?ttl=5", "DELETE /v3/keys/a",
-		"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock",
-	} {
-		expect(t, address, line, "", 403, "auth is enabled", basic("root:pw"))
+	simtest.Run(t, func(t *testing.T) {
+		address := serve(t, flatNode(t), httpapi.Config{})
+		expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
+		expect(t, address, "PUT /v2/auth/enable", "", 200, "")
+		for _, line := range []string{
+			"GET /v3/keys/a", "GET /v3/keys/health", "GET /v3/keys?prefix=true", "GET /v3/keys/health?prefix=true", "GET /v3/keys/a?prefix=true&revision=1",
+			"GET /v3/keys/a?wait=true", "PUT /v3/keys/a", "PUT /v3/keys/a?ttl=5", "DELETE /v3/keys/a",
+			"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock",
+		} {
+			expect(t, address, line, "", 403, "auth is enabled", basic("root:pw"))
+		}
+		expect(t, address, "POST /v3/cluster/member/remove", "", 403, "needs a user of v2 with the role root")
+	})
+}
+
+// A page ends at its limit in bytes, and a long text is not damaged where it is sent in parts.
+func testLargePages(t *testing.T, node *cluster.Node) {
+	if testing.Short() {
+		t.Skip("sends many megabytes")
 	}
-	expect(t, address, "POST /v3/cluster/member/remove", "", 403, "needs a user of v2 with the role root")
+	server := httpapi.NewServer(node, httpapi.Config{})
+	address := run(t, server)
+	value := strings.Repeat("€\x01a", 210_000)
+	for i := range 9 {
+		expect(t, address, fmt.Sprint("PUT /v3/keys/pages/", i), value, 201, "")
+	}
+	var sizes []int
+	for query := new("?prefix=true"); query != nil; {
+		_, body := expect(t, address, "GET /v3/keys/pages/"+*query, "", 200, "")
+		var page v3keys.FlatResult
+		if err := json.Unmarshal([]byte(body), &page); err != nil {
+			t.Fatal(err)
+		}
+		for _, kv := range *page.Kvs {
+			if *kv.Value != value {
+				t.Errorf("%s has another value", *kv.Key)
+			}
+		}
+		sizes, query = append(sizes, len(*page.Kvs)), page.Next
+	}
+	if fmt.Sprint(sizes) != "[4 4 1]" {
+		t.Errorf("the pages have %v keys", sizes)
+	}
+	poll.Until(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
 }

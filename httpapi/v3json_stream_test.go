@@ -19,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // jsonStream is a stream of the JSON API, read as chunks of HTTP.
@@ -102,7 +103,7 @@ func testStreamsAreWatches(t *testing.T, node *cluster.Node) {
 	address := serve(t, node, httpapi.Config{Admission: admission.Limits{InFlight: 2, Watches: 4}})
 	expect(t, address, "POST /v3/election/campaign", `{"name":"`+b64("slots")+`","lease":`+grant(t, address)+`}`, 200, "leader")
 	ended := func(n int) {
-		eventually(t, "the places are free", func() bool {
+		poll.Until(t, "the places are free", func() bool {
 			_, metrics := request(t, address, "GET", "/metrics", "")
 			return countWatches(metrics) == n
 		})
@@ -186,7 +187,7 @@ func waitForLock(t *testing.T, address, name, body string) *conn {
 
 func expectQueue(t *testing.T, address, name string, n int) {
 	t.Helper()
-	eventually(t, fmt.Sprint("the queue has ", n), func() bool {
+	poll.Until(t, fmt.Sprint("the queue has ", n), func() bool {
 		_, body := request(t, address, "GET", "/v3/keys/"+name+"/?prefix=true&count=true", "")
 		return strings.Contains(body, fmt.Sprint(`"count":`, n))
 	})
@@ -202,12 +203,7 @@ func testLockWaiterLeaves(t *testing.T, node *cluster.Node) {
 
 func testWebSocket(t *testing.T, node *cluster.Node) {
 	address := serve(t, node, httpapi.Config{})
-	ws, err := websocket.Dial("ws://"+address+"/v3/watch", "", "http://"+address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ws.Close()
-	_ = ws.SetDeadline(time.Now().Add(testTimeout))
+	ws := dialSocket(t, address, "/v3/watch")
 	receive := func(want string) {
 		t.Helper()
 		var got string
@@ -225,9 +221,6 @@ func testWebSocket(t *testing.T, node *cluster.Node) {
 
 // A client that stops reading is disconnected. One that has nothing to read is not.
 func testStalledStream(t *testing.T, node *cluster.Node) {
-	if testing.Short() {
-		t.Skip("fills the buffers of a socket")
-	}
 	server := httpapi.NewServer(node, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: 200 * time.Millisecond}})
 	address, writer := run(t, server), serve(t, node, httpapi.Config{})
 	quiet := openJSONStream(t, address, "/v3/watch", watchRequest("quiet"), false)
@@ -235,12 +228,12 @@ func testStalledStream(t *testing.T, node *cluster.Node) {
 	expect(t, writer, "PUT /v3/keys/stalled", "", 201, "")
 	openJSONStream(t, address, "/v3/watch", watchRequest("stalled"), true)
 	openStream(t, address, "/v3/keys/stalled?wait=true", acceptEvents)
-	eventually(t, "both are disconnected", func() bool {
+	poll.Until(t, "both are disconnected", func() bool {
 		expect(t, writer, "PUT /v3/keys/stalled", strings.Repeat("v", 1<<20), 200, "")
 		w := direct(server.Handler(), "GET", "/metrics", "")
 		return countWatches(w.Body.String()) == 2
 	})
 	expect(t, writer, "PUT /v3/keys/quiet", "", 201, "")
 	quiet.expect(`"events"`)
-	eventually(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
+	poll.Until(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
 }

@@ -3,12 +3,10 @@ package httpapi_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
@@ -58,27 +56,4 @@ func testRenewalsShareCommands(t *testing.T, node *cluster.Node) {
 	defer cancel()
 	expectStatus(t, "closing the server", s.Close(ctx), "OK")
 	expectStatus(t, "an open stream", errOf(idle.Recv()), "Unavailable")
-}
-
-func testRangeStream(t *testing.T, node *cluster.Node) {
-	c := dialGRPC(t, serve(t, node, httpapi.Config{}))
-	prefix := string(c.key())
-	for i := range 5 {
-		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: fmt.Append(nil, prefix, "/", i), Value: make([]byte, 600<<10)})), "OK")
-	}
-	all := &pb.RangeRequest{Key: []byte(prefix + "/"), RangeEnd: []byte(prefix + "0"), Limit: 4}
-	whole, err := c.Range(c.ctx, all)
-	expectStatus(t, "range", err, "OK")
-	stream, err := c.RangeStream(c.ctx, all)
-	expectStatus(t, "opening a stream", err, "OK")
-	merged, chunks := new(pb.RangeResponse), 0
-	for ; merged.Header == nil; chunks++ {
-		chunk, err := stream.Recv()
-		expectStatus(t, "a chunk", err, "OK")
-		proto.Merge(merged, chunk.RangeResponse)
-	}
-	merged.Header.Revision = whole.Header.Revision // other tests write meanwhile
-	if chunks < 2 || !proto.Equal(merged, whole) {
-		t.Errorf("%d chunks have %d of %d keys, and the header %v", chunks, len(merged.Kvs), merged.Count, merged.Header)
-	}
 }

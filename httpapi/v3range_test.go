@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,8 +14,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // putLargeRange puts 2 MB in keys of many sizes, and returns the request for them at the last revision.
@@ -47,7 +50,6 @@ func testLargeRange(t *testing.T, node *cluster.Node) {
 		expectStatus(t, "whole", err, "OK")
 		got, err := tight.Range(tight.ctx, r)
 		expectStatus(t, "in parts", err, "OK")
-		want.Header.Revision = max(want.Header.Revision, got.GetHeader().GetRevision()) // other tests write too
 		if !proto.Equal(got, want) {
 			t.Errorf("%v: %d keys of %d, want %d of %d", options, len(got.GetKvs()), got.GetCount(), len(want.Kvs), want.Count)
 		}
@@ -76,4 +78,62 @@ func testUnreadLargeRange(t *testing.T, node *cluster.Node) {
 	if err := stream.RecvMsg(&resp); err == nil {
 		t.Errorf("a response that was broken off has %d keys and no error", len(resp.Kvs))
 	}
+}
+
+func testRangeStream(t *testing.T, node *cluster.Node) {
+	c := dialGRPC(t, serve(t, node, httpapi.Config{}))
+	prefix := string(c.key())
+	for i := range 5 {
+		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: fmt.Append(nil, prefix, "/", i), Value: make([]byte, 600<<10)})), "OK")
+	}
+	all := &pb.RangeRequest{Key: []byte(prefix + "/"), RangeEnd: []byte(prefix + "0"), Limit: 4}
+	whole, err := c.Range(c.ctx, all)
+	expectStatus(t, "range", err, "OK")
+	stream, err := c.RangeStream(c.ctx, all)
+	expectStatus(t, "opening a stream", err, "OK")
+	merged, chunks := new(pb.RangeResponse), 0
+	for ; merged.Header == nil; chunks++ {
+		chunk, err := stream.Recv()
+		expectStatus(t, "a chunk", err, "OK")
+		proto.Merge(merged, chunk.RangeResponse)
+	}
+	if chunks < 2 || !proto.Equal(merged, whole) {
+		t.Errorf("%d chunks have %d of %d keys, and the header %v", chunks, len(merged.Kvs), merged.Count, merged.Header)
+	}
+}
+
+// The write timeout is for a client that takes nothing, however long the whole response takes.
+func TestLargeRangeOverSlowAndCutLink(t *testing.T) {
+	t.Parallel()
+	simtest.Run(t, func(t *testing.T) {
+		members, world := clustertest.Start(t, clustertest.Options{}), simtest.Of(t)
+		awaitFlat(t, members.Nodes[0])
+		const timeout = 2 * time.Second
+		c := dialGRPC(t, serveMember(t, members, 0, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20, WriteTimeout: timeout}}))
+		all := putLargeRange(c)
+		want, err := c.Range(c.ctx, all)
+		expectStatus(t, "over a healthy link", err, "OK")
+
+		// read asks for the range over a slow link, which is cut for a while in the middle of the response.
+		read := func(cut time.Duration) (*pb.RangeResponse, error) {
+			slow := simtest.Link{Delay: 20 * time.Millisecond, BytesPerSecond: 256 << 10}
+			members.Host(0).SetLink(world.Client, slow)
+			var weather sync.WaitGroup
+			defer weather.Wait()
+			weather.Go(func() {
+				time.Sleep(time.Second)
+				members.Host(0).SetLink(world.Client, simtest.Link{Cut: true})
+				time.Sleep(cut)
+				members.Host(0).SetLink(world.Client, slow)
+			})
+			return c.Range(c.ctx, all)
+		}
+		begun := time.Now()
+		if got, err := read(timeout / 4); !proto.Equal(got, want) || time.Since(begun) < 3*timeout {
+			t.Errorf("with a short cut: %d of %d keys after %v, %v", len(got.GetKvs()), len(want.Kvs), time.Since(begun), err)
+		}
+		expectStatus(t, "with a long cut", errOf(read(3*timeout)), "Unavailable")
+		world.Heal()
+		expectStatus(t, "afterwards", errOf(c.Range(c.ctx, all)), "OK")
+	})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
@@ -81,11 +82,10 @@ func testRESTLeases(t *testing.T, node *cluster.Node) {
 		_, body := expect(t, address, "POST /v3/lease/leases", "", 200, "")
 		return strings.Count(body, `"ID"`)
 	}
-	others := leases()
 	step := func(line string, status, want int, headers ...string) http.Header {
 		t.Helper()
 		h, _ := expect(t, address, line, "", status, "", headers...)
-		if got := leases() - others; got != want {
+		if got := leases(); got != want {
 			t.Fatalf("after %s: %d leases, want %d", line, got, want)
 		}
 		return h
@@ -117,10 +117,10 @@ func testRESTAudit(t *testing.T, node *cluster.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	handler := httpapi.NewServer(node, httpapi.Config{Audit: trail}).Handler()
+	address := serve(t, node, httpapi.Config{Audit: trail})
 	for _, line := range []string{"PUT ?ttl=9000", "PUT ?ttl=9000", "GET ", "DELETE ", "PUT ?bad=1"} {
 		method, query, _ := strings.Cut(line, " ")
-		direct(handler, method, "/v3/keys/audited"+query, "")
+		request(t, address, method, "/v3/keys/audited"+query, "")
 	}
 	trail.Close()
 	text, err := os.ReadFile(file)
@@ -134,37 +134,6 @@ func testRESTAudit(t *testing.T, node *cluster.Node) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
-}
-
-// A page ends at its limit in bytes, and a long text is not damaged where it is sent in parts.
-func testLargePages(t *testing.T, node *cluster.Node) {
-	if testing.Short() {
-		t.Skip("sends many megabytes")
-	}
-	server := httpapi.NewServer(node, httpapi.Config{})
-	address := run(t, server)
-	value := strings.Repeat("€\x01a", 210_000)
-	for i := range 9 {
-		expect(t, address, fmt.Sprint("PUT /v3/keys/pages/", i), value, 201, "")
-	}
-	var sizes []int
-	for query := new("?prefix=true"); query != nil; {
-		_, body := expect(t, address, "GET /v3/keys/pages/"+*query, "", 200, "")
-		var page v3keys.FlatResult
-		if err := json.Unmarshal([]byte(body), &page); err != nil {
-			t.Fatal(err)
-		}
-		for _, kv := range *page.Kvs {
-			if *kv.Value != value {
-				t.Errorf("%s has another value", *kv.Key)
-			}
-		}
-		sizes, query = append(sizes, len(*page.Kvs)), page.Next
-	}
-	if fmt.Sprint(sizes) != "[4 4 1]" {
-		t.Errorf("the pages have %v keys", sizes)
-	}
-	eventually(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
 }
 
 // nextEvent returns the lines of the next server-sent event.
@@ -206,7 +175,7 @@ func testRESTEventStream(t *testing.T, node *cluster.Node) {
 	// The id of an idle stream follows the revision, so its client does not fall out of the history.
 	idle := openStream(t, address, target+"&heartbeat=1ms", acceptEvents)
 	expect(t, address, "PUT /v3/keys/elsewhere", "", 201, "")
-	eventually(t, "a heartbeat has the new revision", func() bool { return nextEvent(t, idle) == fmt.Sprint(": heartbeat\nid: ", first+3) })
+	poll.Until(t, "a heartbeat has the new revision", func() bool { return nextEvent(t, idle) == fmt.Sprint(": heartbeat\nid: ", first+3) })
 
 	expect(t, address, "POST /v3/kv/compaction", fmt.Sprintf(`{"revision":%d}`, first+3), 200, "")
 	late := openStream(t, address, target, acceptEvents, fmt.Sprint("Last-Event-ID: ", first))
@@ -216,10 +185,8 @@ func testRESTEventStream(t *testing.T, node *cluster.Node) {
 }
 
 func testGeneratedV3Client(t *testing.T, node *cluster.Node) {
-	transport := &http.Transport{}
-	t.Cleanup(transport.CloseIdleConnections)
 	address := serve(t, node, httpapi.Config{})
-	c, err := v3keys.NewClientWithResponses("http://"+address, v3keys.WithHTTPClient(&http.Client{Transport: transport}))
+	c, err := v3keys.NewClientWithResponses("http://"+address, v3keys.WithHTTPClient(httpClient(t)))
 	if err != nil {
 		t.Fatal(err)
 	}

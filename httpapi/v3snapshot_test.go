@@ -17,31 +17,35 @@ import (
 
 	"github.com/rs/zerolog"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // snapshotKeys is the number of keys in TestV3Snapshot. Together they exceed what gRPC buffers for a stream.
 const snapshotKeys = 4
 
-func TestV3Snapshot(t *testing.T) {
-	t.Parallel()
+// filledNode starts a member that has snapshotKeys keys.
+func filledNode(t *testing.T) *cluster.Node {
+	t.Helper()
 	node := flatNode(t)
 	o, random := operate(t, node, httpapi.Config{}), rand.NewChaCha8([32]byte{})
 	for i := range snapshotKeys {
 		put := &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 256<<10)}
 		_, _ = random.Read(put.Value)
-		clustertest.Eventually(t, "a put succeeds", func() bool { _, err := o.kv.Put(t.Context(), put); return err == nil })
+		poll.Until(t, "a put succeeds", func() bool { _, err := o.kv.Put(t.Context(), put); return err == nil })
 	}
-	runOnOneNode(t, node, map[string]func(*testing.T, *cluster.Node){
+	return node
+}
+
+func TestV3Snapshot(t *testing.T) {
+	t.Parallel()
+	runParts(t, filledNode, parts{
 		"over gRPC":                   testSnapshotOverGRPC,
 		"over JSON":                   testSnapshotOverJSON,
 		"the limit is shared with v2": testSnapshotLimit,
@@ -97,9 +101,7 @@ func testSnapshotOverJSON(t *testing.T, node *cluster.Node) {
 // narrowClient returns a client whose streams take in little while they are not read.
 func narrowClient(t *testing.T, address string) pb.MaintenanceClient {
 	t.Helper()
-	conn := answered(grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10)))(t)
-	t.Cleanup(func() { _ = conn.Close() })
-	return pb.NewMaintenanceClient(conn)
+	return pb.NewMaintenanceClient(dialGRPC(t, address))
 }
 
 func servesBackup(t *testing.T, address string) bool {
@@ -125,7 +127,7 @@ func testSnapshotLimit(t *testing.T, node *cluster.Node) {
 		t.Error("v2 serves a third one")
 	}
 	leave()
-	clustertest.Eventually(t, "there is room again", func() bool { return servesBackup(t, address) })
+	poll.Until(t, "there is room again", func() bool { return servesBackup(t, address) })
 }
 
 func testStalledSnapshot(t *testing.T, node *cluster.Node) {
@@ -136,8 +138,6 @@ func testStalledSnapshot(t *testing.T, node *cluster.Node) {
 		}
 	}))
 	c := narrowClient(t, serve(t, node, httpapi.Config{Logger: log, Limits: httpserver.Limits{WriteTimeout: 200 * time.Millisecond}}))
-	clustertest.Eventually(t, "the member gives up", func() bool {
-		_, _ = c.Snapshot(t.Context(), &pb.SnapshotRequest{}) // again and again: so short a time-out may also end the connection
-		return aborted.Load()
-	})
+	answered(c.Snapshot(t.Context(), &pb.SnapshotRequest{}))(t)
+	poll.Until(t, "the member gives up", aborted.Load)
 }

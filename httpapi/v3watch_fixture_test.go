@@ -8,13 +8,12 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/encoding/prototext"
 
-	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // watchedMember is a real member behind gRPC. Tests write to its key space directly.
@@ -28,31 +27,22 @@ type watchedMember struct {
 
 func startWatchedMember(t *testing.T, c httpapi.Config) *watchedMember {
 	t.Helper()
-	return serveWatchedMember(t, clustertest.Start(t, clustertest.Options{}).Nodes[0], c)
+	return serveWatchedMember(t, clustertest.Start(t, clustertest.Options{}), c)
 }
 
-func serveWatchedMember(t *testing.T, node *cluster.Node, c httpapi.Config) *watchedMember {
+// serveWatchedMember serves the first member of a simulated cluster.
+func serveWatchedMember(t *testing.T, members *clustertest.Cluster, c httpapi.Config) *watchedMember {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	c.Limits.WriteTimeout = time.Hour // tests pause their clients
-	m := &watchedMember{t: t, ctx: ctx, server: httpapi.NewServer(node, c)}
-	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
-		var err error
-		m.Space, err = node.Flat()
-		return err == nil && m.Leader() != 0
-	})
-	m.address = run(t, m.server)
-	return m
+	space, server := awaitFlat(t, members.Nodes[0]), httpapi.NewServer(members.Nodes[0], c)
+	return &watchedMember{Space: space, t: t, ctx: ctx, server: server, address: runOn(t, server, simtest.Listen(t, members.Host(0)))}
 }
 
 // connect returns a new connection. Its windows are fixed, so a stream that is not read soon stalls.
 func (m *watchedMember) connect() *grpc.ClientConn {
-	conn, err := grpc.NewClient(m.address, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithInitialWindowSize(64<<10), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64<<20)))
-	m.must(nil, err)
-	m.t.Cleanup(func() { _ = conn.Close() })
-	return conn
+	return dialGRPC(m.t, m.address).ClientConn
 }
 
 func (m *watchedMember) must(_ any, err error) {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 const acceptEvents = "Accept: text/event-stream"
@@ -78,7 +80,7 @@ func TestWaitsEndWithTheWrite(t *testing.T) {
 			fmt.Fprintf(c, "GET %s%d&timeout=1m HTTP/1.1\r\nHost: witan\r\n\r\n", target, next)
 			waiting = append(waiting, c)
 		}
-		eventually(t, "two watchers wait", func() bool { return b.Status().Watchers == 2 })
+		poll.Until(t, "two watchers wait", func() bool { return b.Status().Watchers == 2 })
 		setKey(t, b, "/a", "new")
 		for _, c := range waiting {
 			readThrough(t, c.r, `"node":{"key":"/a","value":"new"`)
@@ -88,55 +90,59 @@ func TestWaitsEndWithTheWrite(t *testing.T) {
 
 func TestServerSentEvents(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
-	set(m, "/a/x", "1")
-	set(m, "/a/y", "two\nlines")
-	const target = "/v2/keys/a?wait=true&recursive=true&waitIndex=1&heartbeat=100ms"
-	stream := openStream(t, address, target, acceptEvents, "Last-Event-ID: 4")
-	want := "retry: 1000\nid: 4\n\nid: 5\nevent: set\n" +
-		`data: {"action":"set","node":{"key":"/a/y","value":"two\nlines","modifiedIndex":5,"createdIndex":5}}` + "\n\n: heartbeat\n"
-	if got := readThrough(t, stream, "heartbeat"); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	for range 1001 {
-		set(m, "/other", "v")
-	}
-	readThrough(t, stream, "id: 1006") // a quiet key's stream keeps up with the history
-
-	readThrough(t, openStream(t, address, target, acceptEvents), `data: {"errorCode":401`)
-	for _, cleared := range []string{"/v2/events?since=4", "/v2/keys/a?atIndex=4"} {
-		if _, text := request(t, address, "GET", cleared, ""); !strings.Contains(text, `"errorCode":401`) {
-			t.Errorf("%s: %s", cleared, text)
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		address := serve(t, m, httpapi.Config{})
+		set(m, "/a/x", "1")
+		set(m, "/a/y", "two\nlines")
+		const target = "/v2/keys/a?wait=true&recursive=true&waitIndex=1&heartbeat=100ms"
+		stream := openStream(t, address, target, acceptEvents, "Last-Event-ID: 4")
+		want := "retry: 1000\nid: 4\n\nid: 5\nevent: set\n" +
+			`data: {"action":"set","node":{"key":"/a/y","value":"two\nlines","modifiedIndex":5,"createdIndex":5}}` + "\n\n: heartbeat\n"
+		if got := readThrough(t, stream, "heartbeat"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
-	}
-	m.fail(cluster.ErrStopped)
-	for _, unavailable := range []string{address, run(t, httpapi.NewStartingServer(httpapi.Config{}))} {
-		readThrough(t, openStream(t, unavailable, target, acceptEvents), "retry: ")
-	}
+		for range 1001 {
+			set(m, "/other", "v")
+		}
+		readThrough(t, stream, "id: 1006") // a quiet key's stream keeps up with the history
+
+		readThrough(t, openStream(t, address, target, acceptEvents), `data: {"errorCode":401`)
+		for _, cleared := range []string{"/v2/events?since=4", "/v2/keys/a?atIndex=4"} {
+			if _, text := request(t, address, "GET", cleared, ""); !strings.Contains(text, `"errorCode":401`) {
+				t.Errorf("%s: %s", cleared, text)
+			}
+		}
+		m.fail(cluster.ErrStopped)
+		for _, unavailable := range []string{address, run(t, httpapi.NewStartingServer(httpapi.Config{}))} {
+			readThrough(t, openStream(t, unavailable, target, acceptEvents), "retry: ")
+		}
+	})
 }
 
 func TestStreamHeartbeatAndEnd(t *testing.T) {
 	t.Parallel()
-	m := newMember(t)
-	s := httpapi.NewServer(m, httpapi.Config{})
-	address := run(t, s)
-	const target = "/v2/keys/a?wait=true&stream=true"
-	if rest, err := io.ReadAll(openStream(t, address, target+"&timeout=10ms")); err != nil || len(rest) > 0 {
-		t.Errorf("after the timeout: %q, %v", rest, err)
-	}
-	stream := openStream(t, address, target+"&heartbeat=0.1&encoding=base64")
-	if got := readThrough(t, stream, "\n"); got != "\n" {
-		t.Errorf("got %q, want a heartbeat", got)
-	}
-	set(m, "/a", "\xff")
-	readThrough(t, stream, `"value":"/w==","encoding":"base64"`)
-	if err := s.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadAll(stream); err != nil || m.hub.Watchers() != 0 {
-		t.Errorf("after Close: %v, %d watchers", err, m.hub.Watchers())
-	}
+	simtest.Run(t, func(t *testing.T) {
+		m := newMember(t)
+		s := httpapi.NewServer(m, httpapi.Config{})
+		address := run(t, s)
+		const target = "/v2/keys/a?wait=true&stream=true"
+		if rest, err := io.ReadAll(openStream(t, address, target+"&timeout=10ms")); err != nil || len(rest) > 0 {
+			t.Errorf("after the timeout: %q, %v", rest, err)
+		}
+		stream := openStream(t, address, target+"&heartbeat=0.1&encoding=base64")
+		if got := readThrough(t, stream, "\n"); got != "\n" {
+			t.Errorf("got %q, want a heartbeat", got)
+		}
+		set(m, "/a", "\xff")
+		readThrough(t, stream, `"value":"/w==","encoding":"base64"`)
+		if err := s.Close(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.ReadAll(stream); err != nil || m.hub.Watchers() != 0 {
+			t.Errorf("after Close: %v, %d watchers", err, m.hub.Watchers())
+		}
+	})
 }
 
 func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
@@ -146,9 +152,9 @@ func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
 	for _, target := range []string{"/v2/events?", "/v2/keys/a?timeout=1h&", "/v2/keys/a?stream=true&hidden=true&"} {
 		c := openConn(t, address)
 		fmt.Fprintf(c, "GET %swait=true HTTP/1.1\r\nHost: witan\r\n\r\n", target)
-		eventually(t, target+" waits", func() bool { return m.hub.Watchers() == 1 })
+		poll.Until(t, target+" waits", func() bool { return m.hub.Watchers() == 1 })
 		c.close()
-		eventually(t, target+" has ended", func() bool { return m.hub.Watchers() == 0 })
+		poll.Until(t, target+" has ended", func() bool { return m.hub.Watchers() == 0 })
 	}
 }
 
@@ -173,5 +179,5 @@ func TestUnparkedWatchEndsWithClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.close()
-	eventually(t, "the watch has ended", func() bool { return m.hub.Watchers() == 0 })
+	poll.Until(t, "the watch has ended", func() bool { return m.hub.Watchers() == 0 })
 }

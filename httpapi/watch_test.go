@@ -17,6 +17,8 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // The response header of a watch is sent before any event.
@@ -93,7 +95,7 @@ func TestWatchEndsWithClient(t *testing.T) {
 			t.Errorf("%s: %d watchers", target, n)
 		}
 		c.close()
-		eventually(t, "the watcher is gone", func() bool { return m.hub.Watchers() == 0 })
+		poll.Until(t, "the watcher is gone", func() bool { return m.hub.Watchers() == 0 })
 	}
 }
 
@@ -114,7 +116,7 @@ func TestWatchHistoryCleared(t *testing.T) {
 // overrun starts a stream and writes more than its queue and the buffers of
 // the connection hold, without reading any of it. It returns the index of the
 // last event.
-func overrun(t *testing.T, writeTimeout time.Duration) (m *member, c *conn, resp *http.Response, last int) {
+func overrun(t *testing.T, writeTimeout time.Duration, events int) (m *member, c *conn, resp *http.Response, last int) {
 	t.Helper()
 	m = newMember(t)
 	c = openConn(t, serve(t, m, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}}))
@@ -123,15 +125,15 @@ func overrun(t *testing.T, writeTimeout time.Duration) (m *member, c *conn, resp
 		t.Fatal(err)
 	}
 	value := strings.Repeat("x", 64<<10)
-	for range 600 {
+	for range events {
 		set(m, "/a", value)
 	}
-	return m, c, resp, 3 + 600
+	return m, c, resp, 3 + events
 }
 
 // A slow reader that resumes gets every event, in order.
 func TestSlowReaderGetsEverything(t *testing.T) {
-	_, c, resp, last := overrun(t, time.Hour)
+	_, c, resp, last := overrun(t, time.Hour, 600)
 	body := bufio.NewReader(resp.Body)
 	for index := 4; index <= last; index++ {
 		_ = c.SetDeadline(time.Now().Add(testTimeout)) // for each: reading the past is slow with the race detector
@@ -144,17 +146,16 @@ func TestSlowReaderGetsEverything(t *testing.T) {
 
 // A client that never reads holds a goroutine only until the write timeout.
 func TestStuckReaderIsCutOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes as long as a client may take over one event")
-	}
-	m, _, _, _ := overrun(t, httpserver.WriteTimeout)
-	stacks := make([]byte, 4<<20)
-	streaming := func() bool {
-		n := runtime.Stack(stacks, true)
-		return bytes.Contains(stacks[:n], []byte(".writeBlocking("))
-	}
-	eventually(t, "the write blocks", func() bool { return streaming() || m.hub.Watchers() == 0 })
-	eventually(t, "it is given up", func() bool { return m.hub.Watchers() == 0 && !streaming() })
+	simtest.Run(t, func(t *testing.T) {
+		m, _, _, _ := overrun(t, httpserver.WriteTimeout, 60) // a simulated connection holds little
+		stacks := make([]byte, 4<<20)
+		streaming := func() bool {
+			n := runtime.Stack(stacks, true)
+			return bytes.Contains(stacks[:n], []byte(".writeBlocking("))
+		}
+		poll.Until(t, "the write blocks", func() bool { return streaming() || m.hub.Watchers() == 0 })
+		poll.Until(t, "it is given up", func() bool { return m.hub.Watchers() == 0 && !streaming() })
+	})
 }
 
 // Many long polls all get the first event, with the same bytes.
@@ -204,7 +205,7 @@ func TestLongPollAfterLongPoll(t *testing.T) {
 	})
 	c := openConn(t, address)
 	next := uint64(4)
-	for deadline := time.Now().Add(testTimeout); next < 4+writes; {
+	for next < 4+writes {
 		resp, err := c.do("GET", fmt.Sprintf("/v2/keys/a?wait=true&waitIndex=%d", next), "", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -217,9 +218,6 @@ func TestLongPollAfterLongPoll(t *testing.T) {
 			t.Fatalf("from %d: got %s", next, text)
 		}
 		next++
-		if time.Now().After(deadline) {
-			t.Fatal("too slow")
-		}
 	}
 }
 
@@ -243,9 +241,9 @@ func TestLongPollMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "all wait", func() bool { return m.hub.Watchers() == clients })
+	poll.Until(t, "all wait", func() bool { return m.hub.Watchers() == clients })
 	// The last handlers may still be running, and hold memory.
-	eventually(t, "the memory is within the limit", func() bool {
+	poll.Until(t, "the memory is within the limit", func() bool {
 		each := (memoryInUse() - before) / clients
 		t.Logf("a waiting long poll takes %d bytes", each)
 		return each <= limit

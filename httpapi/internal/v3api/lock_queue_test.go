@@ -9,6 +9,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/internal/flatapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
 )
 
 // hangingSpace is a member that hangs before one transaction, until wake is closed.
@@ -30,7 +32,7 @@ func (s *hangingSpace) Txn(ctx context.Context, r *pb.TxnRequest, reserve flatap
 func startSpace(t *testing.T) flatapi.Space {
 	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
 	var space flatapi.Space
-	clustertest.Eventually(t, "the flat key space has a leader", func() bool {
+	poll.Until(t, "the flat key space has a leader", func() bool {
 		var err error
 		space, err = node.Flat()
 		return err == nil && space.Leader() != 0
@@ -40,7 +42,6 @@ func startSpace(t *testing.T) flatapi.Space {
 
 func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 	t.Parallel()
-	space := startSpace(t)
 	for name, c := range map[string]struct {
 		hangsAfter int
 		want       string // the value of a later call, which must stay; "" if there is none
@@ -51,45 +52,49 @@ func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 		"gives up while in the queue": {1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			must := func(err error) {
-				t.Helper()
-				if err != nil {
-					t.Fatal(err)
+			t.Parallel()
+			simtest.Run(t, func(t *testing.T) {
+				space := startSpace(t)
+				must := func(err error) {
+					t.Helper()
+					if err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-			ctx, q := t.Context(), newQueue(space, []byte(name))
-			holder, _, err := q.acquire(ctx, 0, nil, false)
-			must(err)
-			lease, err := space.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 600})
-			must(err)
-
-			hanging := &hangingSpace{Space: space, before: c.hangsAfter, hung: make(chan struct{}), wake: make(chan struct{})}
-			abandoned, giveUp := context.WithCancel(ctx)
-			ended := make(chan error)
-			go func() {
-				_, _, err := newQueue(hanging, []byte(name)).acquire(abandoned, lease.ID, []byte("abandoned"), true)
-				ended <- err
-			}()
-			<-hanging.hung
-			giveUp()
-			_, err = q.leave(ctx, holder.key, holder.is)
-			must(err)
-			if c.want != "" {
-				_, _, err = q.acquire(ctx, lease.ID, []byte(c.want), true)
+				ctx, q := t.Context(), newQueue(space, []byte(name))
+				holder, _, err := q.acquire(ctx, 0, nil, false)
 				must(err)
-			}
-			close(hanging.wake)
-			abandonedErr := <-ended
+				lease, err := space.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 600})
+				must(err)
 
-			r, err := space.Range(ctx, q.head(false), nil)
-			must(err)
-			got := ""
-			if len(r.Kvs) > 0 {
-				got = string(r.Kvs[0].Value)
-			}
-			if got != c.want {
-				t.Errorf("the first of the queue is %q, want %q; the abandoned call ended with %v", got, c.want, abandonedErr)
-			}
+				hanging := &hangingSpace{Space: space, before: c.hangsAfter, hung: make(chan struct{}), wake: make(chan struct{})}
+				abandoned, giveUp := context.WithCancel(ctx)
+				ended := make(chan error)
+				go func() {
+					_, _, err := newQueue(hanging, []byte(name)).acquire(abandoned, lease.ID, []byte("abandoned"), true)
+					ended <- err
+				}()
+				<-hanging.hung
+				giveUp()
+				_, err = q.leave(ctx, holder.key, holder.is)
+				must(err)
+				if c.want != "" {
+					_, _, err = q.acquire(ctx, lease.ID, []byte(c.want), true)
+					must(err)
+				}
+				close(hanging.wake)
+				abandonedErr := <-ended
+
+				r, err := space.Range(ctx, q.head(false), nil)
+				must(err)
+				got := ""
+				if len(r.Kvs) > 0 {
+					got = string(r.Kvs[0].Value)
+				}
+				if got != c.want {
+					t.Errorf("the first of the queue is %q, want %q; the abandoned call ended with %v", got, c.want, abandonedErr)
+				}
+			})
 		})
 	}
 }
@@ -97,30 +102,32 @@ func TestAbandonedCallKeepsLaterGrant(t *testing.T) {
 // An Unlock or Resign hangs; its client gives up, takes the same place again, and must keep it.
 func TestAbandonedReleaseKeepsLaterGrant(t *testing.T) {
 	t.Parallel()
-	space, ctx := startSpace(t), t.Context()
-	q := newQueue(space, []byte("lock"))
-	held, _, err := q.acquire(ctx, 0, nil, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hanging := &hangingSpace{Space: space, hung: make(chan struct{}), wake: make(chan struct{})}
-	abandoned, giveUp := context.WithCancel(ctx)
-	defer giveUp()
-	ended := make(chan error)
-	go func() {
-		_, err := newQueue(hanging, []byte("lock")).leave(abandoned, held.key, held.is)
-		ended <- err
-	}()
-	<-hanging.hung
-	giveUp()
-	if _, _, err := q.acquire(ctx, held.lease, nil, false); err != nil {
-		t.Fatal(err)
-	}
-	close(hanging.wake)
-	if err := <-ended; !errors.Is(err, context.Canceled) {
-		t.Errorf("the abandoned call ended with %v", err)
-	}
-	if r, err := space.Range(ctx, q.head(true), nil); err != nil || len(r.Kvs) != 1 {
-		t.Errorf("the later grant is gone: %v, %v", r, err)
-	}
+	simtest.Run(t, func(t *testing.T) {
+		space, ctx := startSpace(t), t.Context()
+		q := newQueue(space, []byte("lock"))
+		held, _, err := q.acquire(ctx, 0, nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		hanging := &hangingSpace{Space: space, hung: make(chan struct{}), wake: make(chan struct{})}
+		abandoned, giveUp := context.WithCancel(ctx)
+		defer giveUp()
+		ended := make(chan error)
+		go func() {
+			_, err := newQueue(hanging, []byte("lock")).leave(abandoned, held.key, held.is)
+			ended <- err
+		}()
+		<-hanging.hung
+		giveUp()
+		if _, _, err := q.acquire(ctx, held.lease, nil, false); err != nil {
+			t.Fatal(err)
+		}
+		close(hanging.wake)
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Errorf("the abandoned call ended with %v", err)
+		}
+		if r, err := space.Range(ctx, q.head(true), nil); err != nil || len(r.Kvs) != 1 {
+			t.Errorf("the later grant is gone: %v, %v", r, err)
+		}
+	})
 }
