@@ -132,7 +132,8 @@ func TestLargeRangeOverSlowAndCutLink(t *testing.T) {
 		if got, err := read(timeout / 4); !proto.Equal(got, want) || time.Since(begun) < 3*timeout {
 			t.Errorf("with a short cut: %d of %d keys after %v, %v", len(got.GetKvs()), len(want.Kvs), time.Since(begun), err)
 		}
-		expectStatus(t, "with a long cut", errOf(read(3*timeout)), "Unavailable")
+		// The member closes the connection in the middle of the message, which no status can follow.
+		expectStatus(t, "with a long cut", errOf(read(3*timeout)), "Internal unexpected EOF")
 		world.Heal()
 		expectStatus(t, "afterwards", errOf(c.Range(c.ctx, all)), "OK")
 	})
