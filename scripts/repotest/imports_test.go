@@ -61,7 +61,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/tlsconn", "durable pemfile tlserror", "it does not know what connections carry"},
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
-	{"cluster/clustertest", "cluster offline simtest freeport poll", "tests use the public API"},
+	{"cluster/clustertest", "cluster offline simtest poll", "tests use the public API"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth numbering", "it needs no Node"},
@@ -195,7 +195,8 @@ func TestImportsFollowLayers(t *testing.T) {
 		}
 		for _, imported := range append(p.TestImports, p.XTestImports...) {
 			own := strings.TrimPrefix(imported, module)
-			if matches("scripts/...", path) && matches("httpapi/... cluster/... store/... watch/...", own) {
+			// Only members in its own process can share the simulation's clock.
+			if matches("scripts/...", path) && path != "scripts/torture/simulation" && matches("httpapi/... cluster/... store/... watch/...", own) {
 				t.Errorf("the tests of %s must not import %s: scripts see the server from outside", path, own)
 			}
 		}

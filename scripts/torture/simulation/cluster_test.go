@@ -1,0 +1,211 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/check"
+)
+
+// servers is a cluster whose members serve both APIs. It implements harness.Subject. Only the test's goroutine may
+// call its methods, apart from dial.
+type servers struct {
+	t     *testing.T
+	world *simtest.World
+	nodes *clustertest.Cluster
+	logs  io.Writer
+	seats []*seat
+
+	addresses sync.Map // of the members' client ports, by the HOST:PORT of their seats
+}
+
+// seat is a member as clients know it. Its URL stays when another member takes its place, like a name in DNS.
+type seat struct {
+	harness.Member
+	node   int             // its number in servers.nodes
+	server *httpapi.Server // nil while it is stopped
+}
+
+// startServers starts a cluster, and makes it the subject of run. The members write their logs to logs.
+func startServers(t *testing.T, run *harness.Run, logs io.Writer) *servers {
+	c := run.Config
+	s := &servers{t: t, world: simtest.Of(t), logs: logs}
+	s.nodes = clustertest.Prepare(t, clustertest.Options{Members: c.Members, Groups: c.Groups, SnapshotCount: uint64(c.SnapshotCount)})
+	run.Subject, run.Endpoints = s, &harness.Endpoints{Dialer: s.dial}
+	for i := range c.Members {
+		name := fmt.Sprint("m", i)
+		s.seats = append(s.seats, &seat{Member: harness.Member{ID: i, Name: name, Client: "http://" + name + ":2379"}, node: i})
+		s.nodes.Config(i).Logger = s.logger(name)
+		run.Endpoints.Add(s.seats[i].Client)
+	}
+	t.Cleanup(func() {
+		s.world.Heal()
+		for _, m := range s.seats {
+			m.closeServer()
+		}
+	})
+	if err := s.Heal(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func (s *servers) logger(name string) zerolog.Logger {
+	return zerolog.New(s.logs).Level(zerolog.InfoLevel).With().Timestamp().Str("seat", name).Logger()
+}
+
+func (s *servers) node(m *seat) *cluster.Node { return s.nodes.Nodes[m.node] }
+
+func (s *servers) host(m *seat) *simtest.Host { return s.nodes.Host(m.node) }
+
+func (s *servers) dial(ctx context.Context, name string) (net.Conn, error) {
+	address, _ := s.addresses.Load(name)
+	return s.world.Client.Dial(ctx, address.(string))
+}
+
+// serve opens the client port of a member that runs.
+func (s *servers) serve(m *seat) {
+	l := simtest.Listen(s.t, s.host(m))
+	server := httpapi.NewServer(s.node(m), httpapi.Config{Logger: s.logger(m.Name)})
+	go func() { _ = server.Serve(l) }() // clients notice if it ends
+	m.server = server
+	s.addresses.Store(m.Name+":2379", l.Addr().String())
+}
+
+// closeServer aborts the requests in progress.
+func (m *seat) closeServer() {
+	if m.server != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+		defer cancel()
+		_ = m.server.Close(ctx) // it reports that it aborted them
+		m.server = nil
+	}
+}
+
+// stop stops a member, if it runs.
+func (s *servers) stop(m *seat) {
+	if m.server != nil {
+		s.host(m).SlowDisk(0) // it cannot close on a stalled disk
+		m.closeServer()
+		s.nodes.Stop(m.node)
+	}
+}
+
+// wipe stops a member and deletes its data. At its next start it replaces its former self.
+func (s *servers) wipe(m *seat) {
+	s.stop(m)
+	s.nodes.PutData(m.node, "")
+	c := s.nodes.Config(m.node)
+	c.Join, c.ReplaceLostSelf, c.InitialCluster = cluster.JoinAuto, true, nil
+	for _, other := range s.seats {
+		o := s.nodes.Config(other.node)
+		c.InitialCluster = append(c.InitialCluster, cluster.Peer{Name: o.Name, URLs: o.AdvertisePeerURLs})
+	}
+}
+
+// replace adds a member on a new host, removes m through another member, and gives the new one its seat.
+func (s *servers) replace(m *seat) {
+	by, old := s.seats[(m.ID+1)%len(s.seats)], s.node(m)
+	added := s.nodes.Join(by.node)
+	poll.UntilNil(s.t, func() error {
+		err := s.node(by).RemoveMember(s.t.Context(), old.Status().ID)
+		select {
+		case <-old.Removed():
+			return nil
+		default:
+			return errors.Join(fmt.Errorf("%s is not removed", m.Name), err)
+		}
+	})
+	s.stop(m)
+	m.node = added
+	s.serve(m)
+}
+
+// leader returns the seat that leads the v3 API or else the first key group, or nil if there is none.
+func (s *servers) leader(v3 bool) *seat {
+	for _, m := range s.seats {
+		if m.server == nil {
+			continue
+		}
+		if st := s.node(m).Status(); v3 && st.Added[0].Leader == st.ID || !v3 && st.Leader == st.ID {
+			return m
+		}
+	}
+	return nil
+}
+
+func (s *servers) Members() (all []harness.Member) {
+	for _, m := range s.seats {
+		all = append(all, m.Member)
+	}
+	return all
+}
+
+// Heal also mends all links and disks, and waits until every member votes in every group.
+func (s *servers) Heal(ctx context.Context) error {
+	s.world.Heal()
+	stopped := slices.DeleteFunc(slices.Clone(s.seats), func(m *seat) bool { return m.server != nil })
+	var nodes []int
+	for _, m := range stopped {
+		nodes = append(nodes, m.node)
+	}
+	s.nodes.Restart(nodes...)
+	for _, m := range stopped {
+		s.serve(m)
+	}
+	return poll.For(harness.ConvergeTimeout, func() error {
+		for _, m := range s.seats {
+			if err := s.whole(ctx, s.node(m)); err != nil {
+				return fmt.Errorf("%s: %w", m.Name, err)
+			}
+		}
+		return nil
+	})
+}
+
+// whole returns nil if n has all its groups, each with a quorum and a voter for every seat.
+func (s *servers) whole(ctx context.Context, n *cluster.Node) error {
+	select {
+	case err := <-n.Failed():
+		s.t.Fatalf("a member failed: %v", err)
+	default:
+	}
+	st := n.Status()
+	if len(st.Added) == 0 {
+		return errors.New("no group for the v3 API")
+	}
+	voters := []int{len(n.Members()), len(st.Meta.Voters), len(st.Added[0].Voters)}
+	for _, g := range st.Groups {
+		voters = append(voters, len(g.Voters))
+	}
+	if slices.Min(voters) != len(s.seats) || slices.Max(voters) != len(s.seats) {
+		return fmt.Errorf("the numbers of members and voters are %v", voters)
+	}
+	return n.Healthy(ctx)
+}
+
+func (s *servers) Digests(context.Context) (all []check.Digest, _ error) {
+	for _, m := range s.seats {
+		st := s.node(m).Status()
+		groups := append(st.Groups, cluster.GroupStatus{RaftIndex: st.Added[0].RaftIndex, Hash: st.Added[0].Hash})
+		for i, g := range groups {
+			all = append(all, check.Digest{Member: m.Name, Group: i, RaftIndex: g.RaftIndex, Hash: fmt.Sprintf("%x", g.Hash)})
+		}
+	}
+	return all, nil
+}

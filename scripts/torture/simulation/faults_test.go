@@ -1,0 +1,165 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/witan-kv/witan/internal/simtest"
+	"github.com/witan-kv/witan/scripts/torture/harness"
+	"github.com/witan-kv/witan/scripts/torture/internal/history"
+)
+
+const ms = time.Millisecond
+
+// aftermath is how long a request may hang after a fault is healed: a member gives up on it after 7 s.
+const aftermath = 8 * time.Second
+
+// fault is something that happens to the member m, and lasts until the cluster is healed.
+type fault struct {
+	name   string
+	slow   bool // it only slows m down, which must cost nobody a lease
+	alone  bool // it changes the members, so all earlier faults are healed first
+	inject func(n *nemesis, m *seat) (detail any)
+}
+
+var faults = []fault{
+	{name: "isolate", inject: func(n *nemesis, m *seat) any { return n.link(m, cut, cut) }},
+	{name: "cut outgoing", inject: func(n *nemesis, m *seat) any { return n.link(m, cut, simtest.Link{}) }},
+	{name: "cut incoming", inject: func(n *nemesis, m *seat) any { return n.link(m, simtest.Link{}, cut) }},
+	{name: "cut one link", inject: func(n *nemesis, m *seat) any {
+		other := n.after(m, 1+n.rng.IntN(len(n.seats)-1))
+		simtest.Partition(n.hosts(m), n.hosts(other))
+		return "to " + other.Name
+	}},
+	{name: "split", inject: func(n *nemesis, m *seat) any {
+		all := append(n.hosts(m), n.others(m)...)
+		simtest.Partition(all[:2], all[2:])
+		return "with " + n.after(m, 1).Name
+	}},
+	{name: "cut off clients", inject: func(n *nemesis, m *seat) any {
+		n.host(m).SetLink(n.world.Client, cut)
+		if n.rng.IntN(2) == 0 {
+			return "answers only"
+		}
+		n.world.Client.SetLink(n.host(m), cut)
+		return "both ways"
+	}},
+	{name: "delay", slow: true, inject: func(n *nemesis, m *seat) any {
+		l := simtest.Link{Delay: n.between(10*ms, 200*ms)}
+		return n.link(m, l, l)
+	}},
+	{name: "throttle", inject: func(n *nemesis, m *seat) any {
+		l := simtest.Link{BytesPerSecond: 2000 << n.rng.IntN(5)}
+		return n.link(m, l, l)
+	}},
+	{name: "slow disk", slow: true, inject: func(n *nemesis, m *seat) any {
+		d := n.between(20*ms, 1500*ms)
+		n.host(m).SlowDisk(d)
+		return d
+	}},
+	{name: "stall disk", slow: true, inject: func(n *nemesis, m *seat) any { n.host(m).StallDisk(); return "" }},
+	{name: "stop", inject: func(n *nemesis, m *seat) any { n.stop(m); return "" }},
+	{name: "vanish", inject: func(n *nemesis, m *seat) any { // it cannot hand over what it leads
+		n.link(m, cut, cut)
+		n.stop(m)
+		return ""
+	}},
+	{name: "stop all", inject: func(n *nemesis, m *seat) any {
+		n.world.Heal() // nobody waits for a stalled disk
+		for i := range n.seats {
+			n.stop(n.after(m, i))
+		}
+		return ""
+	}},
+	{name: "lose disk", alone: true, inject: func(n *nemesis, m *seat) any { n.wipe(m); return "" }},
+	{name: "replace", alone: true, inject: func(n *nemesis, m *seat) any {
+		l := simtest.Link{Delay: n.between(ms, 50*ms)}
+		defer n.replace(m)
+		return n.link(m, l, l)
+	}},
+}
+
+var cut = simtest.Link{Cut: true}
+
+// nemesis injects faults. What it draws does not depend on the state of the cluster.
+type nemesis struct {
+	*servers
+	run  *harness.Run
+	rng  *rand.Rand
+	deck []int // the faults that are still to come before any comes again
+
+	outages history.Stalls // when a holder may have lost its lease through no fault of the cluster
+}
+
+// episode injects overlapping faults, each after up to gap, and heals them. Half of them are aimed at a leader.
+func (n *nemesis) episode(ctx context.Context, count int, gap time.Duration) error {
+	begin, slow := n.run.Now(), count == 1
+	for i := range count {
+		if len(n.deck) == 0 {
+			n.deck = n.rng.Perm(len(faults))
+		}
+		f, m := faults[n.deck[0]], n.seats[n.rng.IntN(len(n.seats))]
+		n.deck, slow = n.deck[1:], slow && f.slow
+		if f.alone && i > 0 {
+			if err := n.heal(ctx); err != nil {
+				return err
+			}
+		}
+		if aim := n.rng.IntN(4); aim < 2 {
+			m = cmp.Or(n.leader(aim == 0), m)
+		}
+		n.run.Logf("%s %s", f.name, m.Name) // first, in case it does not return
+		if detail := fmt.Sprint(f.inject(n, m)); detail != "" {
+			n.run.Logf("    %s", detail)
+		}
+		n.run.Report.CountFault(f.name)
+		time.Sleep(n.between(gap/8, gap))
+	}
+	err := n.heal(ctx)
+	if !slow {
+		if last := len(n.outages) - 1; last >= 0 {
+			begin = max(begin, n.outages[last].End)
+		}
+		n.outages = append(n.outages, history.Stall{Begin: begin, End: n.run.Now() + aftermath})
+	}
+	return err
+}
+
+func (n *nemesis) heal(ctx context.Context) error {
+	n.run.Logf("heal")
+	return n.Heal(ctx)
+}
+
+func (n *nemesis) between(low, high time.Duration) time.Duration {
+	return harness.Between(n.rng, low, high).Truncate(ms)
+}
+
+// after returns the i-th seat after m, in a ring.
+func (n *nemesis) after(m *seat, i int) *seat { return n.seats[(m.ID+i)%len(n.seats)] }
+
+func (n *nemesis) hosts(m *seat) []*simtest.Host { return []*simtest.Host{n.host(m)} }
+
+func (n *nemesis) others(m *seat) (all []*simtest.Host) {
+	for i := 1; i < len(n.seats); i++ {
+		all = append(all, n.host(n.after(m, i)))
+	}
+	return all
+}
+
+// link changes the ways between m and the other members, and describes them unless they are cut.
+func (n *nemesis) link(m *seat, out, in simtest.Link) string {
+	for _, other := range n.others(m) {
+		n.host(m).SetLink(other, out)
+		other.SetLink(n.host(m), in)
+	}
+	switch {
+	case out.Delay > 0:
+		return fmt.Sprint(out.Delay, " each way")
+	case out.BytesPerSecond > 0:
+		return fmt.Sprint(out.BytesPerSecond, " bytes a second")
+	}
+	return ""
+}

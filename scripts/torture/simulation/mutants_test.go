@@ -1,0 +1,70 @@
+package simulation
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var buildMutants = flag.Bool("mutants", false, "compile each mutant of the server, and require that the simulation finds it")
+
+// mutants are faults that are put into the server on purpose: in file, right becomes wrong.
+var mutants = []struct{ name, file, right, wrong, checks string }{
+	{
+		"a quorum read skips ReadIndex", "cluster/read.go",
+		"r.Quorum || r.Seen > frontier", "r.Seen > frontier",
+		"linearizable",
+	},
+	{
+		"a renewal is acknowledged and not counted", "store/flat/lease.go",
+		"tx.renew(id, l.ttl)", "",
+		"v3-lease-early",
+	},
+	{
+		"a watcher that is far behind skips an event", "watch/internal/hub/catchup.go",
+		"page := h.tail.page(i, buf[:])", "if h.tail.n-i > 20 { i++ }; page := h.tail.page(i, buf[:])",
+		"watch|v3-watch|v3-dense",
+	},
+}
+
+// TestMutants checks that each mutant still fits the source. With -mutants it also runs the simulation on each,
+// through an overlay that leaves the source as it is.
+func TestMutants(t *testing.T) {
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			file, err := filepath.Abs(filepath.Join("../../..", m.file))
+			must(t, err)
+			source, err := os.ReadFile(file)
+			must(t, err)
+			if n := strings.Count(string(source), m.right); n != 1 {
+				t.Fatalf("%s has %q %d times, want once: adapt the mutant", m.file, m.right, n)
+			}
+			if !*buildMutants {
+				return
+			}
+			mutated, overlay := filepath.Join(t.TempDir(), "mutated.go"), filepath.Join(t.TempDir(), "overlay.json")
+			replace, err := json.Marshal(map[string]any{"Replace": map[string]string{file: mutated}})
+			must(t, err)
+			must(t, os.WriteFile(overlay, replace, 0o600))
+			must(t, os.WriteFile(mutated, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
+			out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-failfast", "-run", "TestPromises", ".", "-seeds", "5").CombinedOutput()
+			violation := regexp.MustCompile(`(?m)^ +(` + m.checks + `): .*`).Find(out)
+			if err == nil || violation == nil {
+				t.Fatalf("no violation of %s: %v\n%s", m.checks, err, out)
+			}
+			t.Logf("%s\n%s", regexp.MustCompile(`seed \d+ failed after .*`).Find(out), violation)
+		})
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
