@@ -12,23 +12,14 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
-	"github.com/witan-kv/witan/internal/freeport"
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
-
-// startTimeout limits every wait. It is long because of race-detector builds on busy machines, where
-// members with several groups can need more than a minute to restart.
-const startTimeout = 3 * time.Minute
-
-// requestTimeout lets a request outlast the elections that a starved process goes through. A test that
-// waits for a request to time out sets a shorter one.
-const requestTimeout = 40 * time.Second
 
 // simulatedMemory gives a member in simulated time the smallest buffers. Clearing those of the full size
 // takes a third of the CPU of a test.
@@ -89,9 +80,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if o.SnapshotCount > 0 {
 			cfg.SnapshotCount = o.SnapshotCount
 		}
-		if simtest.Of(tb) == nil {
-			cfg.Heartbeat, cfg.ElectionTimeout, cfg.RequestTimeout = electionTimeout/10, electionTimeout, requestTimeout
-		} else {
+		if simtest.Of(tb) != nil {
 			cfg.MemoryLimit = simulatedMemory
 		}
 		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
@@ -116,13 +105,11 @@ func (c *Cluster) place(cfg *cluster.Config, dir string) {
 }
 
 func (c *Cluster) newPeerURL(cfg *cluster.Config) {
-	var address string
+	network := simtest.NetworkOf(c.tb)
 	if host, ok := cfg.PeerNetwork.(*simtest.Host); ok {
-		address = host.FreeAddress()
-	} else {
-		address = freeport.Address(c.tb)
+		network = host
 	}
-	cfg.ListenPeerURLs = []string{"http://" + address}
+	cfg.ListenPeerURLs = []string{"http://" + network.FreeAddress()}
 	cfg.AdvertisePeerURLs = cfg.ListenPeerURLs
 }
 
@@ -142,7 +129,7 @@ func (c *Cluster) Stop(i int) {
 // Restart starts stopped members and returns when they have caught up.
 func (c *Cluster) Restart(members ...int) {
 	c.tb.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), poll.Limit)
 	defer cancel()
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup
@@ -175,7 +162,7 @@ func (c *Cluster) JoinLearner(by int) int {
 
 func (c *Cluster) join(add func(context.Context, cluster.PeerURLs) (cluster.Member, error)) int {
 	c.tb.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), poll.Limit)
 	defer cancel()
 	cfg := c.next()
 	if _, err := add(ctx, cfg.AdvertisePeerURLs); err != nil {
@@ -215,15 +202,10 @@ func (c *Cluster) startJoining(ctx context.Context, cfg cluster.Config) int {
 // Config returns the configuration of a member, to be changed before a Restart.
 func (c *Cluster) Config(i int) *cluster.Config { return &c.configs[i] }
 
-// Eventually polls a condition until it holds, at most for startTimeout.
+// Eventually polls a condition until it holds, for a minute at most.
 func Eventually(tb testing.TB, what string, condition func() bool) {
 	tb.Helper()
-	for deadline := time.Now().Add(startTimeout); !condition(); {
-		if time.Now().After(deadline) {
-			tb.Fatalf("waited too long until %s", what)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+	poll.Until(tb, what, condition)
 }
 
 func (c *Cluster) stopAll() {
