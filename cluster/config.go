@@ -103,10 +103,10 @@ type Config struct {
 	// not block, and may be nil.
 	Waiting func(what string)
 
-	// Now is the time source of the group clocks (docs/internals/design.md §5), and of the first
-	// index of a restored or recovered cluster. nil means time.Now.
+	// Now is the time source of the group clocks (docs/internals/design.md §5). nil means time.Now.
 	Now func() time.Time
-	// WallClock gives the time that is stored with each write of the v3 API. nil means time.Now.
+	// WallClock gives the time that is stored with each write of the v3 API, and the first index of a
+	// restored or recovered cluster. nil means time.Now.
 	WallClock func() time.Time
 	// SyncDelay is called in each write to the raft log. A test sleeps in it, for a slow disk. It may be nil.
 	SyncDelay func()
@@ -194,6 +194,6 @@ func (c *Config) Offline() offline.Config {
 	return offline.Config{
 		DataDir: c.DataDir, EventHistory: c.EventHistory, MemoryLimit: c.MemoryLimit, Logger: c.Logger,
 		Name: c.Name, Token: c.Token, Groups: c.Groups, InitialCluster: c.InitialCluster, PeerURLs: c.AdvertisePeerURLs,
-		MaxClusterVersion: c.MaxClusterVersion, Now: c.Now,
+		MaxClusterVersion: c.MaxClusterVersion, Now: c.WallClock,
 	}
 }

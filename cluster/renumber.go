@@ -48,7 +48,7 @@ func (n *Node) agreeOnFirstNumber(ctx context.Context, groups []*group) (uint64,
 		highest = max(highest, index)
 	}
 	var patience time.Duration
-	if len(n.id.Members) > 1 && !numbering.ClockServes(n.cfg.Now(), highest) {
+	if len(n.id.Members) > 1 && !numbering.ClockServes(n.cfg.WallClock(), highest) {
 		patience = n.metaGroup.Timeout
 	}
 	for turn := time.After(patience); ; {
@@ -61,7 +61,7 @@ func (n *Node) agreeOnFirstNumber(ctx context.Context, groups []*group) (uint64,
 		case <-ctx.Done():
 			return 0, context.Cause(ctx)
 		case <-turn:
-			if err := n.members.Renumber(ctx, numbering.First(n.cfg.Now(), highest, n.log)); err != nil {
+			if err := n.members.Renumber(ctx, numbering.First(n.cfg.WallClock(), highest, n.log)); err != nil {
 				return 0, err
 			}
 		}

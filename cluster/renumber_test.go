@@ -106,7 +106,7 @@ func TestFoundersAgreeOnTheFirstNumber(t *testing.T) {
 			}
 		}
 		before := time.Now()
-		c.Config(0).Now = func() time.Time { return time.Unix(0, 0).Add(time.Since(before)) }
+		c.Config(0).WallClock = func() time.Time { return time.Unix(0, 0).Add(time.Since(before)) }
 		c.Restart(0, 1)
 		seen := raiseNumbers(t, c.Nodes[0], "a")
 		c.Restart(2)
