@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // Members that register concurrently all get the same list. One more finds the cluster full.
@@ -163,11 +163,7 @@ func TestDuplicateID(t *testing.T) {
 	first, second := member(1), member(1)
 	second.Name = "other"
 	done := join(t, at(u), first)
-	for end := time.Now().Add(testTimeout); len(registrations(t, u)) == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the first does not register")
-		}
-	}
+	poll.Until(t, "the first has registered", func() bool { return len(registrations(t, u)) > 0 })
 	got := wait(t, join(t, at(u), second))
 	want := `is registered as "m1=http://10.0.0.1:2380", this member is "other=http://10.0.0.1:2380"`
 	if got.err == nil || !strings.Contains(got.err.Error(), want) {

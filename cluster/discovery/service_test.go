@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // testTimeout is how long anything may take before a test gives up.
@@ -193,8 +194,7 @@ func TestRequests(t *testing.T) {
 		"GET " + first,
 		"GET " + first + "?wait=true&recursive=true&waitIndex=6",
 	}
-	for end := time.Now().Add(testTimeout); len(f.requests()) < len(want) && time.Now().Before(end); time.Sleep(time.Millisecond) {
-	}
+	poll.Until(t, "the member waits", func() bool { return len(f.requests()) >= len(want) })
 	set(t, f.service, "TestRequests/bb", "b=http://10.0.0.2:2380")
 	want = append(want, "GET "+first+"/_config/size", "GET "+first)
 	got := wait(t, done)

@@ -17,6 +17,8 @@ import (
 	pb "github.com/lni/dragonboat/v4/raftpb"
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
+
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 const (
@@ -177,15 +179,12 @@ func TestReconnect(t *testing.T) {
 		t.Fatalf("a member out of reach is an error: %v", err)
 	}
 	b := startMember(t, bob, where)
-	deadline := time.Now().Add(time.Minute)
-	for len(b.messages) == 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("no message arrived after the member came back")
-		}
+	poll.Until(t, "a message has arrived after the member came back", func() bool {
 		if err := conn.SendMessageBatch(batchFrom(alice, bob, 2)); err != nil {
 			t.Fatal(err)
 		}
-	}
+		return len(b.messages) > 0
+	})
 }
 
 // The first message after a restart of the receiver must arrive. Between two followers it is a

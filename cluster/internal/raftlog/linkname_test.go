@@ -14,6 +14,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // laggard is a transport to a follower that acknowledges no entry. Once it is awake, it answers heartbeats and
@@ -78,10 +79,8 @@ func TestMessageToALaggingFollowerIsBounded(t *testing.T) {
 	replica.ShardID, replica.OrderedConfigChange = shard, false
 	must(t, host.StartReplica(map[uint64]string{1: hostConfig.RaftAddress}, false, func(_, _ uint64) sm.IStateMachine { return fixedState{} }, replica))
 	onceElected := func(request func() error) {
-		err := request()
-		for ; errors.Is(err, dragonboat.ErrShardNotReady) && ctx.Err() == nil; err = request() {
-			time.Sleep(c.Timing.Tick)
-		}
+		var err error
+		poll.Until(t, "there is a leader", func() bool { err = request(); return !errors.Is(err, dragonboat.ErrShardNotReady) })
 		must(t, err)
 	}
 	onceElected(func() error { return host.SyncRequestAddNonVoting(ctx, shard, 2, "follower", 0) })

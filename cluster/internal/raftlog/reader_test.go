@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
 	"github.com/witan-kv/witan/cluster/peer"
+	"github.com/witan-kv/witan/internal/poll"
 )
 
 // testConfig configures the only member of a cluster.
@@ -72,14 +73,12 @@ func TestLogReadsWhatDragonboatWrote(t *testing.T) {
 	h := mustOpen(t, c)
 	must(t, h.StartMetaGroup(func(_, _ uint64) sm.IStateMachine { return fixedState{snapshot: state} }))
 	propose := func(data string) {
-		for {
-			_, err := h.SyncPropose(ctx, h.GetNoOPSession(catalog.MetaShard), []byte(data))
-			if !errors.Is(err, dragonboat.ErrShardNotReady) {
-				must(t, err)
-				return
-			}
-			time.Sleep(c.Timing.Tick) // no leader yet
-		}
+		var err error
+		poll.Until(t, "there is a leader", func() bool {
+			_, err = h.SyncPropose(ctx, h.GetNoOPSession(catalog.MetaShard), []byte(data))
+			return !errors.Is(err, dragonboat.ErrShardNotReady)
+		})
+		must(t, err)
 	}
 	propose("before")
 	index, err := h.SyncRequestSnapshot(ctx, catalog.MetaShard, dragonboat.SnapshotOption{})

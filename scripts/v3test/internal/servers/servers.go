@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 	"github.com/witan-kv/witan/scripts/internal/secure"
 )
@@ -33,14 +34,8 @@ func Context(t *testing.T) context.Context {
 // Eventually calls check until it returns nil, and fails the test after Patience.
 func Eventually(t *testing.T, check func() error) {
 	t.Helper()
-	for end := time.Now().Add(Patience); ; time.Sleep(20 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
+	if err := poll.For(Patience, check); err != nil {
+		t.Fatal(err)
 	}
 }
 
