@@ -18,7 +18,6 @@ var builds sync.Map
 
 // Binary returns the path of cmd/NAME, built into bin/test once per process.
 // If $WITANTEST_BIN is a directory that has NAME, that file is used instead.
-// Under -short it skips the test.
 func Binary(t testing.TB, name string) string {
 	t.Helper()
 	launch.SkipIfShort(t)

@@ -1,5 +1,5 @@
 // Package witantest runs real servers for the tests of this repository: witan,
 // built from the source, and etcd where it is installed. They listen on free
 // loopback ports and are killed when the test ends. Under -short such a test
-// is skipped.
+// of this repository is skipped.
 package witantest
