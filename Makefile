@@ -11,7 +11,8 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # The CPU profile for profile-guided optimisation (make profile).
 PROFILE := cmd/witan/load.pgo
 
-GO_BUILD := CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -ldflags '$(LDFLAGS)'
+BUILD_FLAGS ?= -trimpath -pgo=$(PROFILE)
+GO_BUILD = CGO_ENABLED=0 go build $(BUILD_FLAGS) -ldflags '$(LDFLAGS)'
 
 # Half of a first run of the checks is compiling, which is faster without cgo, debug information and inlining.
 # All that is neither shipped nor measured is compiled this way, and so only once.
@@ -75,30 +76,49 @@ build: ## build static binaries into bin/
 REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
 
 # make test leaves the tests of the other programs under scripts to make race.
-SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest
+SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest ./scripts/torture/simulation
 test compile: PKG := $(SHORT_PKG)
 
-# Tests mostly wait for elections and disks, so more run at once than there are cores.
-# -short draws fewer random cases and skips the longest tests; make race runs it all.
+# Tests wait for their disks, so more run at once than there are cores. -short draws fewer random cases, and skips
+# the largest inputs and most tests with real processes; make race runs it all.
 .PHONY: test
-test: compile ## run the short tests (PKG=./store for one package)
-	$(QUICK) $(REUSE_MEMORY) go test -timeout 10m -short -p 8 -parallel 4 -vet=off $(PKG)
+test: compile ## run the units, the simulated clusters and a short run of the binaries (PKG=./store for one package)
+	$(QUICK) $(REUSE_MEMORY) go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 # This is a step of its own, because the compiler is slower with more processes than cores.
 .PHONY: compile
 compile:
 	$(QUICK) $(REUSE_MEMORY) go list -export $(PKG) >/dev/null
 
+RACE := -race -gcflags=all=-dwarf=false
+
 # The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
 race: PKG := ./cluster ./store ./...
-race: ## run all tests with the race detector
-	$(REUSE_MEMORY) go test -race -gcflags=all=-dwarf=false -vet=off -p 3 -timeout 25m $(PKG)
+race: bin/test/etcd-3.7 ## run all tests with the race detector
+	$(REUSE_MEMORY) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+
+.PHONY: compile-race
+compile-race:
+	$(REUSE_MEMORY) go list $(RACE) -export -test -deps ./... >/dev/null
+
+# The arguments of go test for the tests with the tag e2e whose names begin with $(1).
+TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
+  $$(grep -rl --include='*_test.go' '^func $(1)' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u) $(ARGS)
 
 .PHONY: e2e
 e2e: bin/test/etcd-3.7 ## run the end-to-end tests, which take longer or need other programs (.ci/run lists those)
-	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -tags e2e -vet=off -timeout 20m -p 1 -v -run '^TestE2E' \
-	  $$(grep -rl --include='*_test.go' '^func TestE2E' $(patsubst %/...,%,$(PKG)) | xargs dirname | sort -u)
+	BUILD_FLAGS= $(QUICK) go test -timeout 20m $(call TAGGED,TestE2E)
+
+SIMULATE := $(QUICK) $(REUSE_MEMORY) go test -count=1 -vet=off -v -timeout 0 ./scripts/torture/simulation
+
+.PHONY: simulate
+simulate: ## check the guarantees under random faults, for hours of simulated time (ARGS="-seed 7 -seeds 1 -simulate 10m")
+	$(SIMULATE) -run TestPromises -seeds 4 -simulate 1h $(ARGS)
+
+.PHONY: mutants
+mutants: ## put three faults into the server, and fail unless the simulation finds each
+	$(SIMULATE) -run TestMutants -mutants
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
@@ -111,7 +131,19 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: fmt shellcheck lint console imports spec generated manifests conformance v3test lint-modules torture race e2e ## run all checks that a change must pass
+check: generated check-source check-processes race ## run all checks that a change must pass, beside make test
+
+# These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
+.PHONY: check-source
+check-source: fmt shellcheck console lint lint-modules spec compile-race
+
+# The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
+.PHONY: check-processes
+check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
+check-processes: e2e conformance v3test torture
+
+.PHONY: long
+long: kubernetes deploytest simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
@@ -174,12 +206,18 @@ conformance-v3: build bin/conformance bin/test/etcd-3.7 ## the v3 API with etcd 
 V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -N'"
 
 .PHONY: v3test
-v3test: build ## run Kubernetes' storage tests and etcd's Go client against witan
-	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./goclient ./kubernetes $(ARGS)
+v3test: build ## run etcd's Go client against witan
+	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./goclient $(ARGS)
 
+.PHONY: kubernetes
+kubernetes: build manifests $(LINT) ## run Kubernetes' storage tests against witan, and check the manifests
+	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./kubernetes $(ARGS)
+	$(V3TEST) $(CURDIR)/$(LINT) run ./kubernetes
+
+# The linter has to compile Kubernetes for the package kubernetes, so it skips that if it is as in the last release.
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
-	$(V3TEST) $(CURDIR)/$(LINT) run
+	$(V3TEST) $(CURDIR)/$(LINT) run . $$(printf './%s... ' */ | if git diff --quiet $(RELEASE) -- kubernetes; then sed 's,./kubernetes/...,,'; else cat; fi)
 	cd scripts/protogen && $(QUICK) $(CURDIR)/$(LINT) run
 
 .PHONY: torture
@@ -246,7 +284,7 @@ bin/test/etcd-3.7: scripts/v3test/go.mod
 # Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture
 bin/witan-torture:
-	CGO_ENABLED=0 go build -trimpath -pgo=$(PROFILE) -tags torture -ldflags '$(LDFLAGS)' -o $@ ./cmd/witan
+	$(GO_BUILD) -tags torture -o $@ ./cmd/witan
 
 bin/witan-$(RELEASE):
 	mkdir -p $(@D); old=$$(mktemp -d); trap 'rm -rf "$$old"' EXIT; \

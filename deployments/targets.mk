@@ -39,6 +39,10 @@ reproducible: bin/tools/nfpm ## build the last commit twice and compare binaries
 release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a release into bin/release, without publishing them
 	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
 
+.PHONY: deploytest
+deploytest: ## run the packages, the Compose demo and the pods of the StatefulSet; it needs root and Docker
+	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
+
 .PHONY: manifests
 manifests: ## check the Kubernetes manifests against the types of k8s.io/api
 	$(QUICK) go -C scripts/kubeschema test -count=1 -vet=off .

@@ -1,6 +1,6 @@
 // Package deploytest runs what is in deployments: the Compose demo, the Debian
 // package and the pods of the StatefulSet, and the proxies of docs/proxy.md.
-// The proxies belong to `make e2e`, and the tests named TestLong to the long tier.
+// The proxies belong to `make e2e`, and the tests named TestLong to `make deploytest`.
 //
 // The demo needs a Docker engine. The other tests need root on Linux; they run
 // in namespaces of their own and change nothing on the machine. A test that

@@ -5,5 +5,5 @@
 //	goclient    etcd's Go client with its recipes
 //	etcd        etcd's server, as the reference (make bin/etcd-3.7)
 //
-// make v3test runs the tests. With ARGS=-etcd=$PWD/bin/etcd-3.7 they run against etcd instead, which checks the tests themselves.
+// make v3test and make kubernetes run the tests. With ARGS=-etcd=$PWD/bin/etcd-3.7 they run against etcd instead, which checks the tests themselves.
 package v3test
