@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -24,7 +25,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 	t.Parallel()
 	for _, part := range []struct {
 		name string
-		run  func(*testing.T, twoAPIs)
+		run  func(*testing.T, apitest.TwoAPIs)
 	}{
 		{"guests", testGuestsOfSecondAPI},
 		{"watches", testV2WatchesEnd},
@@ -35,7 +36,7 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			t.Parallel()
-			simtest.Run(t, func(t *testing.T) { part.run(t, startTwoAPIs(t)) })
+			simtest.Run(t, func(t *testing.T) { part.run(t, apitest.StartTwoAPIs(t)) })
 		})
 	}
 }
@@ -43,38 +44,38 @@ func TestV2UnderAuthOfV3(t *testing.T) {
 const v2Locked = "--unprotected-api=v2"
 
 // Enabling v2's auth second does not open to guests what was refused.
-func testGuestsOfSecondAPI(t *testing.T, m twoAPIs) {
-	address, root := serve(t, m, httpapi.Config{AuthGuest: "all"}), basic("root:v3")
-	changeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Everything()})
-	m.setAuth(false, true)
-	expect(t, address, "GET /v2/auth/whoami", "", 200, `"read":[]`)
-	expect(t, address, "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root", basic("root:pw"))
-	expect(t, address, "PUT /v2/auth/enable", "", 403, "another origin", root, "Origin: https://page.example")
-	expect(t, address, "PUT /v2/auth/enable", "", 409, "The role guest would open", root)
-	expect(t, address, "DELETE /v2/auth/roles/guest", "", 200, "", root)
-	expect(t, address, "PUT /v2/auth/enable", "", 200, "", root)
-	expect(t, address, "GET /v2/keys/a", "", 401, "Insufficient credentials")
+func testGuestsOfSecondAPI(t *testing.T, m apitest.TwoAPIs) {
+	address, root := apitest.Serve(t, m, httpapi.Config{AuthGuest: "all"}), apitest.Basic("root:v3")
+	apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateRole, Name: auth.Guest, Grant: auth.Everything()})
+	m.SetAuth(false, true)
+	apitest.Expect(t, address, "GET /v2/auth/whoami", "", 200, `"read":[]`)
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root", apitest.Basic("root:pw"))
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 403, "another origin", root, "Origin: https://page.example")
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 409, "The role guest would open", root)
+	apitest.Expect(t, address, "DELETE /v2/auth/roles/guest", "", 200, "", root)
+	apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "", root)
+	apitest.Expect(t, address, "GET /v2/keys/a", "", 401, "Insufficient credentials")
 }
 
-func testV2WatchesEnd(t *testing.T, m twoAPIs) {
-	address := serve(t, m, httpapi.Config{})
+func testV2WatchesEnd(t *testing.T, m apitest.TwoAPIs) {
+	address := apitest.Serve(t, m, httpapi.Config{})
 	var watches []io.Reader
 	for _, options := range []string{"", "&stream=true", "&stream=true&timeout=1h"} {
-		resp, err := openConn(t, address).do("GET", "/v2/keys/w?wait=true"+options, "", nil)
+		resp, err := apitest.OpenConn(t, address).Do("GET", "/v2/keys/w?wait=true"+options, "", nil)
 		if err != nil || resp.StatusCode != http.StatusOK {
 			t.Fatalf("%v, %v", resp, err)
 		}
 		watches = append(watches, resp.Body)
 	}
-	m.setAuth(false, true)
+	m.SetAuth(false, true)
 	for _, w := range watches {
 		expectEnd(t, w)
 	}
-	expect(t, address, "GET /v2/keys/w?wait=true", "", 401, v2Locked)
+	apitest.Expect(t, address, "GET /v2/keys/w?wait=true", "", 401, v2Locked)
 }
 
 // overtaken is a member where v3's auth is enabled after a change of v2's users has been let in.
-type overtaken struct{ twoAPIs }
+type overtaken struct{ apitest.TwoAPIs }
 
 func (m overtaken) ChangeAuthIf(ctx context.Context, c *auth.Command, allow func() error) (before, after *auth.Table, err error) {
 	if _, err := m.ChangeFlatAuth(ctx, &flatauth.Command{Op: flatauth.OpEnable}, nil); err != nil {
@@ -83,8 +84,8 @@ func (m overtaken) ChangeAuthIf(ctx context.Context, c *auth.Command, allow func
 	return m.Node.ChangeAuthIf(ctx, c, allow)
 }
 
-func testEnablingRace(t *testing.T, m twoAPIs) {
-	expect(t, serve(t, overtaken{m}, httpapi.Config{}), "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root")
+func testEnablingRace(t *testing.T, m apitest.TwoAPIs) {
+	apitest.Expect(t, apitest.Serve(t, overtaken{m}, httpapi.Config{}), "PUT /v2/auth/enable", "", 401, "a user of v3 with the role root")
 }
 
 // cutOff is a member whose lease on the users has run out.
@@ -100,11 +101,11 @@ func (m cutOff) LocalAuthTables() (*auth.Table, *flatauth.Table, bool) {
 }
 
 // The others may have enabled v2's auth meanwhile.
-func testUnprotectedNeedsLease(t *testing.T, m twoAPIs) {
-	m.setAuth(false, true)
-	address := serve(t, cutOff{m.Node}, httpapi.Config{UnprotectedAPI: "v2"})
-	expect(t, address, "GET /v2/keys", "", 500, "no quorum")
-	expect(t, address, "GET /v2/members", "", 200, "")
+func testUnprotectedNeedsLease(t *testing.T, m apitest.TwoAPIs) {
+	m.SetAuth(false, true)
+	address := apitest.Serve(t, cutOff{m.Node}, httpapi.Config{UnprotectedAPI: "v2"})
+	apitest.Expect(t, address, "GET /v2/keys", "", 500, "no quorum")
+	apitest.Expect(t, address, "GET /v2/members", "", 200, "")
 }
 
 // warningCounter is a zerolog.Hook that counts the warnings of the flag.
@@ -117,29 +118,29 @@ func (c *warningCounter) Run(_ *zerolog.Event, level zerolog.Level, message stri
 }
 
 // The flag opens one API, only while that has no auth of its own, and never in silence.
-func testUnprotectedFlag(t *testing.T, m twoAPIs) {
+func testUnprotectedFlag(t *testing.T, m apitest.TwoAPIs) {
 	var warnings warningCounter
 	config := httpapi.Config{UnprotectedAPI: "v2", Logger: zerolog.New(io.Discard).Hook(&warnings)}
-	v2Open, v3Open := serve(t, m, config), serve(t, m, httpapi.Config{UnprotectedAPI: "v3"})
-	m.setAuth(false, true)
+	v2Open, v3Open := apitest.Serve(t, m, config), apitest.Serve(t, m, httpapi.Config{UnprotectedAPI: "v3"})
+	m.SetAuth(false, true)
 	poll.Until(t, "the change is warned of", func() bool { return warnings.Load() == 1 })
-	serve(t, m, config)
-	m.changeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "other"})
+	apitest.Serve(t, m, config)
+	m.ChangeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "other"})
 	if n := warnings.Load(); n != 2 {
 		t.Errorf("%d warnings, want one of each server", n)
 	}
-	expect(t, v3Open, "GET /v2/keys", "", 401, v2Locked)
+	apitest.Expect(t, v3Open, "GET /v2/keys", "", 401, v2Locked)
 
-	m.setAuth(true, true)
-	expect(t, v2Open, "GET /v2/keys", "", 401, "Insufficient credentials")
-	expect(t, v3Open, "GET /v3/keys/a", "", 401, "user name is empty")
-	m.setAuth(true, false)
-	expect(t, v2Open, "GET /v3/keys/a", "", 403, "--unprotected-api=v3")
+	m.SetAuth(true, true)
+	apitest.Expect(t, v2Open, "GET /v2/keys", "", 401, "Insufficient credentials")
+	apitest.Expect(t, v3Open, "GET /v3/keys/a", "", 401, "user name is empty")
+	m.SetAuth(true, false)
+	apitest.Expect(t, v2Open, "GET /v3/keys/a", "", 403, "--unprotected-api=v3")
 }
 
-func testUnprotectedRefusesForeignPage(t *testing.T, m twoAPIs) {
-	address := serve(t, m, httpapi.Config{UnprotectedAPI: "v2"})
-	m.setAuth(false, true)
-	expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", foreignPage)
-	expect(t, address, "POST /v2/keys/queue", "", 201, "")
+func testUnprotectedRefusesForeignPage(t *testing.T, m apitest.TwoAPIs) {
+	address := apitest.Serve(t, m, httpapi.Config{UnprotectedAPI: "v2"})
+	m.SetAuth(false, true)
+	apitest.Expect(t, address, "POST /v2/keys/queue", "", 403, "another origin", foreignPage)
+	apitest.Expect(t, address, "POST /v2/keys/queue", "", 201, "")
 }

@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
@@ -37,10 +38,10 @@ import (
 // With -short it has only the states in which one API locks the other. It runs in real time, because TLS needs sockets.
 func TestAccessMatrix(t *testing.T) {
 	t.Parallel()
-	x := &matrix{twoAPIs: startTwoAPIs(t), ca: tlstest.NewCA(t), authorization: map[string]string{
+	x := &matrix{TwoAPIs: apitest.StartTwoAPIs(t), ca: tlstest.NewCA(t), authorization: map[string]string{
 		"bad-token": "abc.123", "v3-root-basic": basicValue("root:v3"), "v2-app": basicValue("app:pw"), "v2-root": basicValue("root:pw"),
 	}}
-	x.putLeasedKey(t.Context())
+	x.PutLeasedKey(t.Context())
 	x.expectAllRows()
 	x.connect("")
 	for _, s := range []accessState{{v3: true}, {v2: true}} { // for tokens that are out of date in other states
@@ -58,7 +59,7 @@ func TestAccessMatrix(t *testing.T) {
 }
 
 func basicValue(credentials string) string {
-	return strings.TrimPrefix(basic(credentials), "Authorization: ")
+	return strings.TrimPrefix(apitest.Basic(credentials), "Authorization: ")
 }
 
 // matrixCallers has the common name of each caller's certificate, or "".
@@ -69,7 +70,7 @@ var matrixCallers = map[string]string{
 
 // matrix is the member of TestAccessMatrix with its clients.
 type matrix struct {
-	twoAPIs
+	apitest.TwoAPIs
 	ca            *tlstest.CA
 	state         accessState
 	authorization map[string]string       // by caller
@@ -79,7 +80,7 @@ type matrix struct {
 type matrixClient struct {
 	url  string
 	http *http.Client
-	grpc *grpcClient
+	grpc *apitest.GRPCClient
 }
 
 // expectAllRows fails for a route or a registered gRPC method that has no row.
@@ -90,7 +91,7 @@ func (x *matrix) expectAllRows() {
 	}
 	registry := grpc.NewServer()
 	defer registry.Stop()
-	v3api.New(x.Node, v3api.Config{Closing: x.t.Context()}).Register(registry)
+	v3api.New(x.Node, v3api.Config{Closing: x.T.Context()}).Register(registry)
 	for service, info := range registry.GetServiceInfo() {
 		for _, m := range info.Methods {
 			missing["/"+service+"/"+m.Name] = true
@@ -108,19 +109,19 @@ func (x *matrix) expectAllRows() {
 	}
 	for name, needed := range missing {
 		if needed && !slices.Contains(have, name) {
-			x.t.Errorf("%s has no row: decide who may use it, here and in route.Table", name)
+			x.T.Errorf("%s has no row: decide who may use it, here and in route.Table", name)
 		}
 	}
 	for _, name := range have {
 		if !missing[name] {
-			x.t.Errorf("there is a row for %s, which is not served", name)
+			x.T.Errorf("there is a row for %s, which is not served", name)
 		}
 	}
 }
 
 // connect starts servers with a value of --unprotected-api, one plain and one with TLS, and dials them.
 func (x *matrix) connect(unprotected string) {
-	t, config := x.t, httpapi.Config{UnprotectedAPI: unprotected, CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost}
+	t, config := x.T, httpapi.Config{UnprotectedAPI: unprotected, CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost}
 	own := x.ca.Issue("member")
 	port, err := tlsconn.Load(tlsconn.Config{CertFile: own.File, KeyFile: own.KeyFile, CAFile: x.ca.File, Listens: true})
 	if err != nil {
@@ -130,22 +131,22 @@ func (x *matrix) connect(unprotected string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain, secure := serve(t, x.Node, config), runOn(t, httpapi.NewServer(x.Node, config), port.Listen(l, false))
+	plain, secure := apitest.Serve(t, x.Node, config), apitest.RunOn(t, httpapi.NewServer(x.Node, config), port.Listen(l, false))
 	over := func(c *tls.Config) *http.Client {
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: c}}
 		t.Cleanup(client.CloseIdleConnections)
 		return client
 	}
-	x.clients = map[string]matrixClient{"": {"http://" + plain, over(nil), dialGRPC(t, plain)}}
+	x.clients = map[string]matrixClient{"": {"http://" + plain, over(nil), apitest.DialGRPC(t, plain)}}
 	for _, name := range []string{"admin2", "admin3"} {
 		c := x.ca.ClientConfig(x.ca.Issue(name))
-		x.clients[name] = matrixClient{"https://" + secure, over(c), dialGRPC(t, secure, grpc.WithTransportCredentials(credentials.NewTLS(c)))}
+		x.clients[name] = matrixClient{"https://" + secure, over(c), apitest.DialGRPC(t, secure, grpc.WithTransportCredentials(credentials.NewTLS(c)))}
 	}
 }
 
 // enter brings about a state, or restores it after a request of root, and gets the tokens that it has.
 func (x *matrix) enter(s accessState) {
-	if x.state = s; !x.setAuth(s.v2, s.v3) {
+	if x.state = s; !x.SetAuth(s.v2, s.v3) {
 		return
 	}
 	var logins map[string][2]string
@@ -155,8 +156,8 @@ func (x *matrix) enter(s accessState) {
 		logins = map[string][2]string{"v2-root-token": {"root", "pw"}}
 	}
 	for caller, login := range logins {
-		poll.Until(x.t, caller+" logs in", func() bool {
-			resp, err := pb.NewAuthClient(x.clients[""].grpc).Authenticate(x.t.Context(), &pb.AuthenticateRequest{Name: login[0], Password: login[1]})
+		poll.Until(x.T, caller+" logs in", func() bool {
+			resp, err := pb.NewAuthClient(x.clients[""].grpc).Authenticate(x.T.Context(), &pb.AuthenticateRequest{Name: login[0], Password: login[1]})
 			x.authorization[caller] = resp.GetToken()
 			return err == nil
 		})
@@ -219,19 +220,19 @@ func (x *matrix) check(c class, what string, send sender) {
 			continue
 		}
 		var answer string
-		poll.Until(x.t, what+" is answered", func() bool {
-			ctx, cancel := context.WithTimeout(x.t.Context(), testTimeout)
+		poll.Until(x.T, what+" is answered", func() bool {
+			ctx, cancel := context.WithTimeout(x.T.Context(), apitest.Timeout)
 			defer cancel()
 			answer = send(ctx, x.clients[name], x.authorization[caller])
 			x.enter(x.state)
 			if strings.HasSuffix(strings.ToLower(what), "revoke") && !refusedAnswer.MatchString(answer) {
-				x.putLeasedKey(ctx)
+				x.PutLeasedKey(ctx)
 			}
 			return !noAnswer.MatchString(answer)
 		})
 		refuse := limited && !slices.Contains(strings.Fields(served), caller)
 		if refusedAnswer.MatchString(answer) != refuse || strings.Contains(answer, "start the members with --unprotected-api") != (served == locked) {
-			x.t.Errorf("%s: %s as %s: %.200q; want refused=%t", x.state.name, what, caller, answer, refuse)
+			x.T.Errorf("%s: %s as %s: %.200q; want refused=%t", x.state.name, what, caller, answer, refuse)
 		}
 	}
 }
@@ -240,7 +241,7 @@ func (x *matrix) overHTTP(method, target, body string) sender {
 	return func(ctx context.Context, c matrixClient, authorization string) string {
 		r, err := http.NewRequestWithContext(ctx, method, c.url+target, strings.NewReader(body))
 		if err != nil {
-			x.t.Fatal(err)
+			x.T.Fatal(err)
 		}
 		r.Header.Set("Authorization", authorization)
 		resp, err := c.http.Do(r)
@@ -261,12 +262,12 @@ func (x *matrix) overGRPC(method, body string) sender {
 	name := strings.NewReplacer("/", ".", "v3lockpb", "witan.v3lockpb", "v3electionpb", "witan.v3electionpb").Replace(method)
 	d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 	if err != nil {
-		x.t.Fatalf("%s: %v", method, err)
+		x.T.Fatalf("%s: %v", method, err)
 	}
 	types := d.(protoreflect.MethodDescriptor)
 	req := dynamicpb.NewMessage(types.Input())
 	if err := protojson.Unmarshal([]byte(body), req); err != nil {
-		x.t.Fatalf("%s: %v", method, err)
+		x.T.Fatalf("%s: %v", method, err)
 	}
 	return func(ctx context.Context, c matrixClient, authorization string) string {
 		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", authorization)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -15,7 +16,7 @@ const foreignPage = "Origin: https://page.example"
 func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		member := serve(t, flatNode(t), httpapi.Config{})
+		member := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
 		for _, address := range []string{member, serveGateway(t, member, 0)} {
 			for _, line := range []string{
 				"POST /v2/batch", "POST /v2/keys/q", "PUT /v2/keys/q", "DELETE /v2/keys/q", "POST /v2/members", "DELETE /v2/members/1",
@@ -23,10 +24,10 @@ func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 				"POST /v3/kv/deleterange", "POST /v3beta/kv/put", "PUT /v3/keys/q", "DELETE /v3/keys/q",
 			} {
 				for _, header := range []string{foreignPage, "Origin: null", "Sec-Fetch-Site: cross-site"} {
-					expect(t, address, line, "", http.StatusForbidden, "another origin", header)
+					apitest.Expect(t, address, line, "", http.StatusForbidden, "another origin", header)
 				}
 			}
-			expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
+			apitest.Expect(t, address, "GET /v2/keys/q", "", http.StatusNotFound, "", foreignPage)
 		}
 	})
 }
@@ -34,24 +35,24 @@ func TestForeignPageChangesNothingWithoutAuth(t *testing.T) {
 func TestAllowedPagesWriteWithoutAuth(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	plain := serve(t, m, httpapi.Config{})
+	plain := apitest.Serve(t, m, httpapi.Config{})
 	for _, header := range []string{"Accept: */*", "Sec-Fetch-Site: same-origin"} {
-		expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", header)
+		apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", header)
 	}
-	expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage, "X-Witan-Page-Allowed: true") // the console, Host replaced
+	apitest.Expect(t, plain, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage, "X-Witan-Page-Allowed: true") // the console, Host replaced
 	var anyOrigin []string
 	for _, origin := range []string{"https://page.example", "*"} {
 		cors := []string{origin}
-		anyOrigin = []string{serve(t, m, httpapi.Config{CORS: cors}), serveGatewayWith(t, gateway.Config{CORS: cors}, "http://"+plain)}
+		anyOrigin = []string{apitest.Serve(t, m, httpapi.Config{CORS: cors}), apitest.ServeGatewayWith(t, gateway.Config{CORS: cors}, "http://"+plain)}
 		for _, address := range anyOrigin {
-			h, _ := expect(t, address, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage)
+			h, _ := apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusCreated, "", foreignPage)
 			if allowed := h.Get("Access-Control-Allow-Headers"); strings.Contains(strings.ToLower(allowed), "page-allowed") {
 				t.Errorf("a page may send %s", allowed)
 			}
 		}
 	}
-	enableAuth(t, m)
+	apitest.EnableAuth(t, m)
 	for _, address := range anyOrigin {
-		expect(t, address, "POST /v2/keys/q", "", http.StatusForbidden, "another origin", foreignPage, basic("root:pw"))
+		apitest.Expect(t, address, "POST /v2/keys/q", "", http.StatusForbidden, "another origin", foreignPage, apitest.Basic("root:pw"))
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -16,42 +15,8 @@ import (
 
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
-
-// basic returns the header line for "user:password".
-func basic(credentials string) string {
-	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(credentials))
-}
-
-func changeAuth(tb testing.TB, b httpapi.Users, commands ...auth.Command) {
-	tb.Helper()
-	for _, c := range commands {
-		if _, _, err := b.ChangeAuth(tb.Context(), &c); err != nil {
-			tb.Fatal(err)
-		}
-	}
-}
-
-// addUser adds a user with the password "pw" and a role of the same name. Patterns
-// are separated by spaces.
-func addUser(tb testing.TB, b httpapi.Users, name, read, write string) {
-	tb.Helper()
-	hash, err := bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	changeAuth(tb, b, auth.Command{Op: auth.OpCreateUser, Name: name, Hash: string(hash), GrantRoles: []string{name}})
-	if name != auth.Root {
-		changeAuth(tb, b, auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: strings.Fields(read), Write: strings.Fields(write)}})
-	}
-}
-
-// enableAuth adds root and enables auth. Guests may read /pub/* and the key /dir.
-func enableAuth(tb testing.TB, b httpapi.Users) {
-	tb.Helper()
-	addUser(tb, b, auth.Root, "", "")
-	changeAuth(tb, b, auth.Command{Op: auth.OpEnable, Grant: auth.Permissions{Read: []string{"/pub/*", "/dir"}}})
-}
 
 // direct serves a request without a connection. Beside real header lines,
 // "CN: name" stands for a verified client certificate and "Host: name" for the host.
@@ -94,26 +59,26 @@ var rankedCallers = map[string]struct {
 	rank    rank
 	headers []string
 }{
-	"wrong password":              {rankAnybody, []string{basic("root:no")}},
-	"unknown user":                {rankAnybody, []string{basic("eve:pw")}},
-	"empty user":                  {rankAnybody, []string{basic(":")}},
+	"wrong password":              {rankAnybody, []string{apitest.Basic("root:no")}},
+	"unknown user":                {rankAnybody, []string{apitest.Basic("eve:pw")}},
+	"empty user":                  {rankAnybody, []string{apitest.Basic(":")}},
 	"bad base64":                  {rankAnybody, []string{"Authorization: Basic !"}},
 	"bearer":                      {rankAnybody, []string{"Authorization: Bearer cm9vdDpwdw=="}},
-	"two headers":                 {rankAnybody, []string{basic("root:pw"), basic("root:pw")}},
-	"certificate, wrong password": {rankAnybody, []string{"CN: root", basic("root:no")}},
+	"two headers":                 {rankAnybody, []string{apitest.Basic("root:pw"), apitest.Basic("root:pw")}},
+	"certificate, wrong password": {rankAnybody, []string{"CN: root", apitest.Basic("root:no")}},
 	"guest":                       {rankGuest, nil},
 	"empty header":                {rankGuest, []string{"Authorization: "}},
-	"user without permissions":    {rankGuest, []string{basic("idle:pw")}},
+	"user without permissions":    {rankGuest, []string{apitest.Basic("idle:pw")}},
 	"certificate of no user":      {rankGuest, []string{"CN: root\x00"}},
 	"certificate without a name":  {rankGuest, []string{"CN: "}},
 	"unverified certificate":      {rankGuest, []string{"Unverified-CN: root"}},
 	"certificate of a gateway":    {rankGuest, []string{"CN: root", "Via: 1.1 witan"}},
 	"certificate of a proxy":      {rankGuest, []string{"CN: root", "X-Forwarded-For: 10.0.0.1"}},
-	"reader":                      {rankReader, []string{basic("reader:pw"), "X-HTTP-Method-Override: GET"}},
-	"certificate, other user":     {rankReader, []string{"CN: root", basic("reader:pw")}},
-	"writer":                      {rankWriter, []string{basic("writer:pw")}},
+	"reader":                      {rankReader, []string{apitest.Basic("reader:pw"), "X-HTTP-Method-Override: GET"}},
+	"certificate, other user":     {rankReader, []string{"CN: root", apitest.Basic("reader:pw")}},
+	"writer":                      {rankWriter, []string{apitest.Basic("writer:pw")}},
 	"writer by certificate":       {rankWriter, []string{"CN: writer"}},
-	"root":                        {rankRoot, []string{basic("root:pw")}},
+	"root":                        {rankRoot, []string{apitest.Basic("root:pw")}},
 	"root by certificate":         {rankRoot, []string{"CN: root"}},
 }
 
@@ -156,10 +121,10 @@ var accessRows = map[string]accessRow{
 func TestAccessTable(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	addUser(t, m, "idle", "", "")
-	addUser(t, m, "reader", "/app/* /services/app/*", "")
-	addUser(t, m, "writer", "/*", "/*") // all keys, which is not root
-	enableAuth(t, m)
+	apitest.AddUser(t, m, "idle", "", "")
+	apitest.AddUser(t, m, "reader", "/app/* /services/app/*", "")
+	apitest.AddUser(t, m, "writer", "/*", "/*") // all keys, which is not root
+	apitest.EnableAuth(t, m)
 	users := m.users.Load()
 	server := httpapi.NewServer(m, httpapi.Config{CertUsers: true, Pprof: true, BcryptCost: bcrypt.MinCost})
 	routes := slices.DeleteFunc(server.Routes().Routes(), func(r chi.Route) bool {
@@ -195,7 +160,7 @@ func checkAccess(t *testing.T, row accessRow, method string, send func(headers .
 	case http.MethodOptions:
 		need = rankAnybody
 	}
-	served := send(basic("root:pw")) != http.StatusMethodNotAllowed
+	served := send(apitest.Basic("root:pw")) != http.StatusMethodNotAllowed
 	for name, c := range rankedCallers {
 		status := send(c.headers...)
 		ok := (status == http.StatusUnauthorized) == (c.rank < need) && status < http.StatusInternalServerError
@@ -211,9 +176,9 @@ func checkAccess(t *testing.T, row accessRow, method string, send func(headers .
 func TestAccessSettings(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	enableAuth(t, m)
+	apitest.EnableAuth(t, m)
 	const page = "Origin: https://page.example"
-	root, listed, all := basic("root:pw"), httpapi.Config{CORS: []string{"https://page.example"}}, httpapi.Config{CORS: []string{"*"}}
+	root, listed, all := apitest.Basic("root:pw"), httpapi.Config{CORS: []string{"https://page.example"}}, httpapi.Config{CORS: []string{"*"}}
 	hosts := httpapi.Config{Hosts: []string{"kv.example", "::1"}}
 	for name, tt := range map[string]struct {
 		config  httpapi.Config
@@ -253,7 +218,7 @@ func TestAccessSettings(t *testing.T) {
 func TestAuthGuestSetting(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	addUser(t, m, auth.Root, "", "")
+	apitest.AddUser(t, m, auth.Root, "", "")
 	disabled := m.users.Load()
 	for setting, want := range map[string][2]int{"none": {401, 401}, "read": {200, 401}, "all": {200, 201}} {
 		m.users.Store(disabled)
@@ -271,9 +236,9 @@ func BenchmarkAuth(b *testing.B) {
 		b.Run(state, func(b *testing.B) {
 			m := newMember(b)
 			set(m, "/app/a", "value")
-			addUser(b, m, "app", "/app/*", "")
+			apitest.AddUser(b, m, "app", "/app/*", "")
 			if state == "on" {
-				enableAuth(b, m)
+				apitest.EnableAuth(b, m)
 			}
 			h, w := httpapi.NewServer(m, httpapi.Config{}).Handler(), discard{http.Header{}}
 			r := httptest.NewRequest(http.MethodGet, "/v2/keys/app/a", nil)

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -76,20 +77,20 @@ func TestRefusedLoginsAreLogged(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		b := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-		enableAuth(t, b)
+		apitest.EnableAuth(t, b)
 		var log bytes.Buffer
 		h := newServer(t, b, httpapi.Config{Logger: zerolog.New(zerolog.SyncWriter(&log)), BcryptCost: bcrypt.MinCost}).Handler()
 		for range 100 {
-			direct(h, "GET", "/v2/keys/a", "", basic("s3cret:root"))
+			direct(h, "GET", "/v2/keys/a", "", apitest.Basic("s3cret:root"))
 		}
-		direct(h, "GET", "/v2/keys/a", "", basic("root:s3cret"), "X-Forwarded-For: 192.0.2.7")
+		direct(h, "GET", "/v2/keys/a", "", apitest.Basic("root:s3cret"), "X-Forwarded-For: 192.0.2.7")
 		expectInRecord(t, "the log", log.String(), `"user":"","attempts":1,`, `"forwardedFor":"192.0.2.7","user":"root","attempts":1,`)
 		if lines := strings.Count(log.String(), "wrong user or password"); lines > 15 {
 			t.Errorf("%d lines for two causes", lines)
 		}
 		var guesses sync.WaitGroup
 		for i := range 100 {
-			guesses.Go(func() { direct(h, "GET", "/v2/keys/a", "", basic(fmt.Sprint("root:s3cret", i))) })
+			guesses.Go(func() { direct(h, "GET", "/v2/keys/a", "", apitest.Basic(fmt.Sprint("root:s3cret", i))) })
 		}
 		guesses.Wait()
 		expectInRecord(t, "the log", log.String(), "too many wrong passwords")

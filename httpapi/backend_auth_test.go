@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -110,20 +111,20 @@ func TestPermissionsOnKeys(t *testing.T) {
 		}
 		setKey(t, b, "/app/a", "open")
 		setKey(t, b, "/pub", "open")
-		early := openStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
-		addUser(t, b, "app", "/app/*", "/app/*")
-		addUser(t, b, "below", "/apple/*", "/apple/*")
-		addUser(t, b, "tenant", "/home/*", "/home/*")
-		addUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
-		addUser(t, b, "blind", "", "/drop/*")
-		enableAuth(t, b)
+		early := apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true")
+		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
+		apitest.AddUser(t, b, "below", "/apple/*", "/apple/*")
+		apitest.AddUser(t, b, "tenant", "/home/*", "/home/*")
+		apitest.AddUser(t, b, "exact", "/ /dir /lock", "/dir /lock")
+		apitest.AddUser(t, b, "blind", "", "/drop/*")
+		apitest.EnableAuth(t, b)
 		expectEnd(t, early)
 
 		checkGrantCases(t, address)
-		if _, body := request(t, address, "GET", "/v2/history/drop/3", "", basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
+		if _, body := apitest.Request(t, address, "GET", "/v2/history/drop/3", "", apitest.Basic("root:pw")); !strings.Contains(body, `"user":"blind"`) {
 			t.Errorf("the history does not name the user: %s", body)
 		}
-		_, body := request(t, address, "PUT", "/v2/keys/lock", "refresh=true&ttl=9999&prevExist=true", basic("exact:pw"))
+		_, body := apitest.Request(t, address, "PUT", "/v2/keys/lock", "refresh=true&ttl=9999&prevExist=true", apitest.Basic("exact:pw"))
 		if !strings.Contains(body, `"action":"update"`) {
 			t.Errorf("a refresh is no update: %s", body)
 		}
@@ -140,9 +141,9 @@ func checkGrantCases(t *testing.T, address string) {
 		}
 		var headers []string
 		if f[0] != "-" {
-			headers = append(headers, basic(f[0]+":pw"))
+			headers = append(headers, apitest.Basic(f[0]+":pw"))
 		}
-		resp, body := request(t, address, f[2], f[3], f[4], headers...)
+		resp, body := apitest.Request(t, address, f[2], f[3], f[4], headers...)
 		if fmt.Sprint(resp.StatusCode) != f[1] || strings.Contains(fmt.Sprint(resp.Header, body), "SECRET") {
 			t.Errorf("%sgot %s %s", line, resp.Status, body)
 		}
@@ -153,7 +154,7 @@ func checkGrantCases(t *testing.T, address string) {
 // kinds end without an event having to come, and those of others go on.
 func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 	t.Helper()
-	unaffected := openStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", basic("app:pw"))
+	unaffected := apitest.OpenStream(t, address, "/v2/keys/app?wait=true&recursive=true&stream=true", apitest.Basic("app:pw"))
 	for _, revocation := range []auth.Command{
 		{Op: auth.OpDeleteUser, Name: "u1"},
 		{Op: auth.OpPutUser, Name: "u2", Hash: "another"},
@@ -161,18 +162,18 @@ func checkRevocations(t *testing.T, b httpapi.Backend, address string) {
 		{Op: auth.OpDeleteRole, Name: "u4"},
 		{Op: auth.OpUpdateRole, Name: "u5", Revoke: auth.Everything()},
 	} {
-		addUser(t, b, revocation.Name, "/*", "")
-		user := basic(revocation.Name + ":pw")
+		apitest.AddUser(t, b, revocation.Name, "/*", "")
+		user := apitest.Basic(revocation.Name + ":pw")
 		watches := []*bufio.Reader{
-			openStream(t, address, "/v2/keys/app/a?wait=true", user),
-			openStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true", user),
-			openStream(t, address, "/v2/keys/app/a?wait=true", user, "Accept: text/event-stream"),
+			apitest.OpenStream(t, address, "/v2/keys/app/a?wait=true", user),
+			apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&stream=true", user),
+			apitest.OpenStream(t, address, "/v2/keys/app/a?wait=true", user, "Accept: text/event-stream"),
 		}
-		changeAuth(t, b, revocation)
+		apitest.ChangeAuth(t, b, revocation)
 		for _, w := range watches {
 			expectEnd(t, w)
 		}
-		if resp, _ := request(t, address, "GET", "/v2/keys/app/a", "", user); resp.StatusCode != http.StatusUnauthorized {
+		if resp, _ := apitest.Request(t, address, "GET", "/v2/keys/app/a", "", user); resp.StatusCode != http.StatusUnauthorized {
 			t.Errorf("after %s: %s", revocation.Op, resp.Status)
 		}
 	}
@@ -200,9 +201,9 @@ func TestPathTricks(t *testing.T) {
 	onGroups(t, func(t *testing.T, b httpapi.Backend, _ string) {
 		setKey(t, b, "/secret", "SECRET")
 		setKey(t, b, "/app/seed", "open")
-		addUser(t, b, "app", "/app/*", "/app/*")
-		enableAuth(t, b)
-		h, user, writes := newServer(t, b, httpapi.Config{}).Handler(), basic("app:pw"), 0
+		apitest.AddUser(t, b, "app", "/app/*", "/app/*")
+		apitest.EnableAuth(t, b)
+		h, user, writes := newServer(t, b, httpapi.Config{}).Handler(), apitest.Basic("app:pw"), 0
 		rapid.Check(struct{ testing.TB }{t}, func(rt *rapid.T) { // it would ask t for a deadline, which simulated time has not
 			rest := rapid.SampledFrom([]string{"/", "/app/"}).Draw(rt, "start") + trickyPath().Draw(rt, "rest")
 			prefix := rapid.SampledFrom([]string{"/v2/keys", "//v2/./keys", "/version/../v2/keys", "/v2%2fkeys", "http://evil/v2/keys"}).Draw(rt, "prefix")

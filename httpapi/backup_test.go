@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -21,10 +22,10 @@ import (
 
 func TestBackup(t *testing.T) {
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
-	request(t, address, http.MethodPut, "/v2/keys/dir/a", "value=1")
-	request(t, address, http.MethodPut, "/v2/keys/_hidden", "value=2")
-	resp, body := request(t, address, http.MethodGet, "/v2/backup", "")
+	address := apitest.Serve(t, m, httpapi.Config{})
+	apitest.Request(t, address, http.MethodPut, "/v2/keys/dir/a", "value=1")
+	apitest.Request(t, address, http.MethodPut, "/v2/keys/_hidden", "value=2")
+	resp, body := apitest.Request(t, address, http.MethodGet, "/v2/backup", "")
 	for name, want := range map[string]string{
 		"Content-Type": "application/zstd", "X-Etcd-Index": "5", "X-Etcd-Cluster-Id": "df8194e3a8c32",
 		"Content-Disposition": `attachment; filename="witan-df8194e3a8c32-5.wbk"`,
@@ -37,11 +38,11 @@ func TestBackup(t *testing.T) {
 	if err != nil || r.Nodes != 3 || r.Index != 5 {
 		t.Errorf("%+v %v", r, err)
 	}
-	if resp, _ := request(t, address, http.MethodPost, "/v2/backup", ""); resp.StatusCode != http.StatusMethodNotAllowed {
+	if resp, _ := apitest.Request(t, address, http.MethodPost, "/v2/backup", ""); resp.StatusCode != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", resp.StatusCode)
 	}
 	m.fail(cluster.ErrTimeout)
-	resp, body = request(t, address, http.MethodGet, "/v2/backup", "")
+	resp, body = apitest.Request(t, address, http.MethodGet, "/v2/backup", "")
 	if resp.StatusCode != http.StatusInternalServerError || !strings.Contains(body, "request timed out") || resp.Header.Get("Content-Disposition") != "" {
 		t.Errorf("without a quorum: %d %s %v", resp.StatusCode, body, resp.Header)
 	}
@@ -63,7 +64,7 @@ func fillUp(t *testing.T, m *member) {
 // openBackup begins to read a backup.
 func openBackup(t *testing.T, address string) io.ReadCloser {
 	t.Helper()
-	resp, err := httpClient(t).Get("http://" + address + "/v2/backup")
+	resp, err := apitest.HTTPClient(t).Get("http://" + address + "/v2/backup")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func TestBackupBreaksOff(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
 		fillUp(t, m)
-		body := openBackup(t, serve(t, m, httpapi.Config{}))
+		body := openBackup(t, apitest.Serve(t, m, httpapi.Config{}))
 		defer body.Close()
 		closed := make(chan error, 1)
 		go func() { closed <- m.st.Close() }()
@@ -99,9 +100,9 @@ func TestBackupsAtOnce(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
 		fillUp(t, m)
-		address := serve(t, m, httpapi.Config{})
+		address := apitest.Serve(t, m, httpapi.Config{})
 		first, second := openBackup(t, address), openBackup(t, address)
-		resp, body := request(t, address, http.MethodGet, "/v2/backup", "")
+		resp, body := apitest.Request(t, address, http.MethodGet, "/v2/backup", "")
 		if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "2 backups") {
 			t.Errorf("a third one: %d %s", resp.StatusCode, body)
 		}
@@ -116,7 +117,7 @@ func TestBackupsAtOnce(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp, err := httpClient(t).Do(req)
+			resp, err := apitest.HTTPClient(t).Do(req)
 			if err != nil {
 				return false
 			}

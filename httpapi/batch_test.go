@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -18,10 +19,10 @@ func TestBatchOnGroups(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		const groups = 4
 		c := clustertest.Start(t, clustertest.Options{Groups: groups})
-		address := serveMember(t, c, 0, httpapi.Config{MaxBatchBytes: 200_000})
+		address := apitest.ServeMember(t, c, 0, httpapi.Config{MaxBatchBytes: 200_000})
 		post := func(ops string, status int, want string) string {
 			t.Helper()
-			resp, body := request(t, address, "POST", "/v2/batch", `{"ops":[`+ops+`]}`, "> Content-Type: application/json")
+			resp, body := apitest.Request(t, address, "POST", "/v2/batch", `{"ops":[`+ops+`]}`, "> Content-Type: application/json")
 			if resp.StatusCode != status || !strings.Contains(body, want) {
 				t.Fatalf("%s %.300s, want %d with %s", resp.Status, body, status, want)
 			}
@@ -46,10 +47,10 @@ func TestBatchOnGroups(t *testing.T) {
 			t.Fatalf("%d events, %v", len(batch.Events), err)
 		}
 		first := batch.Events[0].Node
-		if resp, body := request(t, address, "GET", "/v2/keys"+first.Key, ""); resp.StatusCode != http.StatusOK {
+		if resp, body := apitest.Request(t, address, "GET", "/v2/keys"+first.Key, ""); resp.StatusCode != http.StatusOK {
 			t.Errorf("the key made in the root: %s", body)
 		}
-		_, body = request(t, address, "GET", "/v2/history/d/k", "")
+		_, body = apitest.Request(t, address, "GET", "/v2/history/d/k", "")
 		if err := json.Unmarshal([]byte(body), &history); err != nil || len(history.Events) != 100 {
 			t.Fatalf("%d events in the history, %v", len(history.Events), err)
 		}

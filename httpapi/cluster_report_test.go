@@ -13,6 +13,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/doctor"
 	"github.com/witan-kv/witan/internal/poll"
@@ -28,7 +29,7 @@ func awaitReport(t *testing.T, address, user string, want ...string) (report doc
 	}
 	defer func() { t.Logf("the last report: %s", text) }()
 	poll.Until(t, fmt.Sprintf("a report with %q", want), func() bool {
-		resp, body := request(t, address, "GET", "/v2/cluster", "", headers...)
+		resp, body := apitest.Request(t, address, "GET", "/v2/cluster", "", headers...)
 		report = doctor.Report{}
 		if err := json.Unmarshal([]byte(body), &report); err != nil || resp.StatusCode != http.StatusOK {
 			t.Fatalf("status %d: %s", resp.StatusCode, body)
@@ -54,10 +55,10 @@ func TestClusterReport(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		config := httpapi.Config{BcryptCost: bcrypt.MinCost, AuthGuest: "none"}
-		address := serveMember(t, c, 0, config)
+		address := apitest.ServeMember(t, c, 0, config)
 		config.Observer = observe.New(observe.Config{})
 		config.Observer.Register(c.Nodes[1].Metrics())
-		second := serveMember(t, c, 1, config)
+		second := apitest.ServeMember(t, c, 1, config)
 		for _, put := range [][2]string{
 			{"/v2/keys/services/web/a?value=%7Bbroken"}, {"/v2/keys/services/secret/b?value=%7Bbroken"},
 			{"/v2/auth/roles/web", `{"role":"web","permissions":{"kv":{"read":["/services/web/*"]}}}`},
@@ -65,7 +66,7 @@ func TestClusterReport(t *testing.T) {
 			{"/v2/auth/users/root", `{"user":"root","password":"pw"}`},
 			{"/v2/auth/enable"},
 		} {
-			if resp, body := request(t, address, "PUT", put[0], put[1]); resp.StatusCode >= http.StatusMultipleChoices {
+			if resp, body := apitest.Request(t, address, "PUT", put[0], put[1]); resp.StatusCode >= http.StatusMultipleChoices {
 				t.Fatalf("%s: %s", put[0], body)
 			}
 		}
@@ -80,7 +81,7 @@ func TestClusterReport(t *testing.T) {
 				t.Errorf("%q is told: %s", tt.user, text)
 			}
 		}
-		resp, err := httpClient(t).Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
+		resp, err := apitest.HTTPClient(t).Post(c.Config(1).AdvertisePeerURLs[0]+"/report", "", nil)
 		if err != nil || resp.StatusCode != http.StatusUnauthorized {
 			t.Fatalf("a caller that is no member: %v, %v", resp, err)
 		}

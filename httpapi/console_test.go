@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 const browserAccept = "Accept: text/html,*/*;q=0.8"
@@ -26,7 +27,7 @@ func TestConsole(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, slow := newMember(t), admission.Limits{Rate: 1}
-	on, off := serve(t, m, httpapi.Config{Admission: slow, Audit: trail}), serve(t, m, httpapi.Config{NoConsole: true})
+	on, off := apitest.Serve(t, m, httpapi.Config{Admission: slow, Audit: trail}), apitest.Serve(t, m, httpapi.Config{NoConsole: true})
 	nowhere := gateway.Open(gateway.Config{})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -41,13 +42,13 @@ func TestConsole(t *testing.T) {
 	}{
 		{"member", on, true, "ui/"},
 		{"member without", off, false, "docs/"},
-		{"starting member", run(t, httpapi.NewStartingServer(httpapi.Config{})), true, "ui/"},
-		{"gateway to a member without", serveGatewayWith(t, gateway.Config{Admission: slow}, "http://"+off), true, "ui/"},
+		{"starting member", apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{})), true, "ui/"},
+		{"gateway to a member without", apitest.ServeGatewayWith(t, gateway.Config{Admission: slow}, "http://"+off), true, "ui/"},
 		{"gateway that knows no member", l.Addr().String(), true, "ui/"},
-		{"gateway without", serveGatewayWith(t, gateway.Config{NoConsole: true}, "http://"+serve(t, m, httpapi.Config{})), false, "docs/"},
+		{"gateway without", apitest.ServeGatewayWith(t, gateway.Config{NoConsole: true}, "http://"+apitest.Serve(t, m, httpapi.Config{})), false, "docs/"},
 	} {
 		t.Run(server.name, func(t *testing.T) {
-			if resp, _ := request(t, server.address, "GET", "/", "", browserAccept); resp.Header.Get("Location") != server.welcome {
+			if resp, _ := apitest.Request(t, server.address, "GET", "/", "", browserAccept); resp.Header.Get("Location") != server.welcome {
 				t.Errorf("a browser at /: %s, %v", resp.Status, resp.Header)
 			}
 			if server.serves {
@@ -55,13 +56,13 @@ func TestConsole(t *testing.T) {
 				return
 			}
 			for _, path := range []string{"/ui", "/ui/", "/ui/favicon.svg"} {
-				if resp, _ := request(t, server.address, "GET", path, ""); resp.StatusCode != http.StatusNotFound {
+				if resp, _ := apitest.Request(t, server.address, "GET", path, ""); resp.StatusCode != http.StatusNotFound {
 					t.Errorf("%s: %s", path, resp.Status)
 				}
 			}
 		})
 	}
-	if _, index := request(t, off, "GET", "/", ""); strings.Contains(index, "console") {
+	if _, index := apitest.Request(t, off, "GET", "/", ""); strings.Contains(index, "console") {
 		t.Errorf("the console is off, but / has %s", index)
 	}
 	trail.Close()
@@ -72,22 +73,22 @@ func TestConsole(t *testing.T) {
 
 func expectConsole(t *testing.T, address string) {
 	t.Helper()
-	if resp, _ := request(t, address, "GET", "/ui", ""); resp.Header.Get("Location") != "ui/" {
+	if resp, _ := apitest.Request(t, address, "GET", "/ui", ""); resp.Header.Get("Location") != "ui/" {
 		t.Errorf("/ui: %s, %v", resp.Status, resp.Header)
 	}
 	for range 10 { // more than the rate allows
-		resp, _ := request(t, address, "GET", "/ui/core/dom.js", "")
+		resp, _ := apitest.Request(t, address, "GET", "/ui/core/dom.js", "")
 		if h := resp.Header; resp.StatusCode != http.StatusOK || h.Get("Content-Type") != "text/javascript; charset=utf-8" || h.Get("X-Content-Type-Options") != "nosniff" ||
 			h.Get("Referrer-Policy") != "no-referrer" || !strings.HasPrefix(h.Get("Content-Security-Policy"), "default-src 'none'; script-src 'self';") {
 			t.Fatalf("a file: %s, %v", resp.Status, h)
 		}
 	}
 	for _, path := range []string{"/ui/other.js", "/ui/core/", "/ui/../ui/console.go"} {
-		if resp, _ := request(t, address, "GET", path, ""); resp.StatusCode != http.StatusNotFound {
+		if resp, _ := apitest.Request(t, address, "GET", path, ""); resp.StatusCode != http.StatusNotFound {
 			t.Errorf("%s: %s", path, resp.Status)
 		}
 	}
-	if resp, _ := request(t, address, "PUT", "/ui/", ""); resp.StatusCode != http.StatusMethodNotAllowed {
+	if resp, _ := apitest.Request(t, address, "PUT", "/ui/", ""); resp.StatusCode != http.StatusMethodNotAllowed {
 		t.Errorf("a PUT: %s", resp.Status)
 	}
 }

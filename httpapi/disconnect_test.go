@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -44,8 +45,8 @@ func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		m := &hangingMember{member: newMember(t)}
-		address := serve(t, m, httpapi.Config{})
-		var clients []*conn
+		address := apitest.Serve(t, m, httpapi.Config{})
+		var clients []*apitest.RawConn
 		for line, body := range map[string]string{
 			"PUT /v2/keys/a?raw=true":       "value",
 			"DELETE /v2/keys/a":             "",
@@ -54,13 +55,13 @@ func TestSlowRequestsEndWithTheirClients(t *testing.T) {
 			"GET /v2/keys/a?minIndex=99":    "",
 			"GET /v2/history/a?quorum=true": "",
 		} {
-			c := openConn(t, address)
+			c := apitest.OpenConn(t, address)
 			fmt.Fprintf(c, "%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", line, len(body), body)
 			clients = append(clients, c)
 		}
 		poll.Until(t, "all requests wait", func() bool { return int(m.waiting.Load()) == len(clients) })
 		for _, c := range clients {
-			c.close()
+			c.HangUp()
 		}
 		poll.Until(t, "all contexts have ended", func() bool { return m.waiting.Load() == 0 })
 	})

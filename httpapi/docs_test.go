@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 func TestIndexNamesWhatIsServed(t *testing.T) {
-	address := serve(t, newMember(t), httpapi.Config{})
-	_, body := request(t, address, "GET", "/", "", "Accept: */*")
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
+	_, body := apitest.Request(t, address, "GET", "/", "", "Accept: */*")
 	var index map[string]string
 	if err := json.Unmarshal([]byte(body), &index); err != nil || index["keys"] != "/v2/keys" {
 		t.Fatalf("%s: %v", body, err)
@@ -21,18 +22,18 @@ func TestIndexNamesWhatIsServed(t *testing.T) {
 		if !strings.HasPrefix(path, "/") {
 			continue
 		}
-		if resp, _ := request(t, address, "GET", path, ""); resp.StatusCode != http.StatusOK {
+		if resp, _ := apitest.Request(t, address, "GET", path, ""); resp.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", path, resp.Status)
 		}
 	}
 }
 
 func TestDocsPage(t *testing.T) {
-	address := serve(t, newMember(t), httpapi.Config{})
-	if resp, _ := request(t, address, "GET", "/docs", ""); resp.Header.Get("Location") != "docs/" {
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
+	if resp, _ := apitest.Request(t, address, "GET", "/docs", ""); resp.Header.Get("Location") != "docs/" {
 		t.Errorf("/docs: %s, %v", resp.Status, resp.Header)
 	}
-	resp, page := request(t, address, "GET", "/docs/", "")
+	resp, page := apitest.Request(t, address, "GET", "/docs/", "")
 	if policy := resp.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'self';") {
 		t.Errorf("policy %q", policy)
 	}
@@ -41,24 +42,24 @@ func TestDocsPage(t *testing.T) {
 		t.Fatalf("the page loads %v", files)
 	}
 	for _, file := range files {
-		resp, plain := request(t, address, "GET", "/docs/"+file[1], "")
+		resp, plain := apitest.Request(t, address, "GET", "/docs/"+file[1], "")
 		if resp.StatusCode != http.StatusOK || !strings.Contains(strings.ToLower(plain), "swagger") {
 			t.Errorf("%s: %s, %d bytes", file[1], resp.Status, len(plain))
 		}
-		resp, packed := request(t, address, "GET", "/docs/"+file[1], "", "Accept-Encoding: gzip, br")
+		resp, packed := apitest.Request(t, address, "GET", "/docs/"+file[1], "", "Accept-Encoding: gzip, br")
 		if encoding := resp.Header.Get("Content-Encoding"); (encoding == "gzip") != (len(packed) < len(plain)) {
 			t.Errorf("%s: encoding %q, %d of %d bytes", file[1], encoding, len(packed), len(plain))
 		}
 	}
-	if resp, _ := request(t, address, "GET", "/docs/other.js", ""); resp.StatusCode != http.StatusNotFound {
+	if resp, _ := apitest.Request(t, address, "GET", "/docs/other.js", ""); resp.StatusCode != http.StatusNotFound {
 		t.Errorf("an unknown file: %s", resp.Status)
 	}
 }
 
 func TestV3GetsAHint(t *testing.T) {
-	address := serve(t, newMember(t), httpapi.Config{})
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
 	for _, path := range []string{"/v3/kv/range", "/v3beta/kv/put", "/v3alpha/watch"} {
-		resp, body := request(t, address, "POST", path, `{"key":"YQ=="}`, "Content-Type: application/json")
+		resp, body := apitest.Request(t, address, "POST", path, `{"key":"YQ=="}`, "Content-Type: application/json")
 		if resp.StatusCode != http.StatusNotImplemented || !strings.Contains(body, "ETCDCTL_API=2") {
 			t.Errorf("%s: %s %s", path, resp.Status, body)
 		}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -43,7 +44,7 @@ func TestE2EEventSourceResumes(t *testing.T) {
 	}
 	create := func(value string) {
 		witantest.Eventually(t, "a write succeeds", func() bool {
-			resp, _ := request(t, strings.TrimPrefix(members[1].URL, "http://"), "PUT", "/v2/keys/app/"+value+"?prevExist=false", "value="+value)
+			resp, _ := apitest.Request(t, strings.TrimPrefix(members[1].URL, "http://"), "PUT", "/v2/keys/app/"+value+"?prevExist=false", "value="+value)
 			return resp.StatusCode < http.StatusInternalServerError
 		})
 	}

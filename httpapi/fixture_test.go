@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,12 +15,11 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
-	"github.com/witan-kv/witan/openapi/openapitest"
 	"github.com/witan-kv/witan/store"
 	"github.com/witan-kv/witan/store/backup"
 	"github.com/witan-kv/witan/watch"
@@ -51,8 +48,6 @@ const (
 	testMemberID  = 0x8e9e05c52164694d
 )
 
-var testNow = time.Date(2016, 1, 1, 0, 0, 0, 500_000_000, time.UTC)
-
 func newMember(tb testing.TB) *member {
 	tb.Helper()
 	o := store.Options{Dir: tb.TempDir(), Groups: 1, FirstIndex: 3, History: 1000, Logger: zerolog.Nop()}
@@ -74,78 +69,24 @@ func newMember(tb testing.TB) *member {
 	return m
 }
 
-// serve starts a server for b that ends with the test, and returns its address.
-func serve(tb testing.TB, b httpapi.Backend, c httpapi.Config) (address string) {
-	tb.Helper()
-	return run(tb, httpapi.NewServer(b, forTests(c)))
-}
-
-func forTests(c httpapi.Config) httpapi.Config {
-	c.BcryptCost = 4                                                 // the lowest
-	c.Limits.WriteTimeout = cmp.Or(c.Limits.WriteTimeout, time.Hour) // tests pause their clients
-	if c.Now == nil {
-		c.Now = func() time.Time { return testNow }
-	}
-	return c
-}
-
-// serveWith is like serve with a write timeout, and also returns the server.
+// serveWith is like apitest.Serve with a write timeout, and also returns the server.
 func serveWith(tb testing.TB, b httpapi.Backend, writeTimeout time.Duration) (s *httpapi.Server, address string) {
 	tb.Helper()
 	s = httpapi.NewServer(b, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}})
-	return s, run(tb, s)
-}
-
-// run serves s on the test's network until the test ends.
-func run(tb testing.TB, s *httpapi.Server) (address string) {
-	tb.Helper()
-	return runOn(tb, s, simtest.Listen(tb, simtest.NetworkOf(tb)))
-}
-
-// serveMember is like serve for a member of a simulated cluster, on that member's host.
-func serveMember(tb testing.TB, c *clustertest.Cluster, i int, config httpapi.Config) (address string) {
-	tb.Helper()
-	return runOn(tb, httpapi.NewServer(c.Nodes[i], forTests(config)), simtest.Listen(tb, c.Host(i)))
+	return s, apitest.Run(tb, s)
 }
 
 // newServer returns a server that is closed when the test ends, even if it has never listened.
 func newServer(tb testing.TB, b httpapi.Backend, c httpapi.Config) *httpapi.Server {
 	s := httpapi.NewServer(b, c)
-	tb.Cleanup(func() { closeServer(tb, s) })
+	tb.Cleanup(func() { apitest.CloseServer(tb, s) })
 	return s
-}
-
-// listening is a member's server or a gateway.
-type listening interface {
-	Serve(net.Listener) error
-	Close(context.Context) error
-}
-
-func closeServer(tb testing.TB, s listening) {
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-	defer cancel()
-	if err := s.Close(ctx); err != nil {
-		tb.Errorf("close the server: %v", err)
-	}
 }
 
 // clientIP returns the address from which the test's clients connect.
 func clientIP(tb testing.TB) string {
 	ip, _, _ := net.SplitHostPort(simtest.NetworkOf(tb).FreeAddress())
 	return ip
-}
-
-// runOn serves s on l until the test ends.
-func runOn(tb testing.TB, s listening, l net.Listener) (address string) {
-	served := make(chan error, 1)
-	go func() { served <- s.Serve(l) }()
-	tb.Cleanup(func() {
-		closeServer(tb, s)
-		if err := <-served; err != nil {
-			tb.Errorf("serve: %v", err)
-		}
-	})
-	return l.Addr().String()
 }
 
 // fail makes all further calls return err; nil restores normal operation.
@@ -272,7 +213,7 @@ func (m *member) Status() cluster.Status {
 	raftIndex, index, hash := m.st.Digest()
 	s := cluster.Status{
 		ClusterID: testClusterID, ID: testMemberID, Name: "default", Leader: testMemberID, Term: 2,
-		StartTime: testNow.Add(-time.Minute), LeaderSince: testNow.Add(-45 * time.Second),
+		StartTime: apitest.Now.Add(-time.Minute), LeaderSince: apitest.Now.Add(-45 * time.Second),
 		ClosedIndex: index, Watchers: m.hub.Watchers(), Meta: cluster.MetaStatus{Leader: testMemberID, Term: 3},
 		Groups: []cluster.GroupStatus{{
 			Leader: testMemberID, Term: 2, RaftIndex: raftIndex, Index: index, Hash: hash, Voters: []uint64{testMemberID}, Keys: m.st.Stats(),
@@ -294,7 +235,7 @@ func (m *member) OpenBackup(context.Context) (*store.Backup, error) {
 		return nil, err
 	}
 	return store.NewBackup([]*store.Store{m.st}, backup.Info{
-		ClusterID: testClusterID, Index: m.st.Frontier(), Groups: 1, Time: testNow, Version: "2.3.8",
+		ClusterID: testClusterID, Index: m.st.Frontier(), Groups: 1, Time: apitest.Now, Version: "2.3.8",
 	})
 }
 
@@ -356,40 +297,6 @@ func (m *member) change(id uint64, do func(i int)) error {
 	return nil
 }
 
-// request sends one request and returns its response with the body read.
-func request(t *testing.T, address, method, target, body string, headers ...string) (*http.Response, string) {
-	t.Helper()
-	c, err := dial(t, address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.close()
-	resp, err := c.do(method, target, body, headers)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := checkDocumented(openapitest.Request{Method: method, Target: target, Header: headers, Body: body}, resp, text); err != nil {
-		t.Error(err)
-	}
-	return resp, string(text)
-}
-
 func set(m *member, key, value string) {
 	m.apply(store.Command{Op: store.OpSet, Key: store.ParseKey(key), Value: value})
-}
-
-// openConn dials or fails the test.
-func openConn(t *testing.T, address string) *conn {
-	t.Helper()
-	c, err := dial(t, address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.close)
-	return c
 }

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 const (
@@ -82,7 +84,7 @@ func TestUnreadInputChangesNothing(t *testing.T) {
 			if strings.HasPrefix(tt.header, "Content-Encoding") {
 				want = http.StatusUnsupportedMediaType
 			}
-			resp, body := request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
+			resp, body := apitest.Request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
 			if resp.StatusCode != want || !strings.Contains(strings.ReplaceAll(body, `\"`, `"`), tt.cause) {
 				t.Errorf("%s: %q: %s %s", d.name, tt, resp.Status, body)
 			}
@@ -116,7 +118,7 @@ func TestHarmlessInputIsIgnored(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		for _, tt := range tests {
 			set(d.member, "/a", "kept")
-			resp, body := request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
+			resp, body := apitest.Request(t, d.address, tt.method, tt.target, tt.body, headerLines(tt.header)...)
 			if resp.StatusCode >= http.StatusBadRequest || !strings.Contains(body, tt.want) {
 				t.Errorf("%s: %q: %s %s", d.name, tt, resp.Status, body)
 			}

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 // A chunked request is accepted after any other request on its connection, unless it
@@ -43,14 +45,14 @@ func TestChunkedRequests(t *testing.T) {
 // sendInTurn sends requests over one connection and wants only the last answer to be a
 // refusal, if refused is set.
 func sendInTurn(t *testing.T, address string, requests []string, refused bool) {
-	conn := openConn(t, address)
+	conn := apitest.OpenConn(t, address)
 	for i, text := range requests {
 		if _, err := io.WriteString(conn, text); err != nil {
 			t.Fatal(err)
 		}
 		answers := strings.Count(text, "HTTP/1.1")
 		for j := range answers {
-			resp, err := http.ReadResponse(conn.r, nil)
+			resp, err := http.ReadResponse(conn.Reader, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -16,16 +16,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 // TestAllocationsOfACall is TestAllocationsOfAMember for gRPC. Its client writes frames by hand, and so
 // allocates nothing. Most of what is counted is grpc-go's.
 func TestAllocationsOfACall(t *testing.T) {
 	const limit = 75
-	address := serve(t, flatNode(t), httpapi.Config{})
-	c := dialGRPC(t, address)
-	expectStatus(t, "put", c.put(64), "OK")
-	message, _ := proto.Marshal(&pb.RangeRequest{Key: c.key(), Serializable: true})
+	address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+	c := apitest.DialGRPC(t, address)
+	apitest.ExpectStatus(t, "put", c.PutKey(64), "OK")
+	message, _ := proto.Marshal(&pb.RangeRequest{Key: c.Key(), Serializable: true})
 	message = append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
 
 	conn := dialHTTP2(t, address, prefaceAndSettings)

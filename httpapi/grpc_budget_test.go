@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -17,24 +18,24 @@ import (
 func TestBodyAndResponseAreOneUserOfTheBudget(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		node := flatNode(t)
+		node := apitest.FlatNode(t)
 		fresh := func() string {
-			return serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 << 20}})
+			return apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 << 20}})
 		}
-		c := dialGRPC(t, fresh())
-		expectStatus(t, "put", c.put(1<<20), "OK")
+		c := apitest.DialGRPC(t, fresh())
+		apitest.ExpectStatus(t, "put", c.PutKey(1<<20), "OK")
 		txn := &pb.TxnRequest{
-			Compare: []*pb.Compare{{Key: c.key(), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: make([]byte, 100<<10)}}},
-			Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.key()}}}},
+			Compare: []*pb.Compare{{Key: c.Key(), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: make([]byte, 100<<10)}}},
+			Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.Key()}}}},
 		}
-		if _, err := dialGRPC(t, fresh()).Txn(c.ctx, txn); err != nil {
+		if _, err := apitest.DialGRPC(t, fresh()).Txn(c.Ctx, txn); err != nil {
 			t.Errorf("gRPC: %v", err)
 		}
 		for path, body := range map[string]string{
 			"/v3/kv/txn": protojson.Format(txn),
 			"/v2/batch":  `{"ops":[{"op":"set","key":"/big","value":"` + strings.Repeat("v", 500<<10) + `"}]}`,
 		} {
-			if resp, text := request(t, fresh(), http.MethodPost, path, body); resp.StatusCode != http.StatusOK {
+			if resp, text := apitest.Request(t, fresh(), http.MethodPost, path, body); resp.StatusCode != http.StatusOK {
 				t.Errorf("%s: %s %.200s", path, resp.Status, text)
 			}
 		}

@@ -25,6 +25,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -38,41 +39,41 @@ func testGatewayForwardsCalls(t *testing.T, node *cluster.Node) {
 		seen <- fmt.Sprint(md["token"], md["x-forwarded-for"], len(md["via"]), limited)
 		return grpc.SetTrailer(ctx, metadata.Pairs("last", "word"))
 	}}, httpapi.Config{})
-	c := dialGRPC(t, serveGateway(t, run(t, s), 0))
-	c.ctx = metadata.AppendToOutgoingContext(c.ctx, "token", "abc")
-	if r, err := healthpb.NewHealthClient(c).Check(c.ctx, &healthpb.HealthCheckRequest{}); r.GetStatus() != healthpb.HealthCheckResponse_SERVING {
+	c := apitest.DialGRPC(t, serveGateway(t, apitest.Run(t, s), 0))
+	c.Ctx = metadata.AppendToOutgoingContext(c.Ctx, "token", "abc")
+	if r, err := healthpb.NewHealthClient(c).Check(c.Ctx, &healthpb.HealthCheckRequest{}); r.GetStatus() != healthpb.HealthCheckResponse_SERVING {
 		t.Errorf("health: %v, %v", r, err)
 	}
-	open := c.watch(c.ctx)
+	open := c.WatchKey(c.Ctx)
 	var trailer metadata.MD
-	expectStatus(t, "put", c.put(300<<10, grpc.Trailer(&trailer), grpc.UseCompressor("gzip")), "OK")
+	apitest.ExpectStatus(t, "put", c.PutKey(300<<10, grpc.Trailer(&trailer), grpc.UseCompressor("gzip")), "OK")
 	if got := fmt.Sprint(<-seen, trailer["last"]); got != "[abc] ["+clientIP(t)+"] 1 true[word]" {
 		t.Errorf("metadata, deadline and trailer: %s", got)
 	}
 	if r, err := open.Recv(); err != nil || len(r.Events[0].Kv.Value) != 300<<10 {
 		t.Errorf("the event: %v", err)
 	}
-	expectStatus(t, "a refusal", errOf(c.Range(c.ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
+	apitest.ExpectStatus(t, "a refusal", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
 
-	renewals, err := pb.NewLeaseClient(c).LeaseKeepAlive(c.ctx)
-	expectStatus(t, "a stream that is half closed", errors.Join(err, renewals.Send(&pb.LeaseKeepAliveRequest{ID: 1}), renewals.CloseSend()), "OK")
-	expectStatus(t, "its response", errOf(renewals.Recv()), "OK")
+	renewals, err := pb.NewLeaseClient(c).LeaseKeepAlive(c.Ctx)
+	apitest.ExpectStatus(t, "a stream that is half closed", errors.Join(err, renewals.Send(&pb.LeaseKeepAliveRequest{ID: 1}), renewals.CloseSend()), "OK")
+	apitest.ExpectStatus(t, "its response", apitest.ErrOf(renewals.Recv()), "OK")
 	if _, err := renewals.Recv(); !errors.Is(err, io.EOF) {
 		t.Errorf("its end: %v", err)
 	}
-	expectStatus(t, "closing the member", s.Close(c.ctx), "OK")
-	expectStatus(t, "the watch", errOf(open.Recv()), "Unavailable etcdserver: server stopped")
-	expectStatus(t, "get", c.get(), "Unavailable proxy: unable to get response from 1 endpoint(s)")
+	apitest.ExpectStatus(t, "closing the member", s.Close(c.Ctx), "OK")
+	apitest.ExpectStatus(t, "the watch", apitest.ErrOf(open.Recv()), "Unavailable etcdserver: server stopped")
+	apitest.ExpectStatus(t, "get", c.GetKey(), "Unavailable proxy: unable to get response from 1 endpoint(s)")
 }
 
 // A call passes members that are down or starting. One that has reached a member moves only if it is a read.
 func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
-	good, starting := "http://"+serve(t, node, httpapi.Config{}), "http://"+run(t, httpapi.NewStartingServer(httpapi.Config{}))
+	good, starting := "http://"+apitest.Serve(t, node, httpapi.Config{}), "http://"+apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{}))
 	down := "http://" + simtest.NetworkOf(t).FreeAddress()
 	for range 4 { // the order of the members is random
-		expectStatus(t, "put", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, down, starting, good)).put(1), "OK")
+		apitest.ExpectStatus(t, "put", apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{}, down, starting, good)).PutKey(1), "OK")
 	}
-	expectStatus(t, "put", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, down, starting)).put(1), "Unavailable the member has not started yet")
+	apitest.ExpectStatus(t, "put", apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{}, down, starting)).PutKey(1), "Unavailable the member has not started yet")
 
 	var calls atomic.Int64
 	crashing := func() string {
@@ -84,13 +85,13 @@ func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
 		t.Cleanup(func() { _ = s.Close() })
 		return "http://" + l.Addr().String()
 	}
-	c := dialGRPC(t, serveGatewayWith(t, gateway.Config{}, crashing(), crashing()))
-	expectStatus(t, "put", c.put(1), "Unavailable proxy: no answer came from")
+	c := apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{}, crashing(), crashing()))
+	apitest.ExpectStatus(t, "put", c.PutKey(1), "Unavailable proxy: no answer came from")
 	if n := calls.Swap(0); n != 1 {
 		t.Errorf("a put reached %d members", n)
 	}
-	c = dialGRPC(t, serveGatewayWith(t, gateway.Config{}, crashing(), crashing()))
-	expectStatus(t, "get", c.get(), "Unavailable proxy: unable to get response from 2 endpoint(s)")
+	c = apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{}, crashing(), crashing()))
+	apitest.ExpectStatus(t, "get", c.GetKey(), "Unavailable proxy: unable to get response from 2 endpoint(s)")
 	if n := calls.Load(); n != 2 {
 		t.Errorf("a get reached %d members", n)
 	}
@@ -98,19 +99,19 @@ func testGatewayFailsOver(t *testing.T, node *cluster.Node) {
 
 func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 	const refused = "Unimplemented this gateway is for reading only"
-	address := serveGatewayWith(t, gateway.Config{ReadOnly: true}, "http://"+serve(t, node, httpapi.Config{}))
-	c := dialGRPC(t, address)
+	address := apitest.ServeGatewayWith(t, gateway.Config{ReadOnly: true}, "http://"+apitest.Serve(t, node, httpapi.Config{}))
+	c := apitest.DialGRPC(t, address)
 	nested := func(op *pb.RequestOp) error {
 		inner := &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Failure: []*pb.RequestOp{op}}}
-		return errOf(c.Txn(c.ctx, &pb.TxnRequest{Compare: []*pb.Compare{{Key: c.key()}}, Success: []*pb.RequestOp{{Request: inner}}}))
+		return apitest.ErrOf(c.Txn(c.Ctx, &pb.TxnRequest{Compare: []*pb.Compare{{Key: c.Key()}}, Success: []*pb.RequestOp{{Request: inner}}}))
 	}
-	c.watch(c.ctx)
-	expectStatus(t, "get", c.get(), "OK")
-	expectStatus(t, "put", c.put(1), refused)
-	expectStatus(t, "an inner range", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.key()}}}), "OK")
-	expectStatus(t, "an inner put", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: c.key()}}}), refused)
-	expectStatus(t, "alarm list", errOf(pb.NewMaintenanceClient(c).Alarm(c.ctx, &pb.AlarmRequest{})), "OK")
-	expectStatus(t, "alarm disarm", errOf(pb.NewMaintenanceClient(c).Alarm(c.ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE})), refused)
+	c.WatchKey(c.Ctx)
+	apitest.ExpectStatus(t, "get", c.GetKey(), "OK")
+	apitest.ExpectStatus(t, "put", c.PutKey(1), refused)
+	apitest.ExpectStatus(t, "an inner range", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: c.Key()}}}), "OK")
+	apitest.ExpectStatus(t, "an inner put", nested(&pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: c.Key()}}}), refused)
+	apitest.ExpectStatus(t, "alarm list", apitest.ErrOf(pb.NewMaintenanceClient(c).Alarm(c.Ctx, &pb.AlarmRequest{})), "OK")
+	apitest.ExpectStatus(t, "alarm disarm", apitest.ErrOf(pb.NewMaintenanceClient(c).Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE})), refused)
 	for line, want := range map[string]int{
 		`POST /v3/kv/range {"key":"YQ=="}`:                                                                 http.StatusOK,
 		`POST /v3beta/kv/put {"key":"YQ=="}`:                                                               http.StatusNotImplemented,
@@ -122,7 +123,7 @@ func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 		`PUT /v3/keys/a x`:                                                                                 http.StatusNotImplemented,
 	} {
 		parts := strings.SplitN(line, " ", 3)
-		if resp, body := request(t, address, parts[0], parts[1], parts[2]); resp.StatusCode != want || strings.Contains(body, "reading only") == (want == http.StatusOK) {
+		if resp, body := apitest.Request(t, address, parts[0], parts[1], parts[2]); resp.StatusCode != want || strings.Contains(body, "reading only") == (want == http.StatusOK) {
 			t.Errorf("%s: %s %s", line, resp.Status, body)
 		}
 	}
@@ -130,8 +131,8 @@ func testReadOnlyGateway(t *testing.T, node *cluster.Node) {
 
 func testGatewayForwardsJSONStreams(t *testing.T, node *cluster.Node) {
 	const key, create = "/v3/keys//json/../gateway", `{"create_request":{"key":"L2pzb24vLi4vZ2F0ZXdheQ=="}}`
-	address := serveGateway(t, serve(t, node, httpapi.Config{}), 0)
-	socket := dialSocket(t, address, "/v3/watch")
+	address := serveGateway(t, apitest.Serve(t, node, httpapi.Config{}), 0)
+	socket := apitest.DialSocket(t, address, "/v3/watch")
 	conn := dialHTTP2(t, address, fmt.Sprintf("POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(create), create))
 	chunks := bufio.NewReader(conn)
 	for line := ""; line != "\r\n"; {
@@ -160,7 +161,7 @@ func testGatewayForwardsJSONStreams(t *testing.T, node *cluster.Node) {
 	}
 	fmt.Fprint(socket, create)
 	expect(`"created":true`)
-	request(t, address, "PUT", key, strings.Repeat("v", 100<<10))
+	apitest.Request(t, address, "PUT", key, strings.Repeat("v", 100<<10))
 	expect(`"events"`)
 	send(`{"cancel_request":{}}`)
 	expect(`"canceled":true`)
@@ -183,19 +184,19 @@ func testGRPCOverTLS(t *testing.T, node *cluster.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := runOn(t, httpapi.NewServer(node, httpapi.Config{}), port.Listen(l, false))
+	address := apitest.RunOn(t, httpapi.NewServer(node, httpapi.Config{}), port.Listen(l, false))
 
 	outgoing := load(tlsconn.Config{CertFile: own.File, KeyFile: own.KeyFile, CAFile: ca.File})
-	expectStatus(t, "through a gateway", dialGRPC(t, serveGatewayWith(t, gateway.Config{ClientTLS: outgoing}, "https://"+address)).put(1), "OK")
-	expectStatus(t, "through one without the CA", dialGRPC(t, serveGatewayWith(t, gateway.Config{}, "https://"+address)).put(1), "Unavailable proxy: unable")
+	apitest.ExpectStatus(t, "through a gateway", apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{ClientTLS: outgoing}, "https://"+address)).PutKey(1), "OK")
+	apitest.ExpectStatus(t, "through one without the CA", apitest.DialGRPC(t, apitest.ServeGatewayWith(t, gateway.Config{}, "https://"+address)).PutKey(1), "Unavailable proxy: unable")
 
-	c := dialGRPC(t, address, grpc.WithTransportCredentials(credentials.NewTLS(ca.ClientConfig(client))))
-	open := c.watch(c.ctx)
-	expectStatus(t, "put", c.put(100<<10), "OK")
-	expectStatus(t, "its event", errOf(open.Recv()), "OK")
+	c := apitest.DialGRPC(t, address, grpc.WithTransportCredentials(credentials.NewTLS(ca.ClientConfig(client))))
+	open := c.WatchKey(c.Ctx)
+	apitest.ExpectStatus(t, "put", c.PutKey(100<<10), "OK")
+	apitest.ExpectStatus(t, "its event", apitest.ErrOf(open.Recv()), "OK")
 	if err := os.Rename(ca.Revoke(client), crl); err != nil {
 		t.Fatal(err)
 	}
 	port.Reload(time.Now(), true)
-	expectStatus(t, "the watch of a revoked client", errOf(open.Recv()), "Unavailable")
+	apitest.ExpectStatus(t, "the watch of a revoked client", apitest.ErrOf(open.Recv()), "Unavailable")
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/observe"
 	"github.com/witan-kv/witan/internal/poll"
@@ -39,44 +40,44 @@ import (
 
 func testRequestSize(t *testing.T, node *cluster.Node) {
 	const limit = 64 << 10
-	c := dialGRPC(t, serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxRequestBytes: limit}}))
+	c := apitest.DialGRPC(t, apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxRequestBytes: limit}}))
 	for _, compressor := range []string{"identity", "gzip"} {
 		for size, want := range map[int]string{
 			1: "OK", limit - 100: "OK", limit: "InvalidArgument etcdserver: request is too large",
 			limit + 512<<10: "ResourceExhausted grpc: received message",
 		} {
-			expectStatus(t, fmt.Sprint(size, " bytes, ", compressor), c.put(size, grpc.UseCompressor(compressor)), want)
+			apitest.ExpectStatus(t, fmt.Sprint(size, " bytes, ", compressor), c.PutKey(size, grpc.UseCompressor(compressor)), want)
 		}
 	}
 }
 
 func testCallsInFlight(t *testing.T, node *cluster.Node) {
 	entered, release := make(chan struct{}), make(chan struct{})
-	address := serve(t, &faultyNode{Node: node, put: func(context.Context, *pb.PutRequest) error {
+	address := apitest.Serve(t, &faultyNode{Node: node, put: func(context.Context, *pb.PutRequest) error {
 		close(entered)
 		<-release
 		return nil
 	}}, httpapi.Config{Admission: admission.Limits{InFlight: 1}})
-	c := dialGRPC(t, address)
+	c := apitest.DialGRPC(t, address)
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	defer close(release)
 
 	// Neither a stream nor a call that waits for a lock takes the only slot.
-	c.watch(c.ctx)
-	lock := &v3lockpb.LockRequest{Name: c.key()}
-	expectStatus(t, "lock", errOf(v3lockpb.NewLockClient(c).Lock(c.ctx, lock)), "OK")
-	waiting, giveUp := context.WithCancel(c.ctx)
+	c.WatchKey(c.Ctx)
+	lock := &v3lockpb.LockRequest{Name: c.Key()}
+	apitest.ExpectStatus(t, "lock", apitest.ErrOf(v3lockpb.NewLockClient(c).Lock(c.Ctx, lock)), "OK")
+	waiting, giveUp := context.WithCancel(c.Ctx)
 	defer giveUp()
 	calls.Go(func() { _, _ = v3lockpb.NewLockClient(c).Lock(waiting, lock) })
 	poll.Until(t, "the second lock waits", func() bool {
-		r, err := c.Range(c.ctx, &pb.RangeRequest{Key: append(c.key(), '/'), RangeEnd: append(c.key(), '0')})
-		expectStatus(t, "range", err, "OK")
+		r, err := c.Range(c.Ctx, &pb.RangeRequest{Key: append(c.Key(), '/'), RangeEnd: append(c.Key(), '0')})
+		apitest.ExpectStatus(t, "range", err, "OK")
 		return r.Count == 2
 	})
 	poll.Until(t, "a put takes the slot", func() bool { // the last range may hold it a moment beyond its response
 		refused := make(chan error, 1)
-		calls.Go(func() { refused <- c.put(1) })
+		calls.Go(func() { refused <- c.PutKey(1) })
 		select {
 		case <-entered:
 			return true
@@ -85,14 +86,14 @@ func testCallsInFlight(t *testing.T, node *cluster.Node) {
 			return false
 		}
 	})
-	expectStatus(t, "get", c.get(), "Unavailable too many requests are in flight: --max-inflight-requests is 1")
-	if resp, body := request(t, address, "GET", "/v2/keys/", ""); !strings.Contains(body, "--max-inflight-requests") {
+	apitest.ExpectStatus(t, "get", c.GetKey(), "Unavailable too many requests are in flight: --max-inflight-requests is 1")
+	if resp, body := apitest.Request(t, address, "GET", "/v2/keys/", ""); !strings.Contains(body, "--max-inflight-requests") {
 		t.Errorf("v2 does not share the limit: %s %s", resp.Status, body)
 	}
-	expectStatus(t, "a health check", errOf(healthpb.NewHealthClient(c).Check(c.ctx, &healthpb.HealthCheckRequest{})), "OK")
+	apitest.ExpectStatus(t, "a health check", apitest.ErrOf(healthpb.NewHealthClient(c).Check(c.Ctx, &healthpb.HealthCheckRequest{})), "OK")
 
-	slow := dialGRPC(t, serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}))
-	poll.Until(t, "the rate is exceeded", func() bool { return strings.Contains(fmt.Sprint(slow.get()), "--max-request-rate is 1") })
+	slow := apitest.DialGRPC(t, apitest.Serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}))
+	poll.Until(t, "the rate is exceeded", func() bool { return strings.Contains(fmt.Sprint(slow.GetKey()), "--max-request-rate is 1") })
 }
 
 // dialHTTP2 opens a connection and sends start on it.
@@ -101,7 +102,7 @@ func dialHTTP2(t *testing.T, address, start string) net.Conn {
 	conn, err := simtest.NetworkOf(t).Dial(t.Context(), address)
 	if err == nil {
 		t.Cleanup(func() { _ = conn.Close() })
-		_ = conn.SetDeadline(time.Now().Add(testTimeout))
+		_ = conn.SetDeadline(time.Now().Add(apitest.Timeout))
 		_, err = io.WriteString(conn, start)
 	}
 	if err != nil {
@@ -119,21 +120,21 @@ func testTimeLimits(t *testing.T, node *cluster.Node) {
 		http2.ClientPreface: {HeaderTimeout: soon},
 		prefaceAndSettings:  {IdleTimeout: soon},
 	} {
-		if _, err := io.Copy(io.Discard, dialHTTP2(t, serve(t, node, httpapi.Config{Limits: limits}), start)); os.IsTimeout(err) {
+		if _, err := io.Copy(io.Discard, dialHTTP2(t, apitest.Serve(t, node, httpapi.Config{Limits: limits}), start)); os.IsTimeout(err) {
 			t.Errorf("a connection that is silent after %q stays open", start)
 		}
 	}
-	c := dialGRPC(t, serve(t, node, httpapi.Config{BodyGrace: soon}))
-	silent, err := c.NewStream(c.ctx, &grpc.StreamDesc{ClientStreams: true}, pb.KV_Put_FullMethodName)
-	expectStatus(t, "opening a call", err, "OK")
-	expectStatus(t, "a call without a request", silent.RecvMsg(&pb.PutResponse{}), "DeadlineExceeded the request has not arrived in time")
+	c := apitest.DialGRPC(t, apitest.Serve(t, node, httpapi.Config{BodyGrace: soon}))
+	silent, err := c.NewStream(c.Ctx, &grpc.StreamDesc{ClientStreams: true}, pb.KV_Put_FullMethodName)
+	apitest.ExpectStatus(t, "opening a call", err, "OK")
+	apitest.ExpectStatus(t, "a call without a request", silent.RecvMsg(&pb.PutResponse{}), "DeadlineExceeded the request has not arrived in time")
 }
 
 // Pings without a call are answered. Only those that come too often end the connection.
 func testIdlePings(t *testing.T, node *cluster.Node) {
 	const pings = 10
 	for minTime, welcome := range map[time.Duration]bool{time.Nanosecond: true, time.Hour: false} {
-		conn := dialHTTP2(t, serve(t, node, httpapi.Config{Limits: httpserver.Limits{PingMinTime: minTime}}), prefaceAndSettings)
+		conn := dialHTTP2(t, apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{PingMinTime: minTime}}), prefaceAndSettings)
 		framer, answered := http2.NewFramer(conn, conn), 0
 		for err := framer.WritePing(false, [8]byte{}); err == nil && answered < pings; {
 			var frame http2.Frame
@@ -152,7 +153,7 @@ func testIdlePings(t *testing.T, node *cluster.Node) {
 func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 	const size = 100 << 10
 	var held atomic.Int64
-	c := dialGRPC(t, serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
+	c := apitest.DialGRPC(t, apitest.Serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
 		defer held.Add(-1)
 		if n := held.Add(1); n > 3 {
 			return fmt.Errorf("%d requests are in memory", n)
@@ -164,7 +165,7 @@ func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 	var puts sync.WaitGroup
 	for range 32 {
 		puts.Go(func() {
-			if err := c.put(size); err != nil {
+			if err := c.PutKey(size); err != nil {
 				t.Error(err)
 			}
 		})
@@ -174,13 +175,13 @@ func testLargeRequestsQueue(t *testing.T, node *cluster.Node) {
 
 // Responses count until they are written, and a client that reads none loses its connection.
 func testUnreadResponses(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20, WriteTimeout: time.Second}})
-	c, stalled := dialGRPC(t, address), dialGRPC(t, address)
-	expectStatus(t, "put", c.put(1<<20), "OK")
+	address := apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{MaxBufferBytes: 8 << 20, WriteTimeout: time.Second}})
+	c, stalled := apitest.DialGRPC(t, address), apitest.DialGRPC(t, address)
+	apitest.ExpectStatus(t, "put", c.PutKey(1<<20), "OK")
 	var unread []grpc.ClientStream
 	poll.Until(t, "unread responses exhaust the budget", func() bool {
-		stream, err := stalled.NewStream(stalled.ctx, &grpc.StreamDesc{}, pb.KV_Range_FullMethodName)
-		if err == nil && stream.SendMsg(&pb.RangeRequest{Key: c.key()}) == nil {
+		stream, err := stalled.NewStream(stalled.Ctx, &grpc.StreamDesc{}, pb.KV_Range_FullMethodName)
+		if err == nil && stream.SendMsg(&pb.RangeRequest{Key: c.Key()}) == nil {
 			if header, _ := stream.Header(); header != nil {
 				unread = append(unread, stream)
 				return false
@@ -191,8 +192,8 @@ func testUnreadResponses(t *testing.T, node *cluster.Node) {
 	if len(unread) > 8 {
 		t.Errorf("%d responses of 1 MiB are held in a budget of 8 MiB", len(unread))
 	}
-	expectStatus(t, "a small call of another client", errOf(c.Range(c.ctx, &pb.RangeRequest{Key: c.key(), KeysOnly: true})), "OK")
-	poll.Until(t, "the memory is free again", func() bool { return c.get() == nil })
+	apitest.ExpectStatus(t, "a small call of another client", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{Key: c.Key(), KeysOnly: true})), "OK")
+	poll.Until(t, "the memory is free again", func() bool { return c.GetKey() == nil })
 	if err := unread[0].RecvMsg(&pb.RangeResponse{}); status.Code(err) != codes.Unavailable {
 		t.Errorf("an unread response: %v", err)
 	}
@@ -211,18 +212,18 @@ func testCallsAreRecorded(t *testing.T, node *cluster.Node) {
 	}
 	t.Cleanup(func() { _ = log.Close() })
 	spans := tracetest.NewSpanRecorder()
-	address := serve(t, node, httpapi.Config{Audit: trail, Observer: observe.New(observe.Config{
+	address := apitest.Serve(t, node, httpapi.Config{Audit: trail, Observer: observe.New(observe.Config{
 		Logger: zerolog.New(log), AccessLog: true, Tracer: sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans)).Tracer(""),
 	})})
-	c := dialGRPC(t, address)
-	named := metadata.AppendToOutgoingContext(c.ctx, "x-request-id", "mine", "traceparent", "00-"+traceID+"-b7ad6b7169203331-01")
+	c := apitest.DialGRPC(t, address)
+	named := metadata.AppendToOutgoingContext(c.Ctx, "x-request-id", "mine", "traceparent", "00-"+traceID+"-b7ad6b7169203331-01")
 	put := &pb.PutRequest{Key: []byte("recorded\xff"), Value: []byte("secret"), Lease: 7}
-	expectStatus(t, "put", errOf(c.Put(named, put)), "NotFound")
-	expectMetric(t, address, `grpc_server_handled_total{grpc_code="NotFound",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1`)
-	expectMetric(t, address, `witan_http_requests_total{code="404",method="POST",route="grpc"} 1`)
-	request(t, address, "POST", "/v3/kv/txn", `{"failure":[{"request_txn":{"success":[{"request_delete_range":{"key":"YQ==","range_end":"Yg=="}}]}}]}`)
-	expectMetric(t, address, `witan_http_requests_total{code="200",method="POST",route="/v3/kv/txn"} 1`)
-	c.watch(c.ctx)
+	apitest.ExpectStatus(t, "put", apitest.ErrOf(c.Put(named, put)), "NotFound")
+	apitest.ExpectMetric(t, address, `grpc_server_handled_total{grpc_code="NotFound",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1`)
+	apitest.ExpectMetric(t, address, `witan_http_requests_total{code="404",method="POST",route="grpc"} 1`)
+	apitest.Request(t, address, "POST", "/v3/kv/txn", `{"failure":[{"request_txn":{"success":[{"request_delete_range":{"key":"YQ==","range_end":"Yg=="}}]}}]}`)
+	apitest.ExpectMetric(t, address, `witan_http_requests_total{code="200",method="POST",route="/v3/kv/txn"} 1`)
+	c.WatchKey(c.Ctx)
 	trail.Close()
 
 	entries, _ := os.ReadFile(auditFile)

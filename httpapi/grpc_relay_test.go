@@ -17,6 +17,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -26,7 +27,7 @@ var smallGateway = gateway.Config{Limits: httpserver.Limits{MaxBufferBytes: 1 <<
 // serveFakeMember returns the URL of a member that is healthy, and passes its posts to post.
 func serveFakeMember(t *testing.T, post http.HandlerFunc) string {
 	t.Helper()
-	return serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
+	return apitest.ServeHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			_, _ = io.WriteString(w, `{"health":"true"}`)
 			return
@@ -41,12 +42,12 @@ func TestGatewayHoldsNoLargeMessage(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		start := append(binary.BigEndian.AppendUint32([]byte{0}, 1<<30), bytes.Repeat([]byte("abcdefg"), 1<<19)...)
-		address := serveGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
+		address := apitest.ServeGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
 			_, _ = w.Write(start)
 			<-r.Context().Done()
 		}))
 		for _, path := range []string{pb.KV_Range_FullMethodName, pb.Watch_Watch_FullMethodName, "/v3/watch"} {
-			ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+			ctx, cancel := context.WithTimeout(t.Context(), apitest.Timeout)
 			req := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+path, bytes.NewReader(make([]byte, 5)))
 			req.RequestURI = ""
 			transport := simtest.Transport(t, simtest.NetworkOf(t))
@@ -78,21 +79,21 @@ func TestGatewayRepeatsABrokenRead(t *testing.T) {
 		_ = http.NewResponseController(w).Flush()
 		panic(http.ErrAbortHandler)
 	}
-	c := dialGRPC(t, serveGatewayWith(t, smallGateway, serveFakeMember(t, breaking), serveFakeMember(t, breaking)))
-	expectStatus(t, "get", c.get(), "Unavailable proxy: unable to get response from 2 endpoint(s)")
-	expectStatus(t, "put", c.put(1), "Unavailable proxy: no answer came from")
+	c := apitest.DialGRPC(t, apitest.ServeGatewayWith(t, smallGateway, serveFakeMember(t, breaking), serveFakeMember(t, breaking)))
+	apitest.ExpectStatus(t, "get", c.GetKey(), "Unavailable proxy: unable to get response from 2 endpoint(s)")
+	apitest.ExpectStatus(t, "put", c.PutKey(1), "Unavailable proxy: no answer came from")
 }
 
 func TestGatewayPassesBinaryMetadataAndAnyStatus(t *testing.T) {
 	t.Parallel()
-	c := dialGRPC(t, serveGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
+	c := apitest.DialGRPC(t, apitest.ServeGatewayWith(t, smallGateway, serveFakeMember(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Grpc-Status", "9")
 		w.Header().Set("Grpc-Message", "100%25 sch%C3%B6n")
 		w.Header().Set("Back-Bin", r.Header.Get("Forth-Bin"))
 	})))
-	c.ctx = metadata.AppendToOutgoingContext(c.ctx, "forth-bin", "\x00\xff", "upgrade", "no")
+	c.Ctx = metadata.AppendToOutgoingContext(c.Ctx, "forth-bin", "\x00\xff", "upgrade", "no")
 	var trailer metadata.MD
-	expectStatus(t, "put", c.put(1, grpc.Trailer(&trailer)), "FailedPrecondition 100% schön")
+	apitest.ExpectStatus(t, "put", c.PutKey(1, grpc.Trailer(&trailer)), "FailedPrecondition 100% schön")
 	if got := strings.Join(trailer["back-bin"], ","); got != "\x00\xff" {
 		t.Errorf("the trailer has %q", got)
 	}
@@ -102,19 +103,19 @@ func TestGatewayRelaysLargeResponses(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const size = 1<<20 + 7
-		member := serve(t, flatNode(t), httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
-		c := dialGRPC(t, serveGatewayWith(t, smallGateway, "http://"+member))
-		events := c.watch(c.ctx)
+		member := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{Limits: httpserver.Limits{MaxHeaderBytes: 8 << 10}})
+		c := apitest.DialGRPC(t, apitest.ServeGatewayWith(t, smallGateway, "http://"+member))
+		events := c.WatchKey(c.Ctx)
 		for range 2 {
-			expectStatus(t, "put", c.put(size), "OK")
+			apitest.ExpectStatus(t, "put", c.PutKey(size), "OK")
 			if r, err := events.Recv(); err != nil || bytes.Count(r.Events[0].Kv.Value, []byte("v")) != size {
 				t.Fatalf("the event: %v", err)
 			}
 		}
-		if r, err := c.Range(c.ctx, &pb.RangeRequest{Key: c.key()}); err != nil || bytes.Count(r.Kvs[0].Value, []byte("v")) != size {
+		if r, err := c.Range(c.Ctx, &pb.RangeRequest{Key: c.Key()}); err != nil || bytes.Count(r.Kvs[0].Value, []byte("v")) != size {
 			t.Fatalf("the range: %v", err)
 		}
-		c.ctx = metadata.AppendToOutgoingContext(c.ctx, "long", strings.Repeat("x", 16<<10))
-		expectStatus(t, "a call that is the client's fault", c.get(), "Internal proxy: the metadata")
+		c.Ctx = metadata.AppendToOutgoingContext(c.Ctx, "long", strings.Repeat("x", 16<<10))
+		apitest.ExpectStatus(t, "a call that is the client's fault", c.GetKey(), "Internal proxy: the metadata")
 	})
 }

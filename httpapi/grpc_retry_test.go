@@ -8,14 +8,13 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
-	"google.golang.org/grpc"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -23,14 +22,14 @@ import (
 // etcd's Go client repeats a write that was refused before anything was done.
 func TestRefusedWritesAreRepeated(t *testing.T) {
 	t.Parallel()
-	runParts(t, flatNode, parts{
+	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
 		"starting": func(t *testing.T, node *cluster.Node) {
-			starting := run(t, httpapi.NewStartingServer(httpapi.Config{}))
-			expectStatus(t, "the end of the hold on handshakes", dialGRPC(t, starting).get(), "Unavailable the member has not started yet")
+			starting := apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{}))
+			apitest.ExpectStatus(t, "the end of the hold on handshakes", apitest.DialGRPC(t, starting).GetKey(), "Unavailable the member has not started yet")
 			expectEachPutOnce(t, starting, node)
 		},
 		"rate": func(t *testing.T, node *cluster.Node) {
-			expectEachPutOnce(t, serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}), node)
+			expectEachPutOnce(t, apitest.Serve(t, node, httpapi.Config{Admission: admission.Limits{Rate: 1}}), node)
 		},
 		"gateway": func(t *testing.T, node *cluster.Node) {
 			expectEachPutOnce(t, serveGateway(t, simtest.NetworkOf(t).FreeAddress(), 0), node)
@@ -49,7 +48,7 @@ func TestRefusedWritesAreRepeated(t *testing.T) {
 		simtest.Run(t, func(t *testing.T) {
 			_, address := serveRemovedMember(t)
 			for _, r := range [][3]string{{"PUT", "/v2/keys/a", ""}, {"POST", "/v3/kv/put", `{"key":"YQ=="}`}, {"PUT", "/v3/keys/a", "v"}} {
-				if resp, body := request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusServiceUnavailable || resp.Header.Get("Retry-After") == "" {
+				if resp, body := apitest.Request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusServiceUnavailable || resp.Header.Get("Retry-After") == "" {
 					t.Errorf("%s: %s, %v, %s", r[1], resp.Status, resp.Header, body)
 				}
 			}
@@ -61,17 +60,17 @@ func TestRefusedWritesAreRepeated(t *testing.T) {
 func serveRemovedMember(t *testing.T) (stays *cluster.Node, removed string) {
 	t.Helper()
 	c := clustertest.Start(t, clustertest.Options{Members: 2})
-	awaitFlat(t, c.Nodes[1])
+	apitest.AwaitFlat(t, c.Nodes[1])
 	if err := c.Nodes[1].RemoveMember(t.Context(), c.Nodes[1].Status().ID); err != nil {
 		t.Fatal(err)
 	}
-	return c.Nodes[0], serveMember(t, c, 1, httpapi.Config{})
+	return c.Nodes[0], apitest.ServeMember(t, c, 1, httpapi.Config{})
 }
 
 // expectEachPutOnce writes with a client that knows a server which refuses, and one of node.
 func expectEachPutOnce(t *testing.T, refusing string, node *cluster.Node) {
 	t.Helper()
-	ctx, c := etcdClientOf(t, refusing, serve(t, node, httpapi.Config{}))
+	ctx, c := etcdClientOf(t, refusing, apitest.Serve(t, node, httpapi.Config{}))
 	const puts = 6
 	for range puts {
 		if _, err := c.Put(ctx, "k", "v"); err != nil {
@@ -85,9 +84,9 @@ func expectEachPutOnce(t *testing.T, refusing string, node *cluster.Node) {
 
 // The client takes every transaction for a write.
 func testTxnWithoutRoom(t *testing.T, node *cluster.Node) {
-	good := serve(t, node, httpapi.Config{})
+	good := apitest.Serve(t, node, httpapi.Config{})
 	_, loader := etcdClientOf(t, good)
-	ctx, c := etcdClientOf(t, serve(t, memberWithoutRoom{node}, httpapi.Config{}), good)
+	ctx, c := etcdClientOf(t, apitest.Serve(t, memberWithoutRoom{node}, httpapi.Config{}), good)
 	if _, err := loader.Put(ctx, "large", strings.Repeat("v", 200<<10)); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +102,7 @@ func testTxnWithoutRoom(t *testing.T, node *cluster.Node) {
 		}
 		_, failed = c.Txn(ctx).Then(clientv3.OpDelete("large", clientv3.WithPrevKV())).Commit()
 	}
-	expectStatus(t, "a delete without room for its response", failed, "Unavailable etcdserver: the request may have been applied")
+	apitest.ExpectStatus(t, "a delete without room for its response", failed, "Unavailable etcdserver: the request may have been applied")
 }
 
 // memberWithoutRoom has no memory for the response to a transaction.
@@ -123,19 +122,7 @@ func (s spaceWithoutRoom) Txn(ctx context.Context, r *pb.TxnRequest, _ flatapi.R
 // etcdClientOf returns etcd's Go client, and a context for its calls.
 func etcdClientOf(t *testing.T, endpoints ...string) (context.Context, *clientv3.Client) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), apitest.Timeout)
 	t.Cleanup(cancel)
-	return ctx, newEtcdClient(t, clientv3.Config{Endpoints: endpoints})
-}
-
-// newEtcdClient returns etcd's Go client on the test's network. It is closed when the test ends.
-func newEtcdClient(t *testing.T, config clientv3.Config) *clientv3.Client {
-	t.Helper()
-	config.Logger, config.DialOptions = zap.NewNop(), []grpc.DialOption{grpc.WithContextDialer(simtest.NetworkOf(t).Dial)}
-	c, err := clientv3.New(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
+	return ctx, apitest.NewEtcdClient(t, clientv3.Config{Endpoints: endpoints})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/budget"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3api"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -30,7 +31,7 @@ import (
 // TestGRPC runs the tests of gRPC on the client port.
 func TestGRPC(t *testing.T) {
 	t.Parallel()
-	runParts(t, flatNode, parts{
+	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
 		"rows": testEveryMethodHasARow, "errors": testErrorsOfAMember, "hasleader": testHasLeader, "no space": testNoFlatSpace,
 		"start and stop": testStartAndStop, "split": testSplit, "users": testUsersOfV3, "no JSON": testNoJSONAPI,
 
@@ -42,11 +43,8 @@ func TestGRPC(t *testing.T) {
 
 		"relay": testRelay, "relay and limits": testRelayKeepsLimits, "relay and pages": testRelayRefusesPages, "relay and stop": testRelayStops,
 		"relay and direct clients": testRelayTakesOnlyProxies,
-
-		"renewals": testRenewalsShareCommands, "range stream": testRangeStream,
-		"large range": testLargeRange, "unread large range": testUnreadLargeRange,
 	})
-	runPartsInRealTime(t, flatNode, parts{"TLS": testGRPCOverTLS})
+	apitest.RunPartsInRealTime(t, apitest.FlatNode, apitest.Parts{"TLS": testGRPCOverTLS})
 }
 
 // rowChecker is a grpc.ServiceRegistrar that compares methods with their rows.
@@ -94,118 +92,118 @@ func testErrorsOfAMember(t *testing.T, node *cluster.Node) {
 		"Internal while putting: the disk":                   errors.New("the disk"),
 		"Internal an error of the server; its log says more": nil,
 	}
-	c := dialGRPC(t, serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
+	c := apitest.DialGRPC(t, apitest.Serve(t, &faultyNode{Node: node, put: func(_ context.Context, r *pb.PutRequest) error {
 		if cause := causes[string(r.Key)]; cause != nil {
 			return fmt.Errorf("while putting: %w", cause)
 		}
 		panic("a bug")
 	}}, httpapi.Config{}))
 	for want := range causes {
-		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte(want)})), want)
+		apitest.ExpectStatus(t, "put", apitest.ErrOf(c.Put(c.Ctx, &pb.PutRequest{Key: []byte(want)})), want)
 	}
-	expectStatus(t, "a call after those", c.get(), "OK")
-	expectStatus(t, "an unknown method", c.Invoke(c.ctx, "/a.B/C", &pb.PutRequest{}, &pb.PutResponse{}), `Unimplemented unknown method "a.B/C"`)
-	expectStatus(t, "another message", c.Invoke(c.ctx, pb.KV_Txn_FullMethodName, &pb.PutRequest{Key: []byte{0xff}}, &pb.PutResponse{}),
+	apitest.ExpectStatus(t, "a call after those", c.GetKey(), "OK")
+	apitest.ExpectStatus(t, "an unknown method", c.Invoke(c.Ctx, "/a.B/C", &pb.PutRequest{}, &pb.PutResponse{}), `Unimplemented unknown method "a.B/C"`)
+	apitest.ExpectStatus(t, "another message", c.Invoke(c.Ctx, pb.KV_Txn_FullMethodName, &pb.PutRequest{Key: []byte{0xff}}, &pb.PutResponse{}),
 		"Internal grpc: error unmarshalling request")
 }
 
 func testHasLeader(t *testing.T, node *cluster.Node) {
 	const noLeader = "Unavailable etcdserver: no leader"
 	n := &faultyNode{Node: node}
-	address := serve(t, n, httpapi.Config{ElectionTimeout: time.Millisecond})
-	c := dialGRPC(t, address)
-	picky := metadata.AppendToOutgoingContext(c.ctx, "hasleader", "true")
-	ends, stays := c.watch(picky), c.watch(c.ctx)
+	address := apitest.Serve(t, n, httpapi.Config{ElectionTimeout: time.Millisecond})
+	c := apitest.DialGRPC(t, address)
+	picky := metadata.AppendToOutgoingContext(c.Ctx, "hasleader", "true")
+	ends, stays := c.WatchKey(picky), c.WatchKey(c.Ctx)
 
 	n.leaderless.Store(true)
-	expectStatus(t, "an open watch", errOf(ends.Recv()), noLeader)
-	expectStatus(t, "a call", errOf(c.Range(picky, &pb.RangeRequest{Key: c.key(), Serializable: true})), noLeader)
+	apitest.ExpectStatus(t, "an open watch", apitest.ErrOf(ends.Recv()), noLeader)
+	apitest.ExpectStatus(t, "a call", apitest.ErrOf(c.Range(picky, &pb.RangeRequest{Key: c.Key(), Serializable: true})), noLeader)
 	refused, err := pb.NewWatchClient(c).Watch(picky)
-	expectStatus(t, "opening a stream", err, "OK")
-	expectStatus(t, "a new stream", errOf(refused.Recv()), noLeader)
-	resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader: true")
+	apitest.ExpectStatus(t, "opening a stream", err, "OK")
+	apitest.ExpectStatus(t, "a new stream", apitest.ErrOf(refused.Recv()), noLeader)
+	resp, body := apitest.Request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`, "Grpc-Metadata-hasleader: true")
 	if resp.StatusCode != http.StatusServiceUnavailable || !strings.Contains(body, "etcdserver: no leader") {
 		t.Errorf("JSON: %s %s", resp.Status, body)
 	}
-	expectStatus(t, "a call without hasleader", c.put(1), "OK")
-	expectStatus(t, "a watch without hasleader", errOf(stays.Recv()), "OK")
+	apitest.ExpectStatus(t, "a call without hasleader", c.PutKey(1), "OK")
+	apitest.ExpectStatus(t, "a watch without hasleader", apitest.ErrOf(stays.Recv()), "OK")
 }
 
 // expectOnlyChecks checks that c is answered the calls with which operators check a cluster, and no others.
-func expectOnlyChecks(c *grpcClient, refusal string) {
-	t, maintenance := c.t, pb.NewMaintenanceClient(c)
+func expectOnlyChecks(c *apitest.GRPCClient, refusal string) {
+	t, maintenance := c.T, pb.NewMaintenanceClient(c)
 	t.Helper()
-	expectStatus(t, "member list", errOf(pb.NewClusterClient(c).MemberList(c.ctx, &pb.MemberListRequest{})), "OK")
-	expectStatus(t, "status", errOf(maintenance.Status(c.ctx, &pb.StatusRequest{})), "OK")
-	expectStatus(t, "alarm list", errOf(maintenance.Alarm(c.ctx, &pb.AlarmRequest{})), "OK")
-	if r, err := c.Range(c.ctx, &pb.RangeRequest{Key: []byte("health")}); err != nil || len(r.Kvs) > 0 || r.Count > 0 {
+	apitest.ExpectStatus(t, "member list", apitest.ErrOf(pb.NewClusterClient(c).MemberList(c.Ctx, &pb.MemberListRequest{})), "OK")
+	apitest.ExpectStatus(t, "status", apitest.ErrOf(maintenance.Status(c.Ctx, &pb.StatusRequest{})), "OK")
+	apitest.ExpectStatus(t, "alarm list", apitest.ErrOf(maintenance.Alarm(c.Ctx, &pb.AlarmRequest{})), "OK")
+	if r, err := c.Range(c.Ctx, &pb.RangeRequest{Key: []byte("health")}); err != nil || len(r.Kvs) > 0 || r.Count > 0 {
 		t.Errorf("the key health: %v, %v", r, err)
 	}
-	expectStatus(t, "a range from health", errOf(c.Range(c.ctx, &pb.RangeRequest{Key: []byte("health"), RangeEnd: []byte{0}})), refusal)
-	expectStatus(t, "raising an alarm", errOf(maintenance.Alarm(c.ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})), refusal)
-	expectStatus(t, "get", c.get(), refusal)
-	expectStatus(t, "put", c.put(1), refusal)
+	apitest.ExpectStatus(t, "a range from health", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{Key: []byte("health"), RangeEnd: []byte{0}})), refusal)
+	apitest.ExpectStatus(t, "raising an alarm", apitest.ErrOf(maintenance.Alarm(c.Ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})), refusal)
+	apitest.ExpectStatus(t, "get", c.GetKey(), refusal)
+	apitest.ExpectStatus(t, "put", c.PutKey(1), refusal)
 }
 
 func testNoFlatSpace(t *testing.T, node *cluster.Node) {
 	n := &faultyNode{Node: node, noSpace: status.Error(codes.Unavailable, "not yet")}
-	expectOnlyChecks(dialGRPC(t, serve(t, n, httpapi.Config{})), "Unavailable not yet")
+	expectOnlyChecks(apitest.DialGRPC(t, apitest.Serve(t, n, httpapi.Config{})), "Unavailable not yet")
 }
 
 func TestV3IsLockedWhileAuthIsEnabled(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const locked = "PermissionDenied auth is enabled only in the v2 API"
-		address := serve(t, flatNode(t), httpapi.Config{})
-		c := dialGRPC(t, address)
+		address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		c := apitest.DialGRPC(t, address)
 		v2 := func(method, target, body string) {
 			t.Helper()
-			resp, text := request(t, address, method, target, body, "Content-Type: application/json", "Authorization: Basic cm9vdDpwdw==")
+			resp, text := apitest.Request(t, address, method, target, body, "Content-Type: application/json", "Authorization: Basic cm9vdDpwdw==")
 			if resp.StatusCode >= http.StatusBadRequest {
 				t.Fatalf("%s %s: %s %s", method, target, resp.Status, text)
 			}
 		}
-		expectStatus(t, "put", errOf(c.Put(c.ctx, &pb.PutRequest{Key: []byte("health"), Value: []byte("secret")})), "OK")
-		open := c.watch(c.ctx)
+		apitest.ExpectStatus(t, "put", apitest.ErrOf(c.Put(c.Ctx, &pb.PutRequest{Key: []byte("health"), Value: []byte("secret")})), "OK")
+		open := c.WatchKey(c.Ctx)
 		v2("PUT", "/v2/auth/users/root", `{"user":"root","password":"pw"}`)
 		v2("PUT", "/v2/auth/enable", "")
 
-		expectStatus(t, "an open watch", errOf(open.Recv()), locked)
+		apitest.ExpectStatus(t, "an open watch", apitest.ErrOf(open.Recv()), locked)
 		expectOnlyChecks(c, locked)
 		for _, rt := range route.Table {
 			if rt.Protocol != route.GRPC || rt.Write == route.Public || rt.Pattern == pb.Maintenance_Alarm_FullMethodName ||
 				rt.Pattern == pb.Auth_Authenticate_FullMethodName {
 				continue
 			}
-			expectStatus(t, rt.Pattern, c.Invoke(c.ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
+			apitest.ExpectStatus(t, rt.Pattern, c.Invoke(c.Ctx, rt.Pattern, &pb.StatusRequest{}, &pb.StatusResponse{}), locked)
 		}
 		for _, r := range [][3]string{{"POST", "/v3/kv/range", `{"key":"YQ=="}`}, {"POST", "/v3/watch", "{}"}, {"GET", "/v3/keys/a"},
 			{"GET", "/v3/keys/?prefix=true"}, {"GET", "/v3/keys/a?wait=true"}, {"PUT", "/v3/keys/a?ttl=5", "x"}, {"DELETE", "/v3/keys/a"}} {
-			if resp, body := request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusForbidden || !strings.Contains(body, "auth is enabled") {
+			if resp, body := apitest.Request(t, address, r[0], r[1], r[2]); resp.StatusCode != http.StatusForbidden || !strings.Contains(body, "auth is enabled") {
 				t.Errorf("%s: %s %s", r, resp.Status, body)
 			}
 		}
-		if _, body := request(t, address, "GET", "/v3/keys/health", ""); strings.Contains(body, "secret") {
+		if _, body := apitest.Request(t, address, "GET", "/v3/keys/health", ""); strings.Contains(body, "secret") {
 			t.Errorf("the key health is shown: %s", body)
 		}
 		v2("DELETE", "/v2/auth/enable", "")
-		expectStatus(t, "put after auth is disabled", c.put(1), "OK")
+		apitest.ExpectStatus(t, "put after auth is disabled", c.PutKey(1), "OK")
 	})
 }
 
 func testUsersOfV3(t *testing.T, node *cluster.Node) {
-	c := dialGRPC(t, serve(t, node, httpapi.Config{}))
+	c := apitest.DialGRPC(t, apitest.Serve(t, node, httpapi.Config{}))
 	auth := pb.NewAuthClient(c)
-	expectStatus(t, "login", errOf(auth.Authenticate(c.ctx, &pb.AuthenticateRequest{Name: "a"})), "FailedPrecondition etcdserver: authentication is not enabled")
-	if r, err := auth.AuthStatus(c.ctx, &pb.AuthStatusRequest{}); err != nil || r.Enabled || r.Header.MemberId == 0 {
+	apitest.ExpectStatus(t, "login", apitest.ErrOf(auth.Authenticate(c.Ctx, &pb.AuthenticateRequest{Name: "a"})), "FailedPrecondition etcdserver: authentication is not enabled")
+	if r, err := auth.AuthStatus(c.Ctx, &pb.AuthStatusRequest{}); err != nil || r.Enabled || r.Header.MemberId == 0 {
 		t.Errorf("auth status: %v, %v", r, err)
 	}
 }
 
 func testNoJSONAPI(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{NoJSONAPI: true})
-	expectStatus(t, "put", dialGRPC(t, address).put(1), "OK")
-	if resp, body := request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`); resp.StatusCode != http.StatusNotFound {
+	address := apitest.Serve(t, node, httpapi.Config{NoJSONAPI: true})
+	apitest.ExpectStatus(t, "put", apitest.DialGRPC(t, address).PutKey(1), "OK")
+	if resp, body := apitest.Request(t, address, "POST", "/v3/kv/range", `{"key":"YQ=="}`); resp.StatusCode != http.StatusNotFound {
 		t.Errorf("%s %s", resp.Status, body)
 	}
 }
@@ -214,10 +212,10 @@ func testNoJSONAPI(t *testing.T, node *cluster.Node) {
 func testStartAndStop(t *testing.T, node *cluster.Node) {
 	s := httpapi.NewStartingServer(httpapi.Config{})
 	s.Waiting("it waits for a test")
-	address := run(t, s)
-	c := dialGRPC(t, address)
-	health, err := healthpb.NewHealthClient(c).Watch(c.ctx, &healthpb.HealthCheckRequest{})
-	expectStatus(t, "watching the health", err, "OK")
+	address := apitest.Run(t, s)
+	c := apitest.DialGRPC(t, address)
+	health, err := healthpb.NewHealthClient(c).Watch(c.Ctx, &healthpb.HealthCheckRequest{})
+	apitest.ExpectStatus(t, "watching the health", err, "OK")
 	expectHealth := func(want healthpb.HealthCheckResponse_ServingStatus) {
 		t.Helper()
 		if r, err := health.Recv(); r.GetStatus() != want {
@@ -225,27 +223,27 @@ func testStartAndStop(t *testing.T, node *cluster.Node) {
 		}
 	}
 	expectHealth(healthpb.HealthCheckResponse_NOT_SERVING)
-	expectStatus(t, "get", c.get(), "Unavailable the member has not started yet: it waits for a test")
+	apitest.ExpectStatus(t, "get", c.GetKey(), "Unavailable the member has not started yet: it waits for a test")
 
 	s.Start(node)
 	expectHealth(healthpb.HealthCheckResponse_SERVING)
-	open := c.watch(c.ctx)
-	unread := dialGRPC(t, address)
-	unread.watch(unread.ctx)
+	open := c.WatchKey(c.Ctx)
+	unread := apitest.DialGRPC(t, address)
+	unread.WatchKey(unread.Ctx)
 	for range 3 {
-		expectStatus(t, "put", c.put(200<<10), "OK")
-		expectStatus(t, "its event", errOf(open.Recv()), "OK")
+		apitest.ExpectStatus(t, "put", c.PutKey(200<<10), "OK")
+		apitest.ExpectStatus(t, "its event", apitest.ErrOf(open.Recv()), "OK")
 	}
 
 	s.Drain(0)
 	expectHealth(healthpb.HealthCheckResponse_NOT_SERVING)
-	if !c.WaitForStateChange(c.ctx, connectivity.Ready) {
+	if !c.WaitForStateChange(c.Ctx, connectivity.Ready) {
 		t.Error("the client was not told to go away")
 	}
-	if err := s.Close(c.ctx); err != nil {
+	if err := s.Close(c.Ctx); err != nil {
 		t.Errorf("closing with open streams: %v", err)
 	}
-	expectStatus(t, "the watch", errOf(open.Recv()), "Unavailable etcdserver: server stopped")
+	apitest.ExpectStatus(t, "the watch", apitest.ErrOf(open.Recv()), "Unavailable etcdserver: server stopped")
 }
 
 // trickle is a connection that sends its first bytes one by one.
@@ -269,9 +267,9 @@ func testSplit(t *testing.T, node *cluster.Node) {
 		conn, err := simtest.NetworkOf(t).Dial(ctx, address)
 		return &trickle{Conn: conn}, err
 	}
-	member := serve(t, node, httpapi.Config{})
+	member := apitest.Serve(t, node, httpapi.Config{})
 	for _, address := range []string{member, serveGateway(t, member, 0)} {
-		expectStatus(t, "gRPC", dialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).put(1), "OK")
+		apitest.ExpectStatus(t, "gRPC", apitest.DialGRPC(t, address, grpc.WithContextDialer(dialTrickle)).PutKey(1), "OK")
 		for _, http2 := range []bool{false, true} {
 			transport := &http.Transport{Protocols: new(http.Protocols), DisableKeepAlives: true}
 			transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return dialTrickle(ctx, address) }

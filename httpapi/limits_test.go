@@ -9,12 +9,13 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 func TestRequestsInFlight(t *testing.T) {
 	g := &blockingMember{member: newMember(t), entered: make(chan struct{}), release: make(chan struct{})}
 	s := httpapi.NewServer(g, httpapi.Config{Admission: admission.Limits{InFlight: 3, InFlightPerAddress: 2}})
-	run(t, s)
+	apitest.Run(t, s)
 	ask := func(from, method, target, want string) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(method, target, nil)
 		r.RemoteAddr = from

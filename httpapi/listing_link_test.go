@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 // TestLinkBehindPathPrefix follows Link through a reverse proxy that serves witan below a path.
@@ -66,13 +68,13 @@ func TestLinkHasPathWithoutProxy(t *testing.T) {
 			for header, want := range map[string]string{
 				"Accept: */*": path, "X-Forwarded-For: 192.0.2.1": "", "Via: 1.1 squid": "", "Forwarded: for=192.0.2.1": "", "X-Forwarded-Prefix: /witan": "",
 			} {
-				h, _ := expect(t, d.address, "GET "+target, "", http.StatusOK, "", header)
+				h, _ := apitest.Expect(t, d.address, "GET "+target, "", http.StatusOK, "", header)
 				link, _, _ := strings.Cut(h.Get("Link"), ">")
 				if !strings.HasPrefix(link, "<"+want+"?") {
 					t.Fatalf("%s: %s with %s: Link is %s, want the path %q", d.name, target, header, link, want)
 				}
 				if want != "" {
-					expect(t, d.address, "GET "+link[1:], "", http.StatusOK, "")
+					apitest.Expect(t, d.address, "GET "+link[1:], "", http.StatusOK, "")
 				}
 			}
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -46,7 +47,7 @@ func flatten(nodes []pageNode) (lines []string) {
 // getPage returns a response, and the target of the next page or "".
 func getPage(t *testing.T, address, target string) (body pageBody, next string) {
 	t.Helper()
-	resp, text := request(t, address, "GET", target, "")
+	resp, text := apitest.Request(t, address, "GET", target, "")
 	if err := json.Unmarshal([]byte(text), &body); err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("%s: %s %.200s (%v)", target, resp.Status, text, err)
 	}
@@ -85,7 +86,7 @@ func onGroups(t *testing.T, test func(t *testing.T, b httpapi.Backend, address s
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{Groups: groups})
-				test(t, c.Nodes[0], serveGateway(t, serveMember(t, c, 0, httpapi.Config{}), 0))
+				test(t, c.Nodes[0], serveGateway(t, apitest.ServeMember(t, c, 0, httpapi.Config{}), 0))
 			})
 		})
 	}
@@ -123,12 +124,12 @@ func TestPagesShowOneSnapshot(t *testing.T) {
 		// With four groups most of these are in a group that is behind the index.
 		for _, key := range []string{"/a/z", "/d/x", "/_g/x"} {
 			index = setKey(t, b, "/c", "later")
-			resp, _ := request(t, address, "GET", fmt.Sprint("/v2/keys", key, "?atIndex=", index), "")
+			resp, _ := apitest.Request(t, address, "GET", fmt.Sprint("/v2/keys", key, "?atIndex=", index), "")
 			if got := resp.Header.Get("X-Etcd-Index"); resp.StatusCode != http.StatusOK || got != fmt.Sprint(index) {
 				t.Errorf("%s at %d: %s at %s", key, index, resp.Status, got)
 			}
 		}
-		if _, text := request(t, address, "GET", "/v2/keys/c?atIndex=999999", ""); !strings.Contains(text, `"errorCode":203`) {
+		if _, text := apitest.Request(t, address, "GET", "/v2/keys/c?atIndex=999999", ""); !strings.Contains(text, `"errorCode":203`) {
 			t.Errorf("a read of the future: %s", text)
 		}
 	})
@@ -137,7 +138,7 @@ func TestPagesShowOneSnapshot(t *testing.T) {
 func TestPageWorkIsBounded(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	large := strings.Repeat("v", 1<<20)
 	for i := range 36 {
 		set(m, fmt.Sprintf("/d/_%02d", i), large)
@@ -166,14 +167,14 @@ func TestLargeReadsNeedMemory(t *testing.T) {
 	m := newMember(t)
 	set(m, "/d/a", strings.Repeat("v", 100_000))
 	s := httpapi.NewServer(m, httpapi.Config{})
-	address := run(t, s)
+	address := apitest.Run(t, s)
 	for _, target := range []string{
 		"/v2/keys/d?limit=1", "/v2/keys/d/a?raw=true", "/v2/search?q=v", "/v2/events?since=1", "/v2/keys/d/a?wait=true&waitIndex=1&timeout=1m",
 	} {
 		release := s.HoldMemory()
-		refused, _ := request(t, address, "GET", target, "")
+		refused, _ := apitest.Request(t, address, "GET", target, "")
 		release()
-		served, _ := request(t, address, "GET", target, "")
+		served, _ := apitest.Request(t, address, "GET", target, "")
 		if refused.StatusCode != http.StatusServiceUnavailable || served.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s without memory, %s with", target, refused.Status, served.Status)
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/jsontest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -73,19 +74,19 @@ func TestListingAsEncodingJSON(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
 	dirs := fillTree(m, rand.New(rand.NewPCG(1, 2)))
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	var streamed int
 	for _, dir := range dirs {
 		for _, recursive := range []bool{false, true} {
 			target := fmt.Sprintf("/v2/keys%s?recursive=%t", dir, recursive)
-			resp, got := request(t, address, "GET", target, "")
+			resp, got := apitest.Request(t, address, "GET", target, "")
 			if want := wantListing(t, m, dir, recursive); got != want {
 				t.Fatalf("%s: %d bytes, want %d; %s", target, len(got), len(want), firstDifference(got, want))
 			}
 			if resp.ContentLength < 0 {
 				streamed++
 			}
-			head, body := request(t, address, "HEAD", target, "")
+			head, body := apitest.Request(t, address, "HEAD", target, "")
 			if body != "" || head.StatusCode != http.StatusOK || head.ContentLength != resp.ContentLength {
 				t.Errorf("HEAD %s: %s with %d bytes, length %d; of GET it is %d", target, head.Status, len(body), head.ContentLength, resp.ContentLength)
 			}
@@ -108,12 +109,12 @@ func firstDifference(a, b string) string {
 func TestLongValues(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	random := rand.New(rand.NewPCG(3, 4))
 	for _, length := range []int{10_000, 10_923, 11_000, 65_536, 70_000, 1 << 20} {
 		value := randomText(random, length)
 		set(m, "/long", value)
-		if _, got := request(t, address, "GET", "/v2/keys/long", ""); got != wantListing(t, m, store.ParseKey("/long"), false) {
+		if _, got := apitest.Request(t, address, "GET", "/v2/keys/long", ""); got != wantListing(t, m, store.ParseKey("/long"), false) {
 			t.Errorf("a value of %d bytes is answered with others", len(value))
 		}
 	}
@@ -163,7 +164,7 @@ func TestMemoryExhausted(t *testing.T) {
 		}
 		release := s.HoldMemory()
 		for _, target := range []string{"/v2/keys/big", "/v2/keys/", "/v2/keys/?recursive=true", "/v2/keys/long", "/v2/keys/long?quorum=true"} {
-			refused, body := request(t, address, "GET", target, "")
+			refused, body := apitest.Request(t, address, "GET", target, "")
 			if refused.StatusCode != http.StatusServiceUnavailable || refused.Header.Get("Retry-After") == "" || !strings.Contains(body, `"errorCode":300`) {
 				t.Errorf("GET %s: %s, %s", target, refused.Status, body)
 			}
@@ -171,7 +172,7 @@ func TestMemoryExhausted(t *testing.T) {
 		for _, r := range [][3]string{
 			{"HEAD", "/v2/keys/big"}, {"HEAD", "/v2/keys/long"}, {"PUT", "/v2/keys/small", "value=1"}, {"GET", "/v2/keys/small"},
 		} {
-			if served, body := request(t, address, r[0], r[1], r[2]); served.StatusCode >= 300 {
+			if served, body := apitest.Request(t, address, r[0], r[1], r[2]); served.StatusCode >= 300 {
 				t.Errorf("%s %s: %s, %s", r[0], r[1], served.Status, body)
 			}
 		}
@@ -180,7 +181,7 @@ func TestMemoryExhausted(t *testing.T) {
 			t.Errorf("the answer that had begun: %d bytes, %v", len(body), err)
 		}
 		poll.Until(t, "memory is given back", func() bool { return s.MemoryUsed() == 0 })
-		if _, body := request(t, address, "GET", "/v2/keys/big", ""); body != wantListing(t, m, store.ParseKey("/big"), false) {
+		if _, body := apitest.Request(t, address, "GET", "/v2/keys/big", ""); body != wantListing(t, m, store.ParseKey("/big"), false) {
 			t.Error("not served again")
 		}
 	})
@@ -207,7 +208,7 @@ func TestBrokenListing(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
 		fillDir(m)
-		address := serve(t, m, httpapi.Config{})
+		address := apitest.Serve(t, m, httpapi.Config{})
 		_, resp := stall(t, address, "/v2/keys/big")
 		closed := make(chan error)
 		go func() { closed <- m.st.Close() }()

@@ -2,7 +2,6 @@ package httpapi_test
 
 import (
 	"encoding/json"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -11,38 +10,19 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// sendJSON sends a request with a JSON body and returns the status and the body of its response.
-func sendJSON(t *testing.T, method, url, body string) (int, string) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := httpClient(t).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resp.StatusCode, string(text)
-}
-
 // A body of 64 KiB is read, a longer one is not.
 func TestMemberBodySize(t *testing.T) {
 	const limit = 64 << 10
-	address := serve(t, newMember(t), httpapi.Config{})
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
 	body := `{"peerURLs":["http://10.0.0.10:2380"]}`
 	for size, want := range map[int]int{limit: http.StatusCreated, limit + 1: http.StatusRequestEntityTooLarge, 1 << 20: http.StatusRequestEntityTooLarge} {
 		padded := body + strings.Repeat(" ", size-len(body))
-		status, text := sendJSON(t, http.MethodPost, "http://"+address+"/v2/members", padded)
+		status, text := apitest.SendJSON(t, http.MethodPost, "http://"+address+"/v2/members", padded)
 		if status != want {
 			t.Errorf("%d bytes: got %d %s, want %d", size, status, text, want)
 		}
@@ -58,8 +38,8 @@ func TestMembersComeAndGo(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3, Groups: 4})
-		one, two := "http://"+serveMember(t, c, 0, httpapi.Config{}), "http://"+serveMember(t, c, 1, httpapi.Config{})
-		status, text := sendJSON(t, http.MethodPost, one+"/v2/members", `{"peerURLs":["http://127.0.0.1:1"]}`)
+		one, two := "http://"+apitest.ServeMember(t, c, 0, httpapi.Config{}), "http://"+apitest.ServeMember(t, c, 1, httpapi.Config{})
+		status, text := apitest.SendJSON(t, http.MethodPost, one+"/v2/members", `{"peerURLs":["http://127.0.0.1:1"]}`)
 		var added struct{ ID string }
 		if err := json.Unmarshal([]byte(text), &added); err != nil || status != http.StatusCreated {
 			t.Fatalf("add: %d %s", status, text)
@@ -70,13 +50,13 @@ func TestMembersComeAndGo(t *testing.T) {
 		poll.Until(t, "the other member lists it", func() bool { return strings.Contains(getText(t, two+"/v2/members"), entry) })
 		expectMachines(t, one, "http://127.0.0.1:1000, http://127.0.0.1:1001, http://127.0.0.1:1002")
 
-		if status, text := sendJSON(t, http.MethodPut, two+"/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2"]}`); status != http.StatusNoContent {
+		if status, text := apitest.SendJSON(t, http.MethodPut, two+"/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2"]}`); status != http.StatusNoContent {
 			t.Errorf("update: %d %s", status, text)
 		}
 		expectMembers(t, two, 4, strings.Replace(entry, "127.0.0.1:1", "127.0.0.1:2", 1))
 		for _, leaving := range []string{id, formatID(c.Nodes[2])} {
 			removeMember(t, one+"/v2/members/"+leaving)
-			if status, text := sendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusGone {
+			if status, text := apitest.SendJSON(t, http.MethodDelete, one+"/v2/members/"+leaving, ""); status != http.StatusGone {
 				t.Errorf("remove %s again: %d %s", leaving, status, text)
 			}
 		}
@@ -99,7 +79,7 @@ func removeMember(t *testing.T, url string) {
 	t.Helper()
 	repeated := false
 	poll.Until(t, "the removal succeeds", func() bool {
-		switch status, text := sendJSON(t, http.MethodDelete, url, ""); {
+		switch status, text := apitest.SendJSON(t, http.MethodDelete, url, ""); {
 		case status == http.StatusNoContent, status == http.StatusGone && repeated:
 			return true
 		case status != http.StatusInternalServerError:
@@ -114,7 +94,7 @@ func formatID(n *cluster.Node) string { return strconv.FormatUint(n.Status().ID,
 
 func getText(t *testing.T, url string) string {
 	t.Helper()
-	status, text := sendJSON(t, http.MethodGet, url, "")
+	status, text := apitest.SendJSON(t, http.MethodGet, url, "")
 	if status != http.StatusOK {
 		t.Errorf("GET %s: %d %s", url, status, text)
 	}

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -46,7 +47,7 @@ func TestE2EDocsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, script := request(t, member.Host, "GET", "/docs/start.js", "")
+	_, script := apitest.Request(t, member.Host, "GET", "/docs/start.js", "")
 	var report lockedBuffer
 	mux := http.NewServeMux()
 	mux.Handle("/witan/", http.StripPrefix("/witan", httputil.NewSingleHostReverseProxy(member)))

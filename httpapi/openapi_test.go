@@ -13,16 +13,12 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v2api"
 	"github.com/witan-kv/witan/openapi"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
-
-// checkDocumented compares a request and its response with the OpenAPI document.
-func checkDocumented(req openapitest.Request, resp *http.Response, body []byte) error {
-	return openapitest.Check(req, openapitest.Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
-}
 
 func TestDocumentIsValid(t *testing.T) {
 	doc := loadDocument(t)
@@ -123,9 +119,9 @@ func TestDocumentHasEveryParameter(t *testing.T) {
 }
 
 func TestDocumentIsServed(t *testing.T) {
-	address := serve(t, newMember(t), httpapi.Config{})
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
 	for target, want := range map[string]string{"/openapi.yaml": openapi.YAML(), "/openapi.json": openapi.JSON()} {
-		if resp, body := request(t, address, "GET", target, ""); resp.StatusCode != http.StatusOK || body != want {
+		if resp, body := apitest.Request(t, address, "GET", target, ""); resp.StatusCode != http.StatusOK || body != want {
 			t.Errorf("%s: %s, %d bytes, want %d", target, resp.Status, len(body), len(want))
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/genproto/googleapis/api/annotations"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
 	"github.com/witan-kv/witan/httpapi/internal/v3rest"
 	"github.com/witan-kv/witan/openapi"
@@ -26,19 +26,6 @@ func loadDocument(t *testing.T) *openapi3.T {
 		t.Fatal(err)
 	}
 	return doc
-}
-
-func descriptorOf[D protoreflect.Descriptor](t *testing.T, name string) D {
-	t.Helper()
-	full := protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(name, "/"), "/", "."))
-	d, err := protoregistry.GlobalFiles.FindDescriptorByName(full)
-	if err != nil { // Lock and Election are registered under names of our own
-		d, err = protoregistry.GlobalFiles.FindDescriptorByName("witan." + full)
-	}
-	if err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	return d.(D)
 }
 
 // etcdName returns the name that d has in etcd.
@@ -54,7 +41,7 @@ func isUnimplemented(rt *route.Route) bool {
 // The table has the paths of etcd's rpc.proto, and no others for its services.
 func TestTableHasEtcdsJSONPaths(t *testing.T) {
 	want, got := map[string]string{}, map[string]string{}
-	services := descriptorOf[protoreflect.ServiceDescriptor](t, "etcdserverpb.KV").ParentFile().Services()
+	services := apitest.DescriptorOf[protoreflect.ServiceDescriptor](t, "etcdserverpb.KV").ParentFile().Services()
 	for i := range services.Len() {
 		methods := services.Get(i).Methods()
 		for j := range methods.Len() {
@@ -88,7 +75,7 @@ func TestDocumentHasEveryCall(t *testing.T) {
 			t.Errorf("the document lacks %s as %s", rt.Pattern, rt.Call)
 			continue
 		}
-		m := descriptorOf[protoreflect.MethodDescriptor](t, rt.Call)
+		m := apitest.DescriptorOf[protoreflect.MethodDescriptor](t, rt.Call)
 		response := item.Post.Responses.Status(200).Value.Content["application/json"].Schema
 		if m.IsStreamingServer() {
 			response = response.Value.Properties["result"]
@@ -108,7 +95,7 @@ func TestDocumentHasEveryField(t *testing.T) {
 			continue
 		}
 		want, got := map[string]string{}, map[string]string{}
-		fields := descriptorOf[protoreflect.MessageDescriptor](t, message).Fields()
+		fields := apitest.DescriptorOf[protoreflect.MessageDescriptor](t, message).Fields()
 		for i := range fields.Len() {
 			field := fields.Get(i)
 			if want[string(field.Name())] = fieldType(field); field.IsList() {

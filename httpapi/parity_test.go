@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -12,12 +11,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/rs/zerolog"
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
@@ -35,60 +33,29 @@ func memberAndGateway(t *testing.T, grace time.Duration) []frontend {
 	direct, behind := newMember(t), newMember(t)
 	c := httpapi.Config{BodyGrace: grace, CORS: []string{"http://page"}}
 	return []frontend{
-		{"member", serve(t, direct, c), direct},
-		{"gateway", serveGateway(t, serve(t, behind, c), grace), behind},
+		{"member", apitest.Serve(t, direct, c), direct},
+		{"gateway", serveGateway(t, apitest.Serve(t, behind, c), grace), behind},
 	}
 }
 
 // serveGateway starts a gateway in front of one member, and returns its address.
 func serveGateway(t *testing.T, member string, grace time.Duration) string {
 	t.Helper()
-	return serveGatewayWith(t, gateway.Config{BodyGrace: grace}, "http://"+member)
-}
-
-// serveGatewayWith starts a gateway in front of the members with these client URLs, and returns its address.
-func serveGatewayWith(t *testing.T, c gateway.Config, urls ...string) string {
-	t.Helper()
-	peer := serveHandler(t, func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `[{"peerURLs":["http://%s"],"clientURLs":["%s"]}]`, r.Host, strings.Join(urls, `","`))
-	})
-	c.Logger, c.Refresh, c.FailureWait = zerolog.Nop(), time.Hour, time.Hour
-	if w := simtest.Of(t); w != nil {
-		c.Dial = w.Client.Dial
-	}
-	g := gateway.Open(c)
-	g.Follow([]string{peer})
-	address := runOn(t, g, simtest.Listen(t, simtest.NetworkOf(t)))
-	poll.Until(t, "the gateway knows the member", func() bool {
-		resp, _ := request(t, address, "GET", "/readyz", "")
-		return resp.StatusCode == http.StatusOK
-	})
-	return address
-}
-
-// serveHandler serves h over HTTP/1 and plain HTTP/2 until the test ends, and returns its URL.
-func serveHandler(t *testing.T, h http.HandlerFunc) string {
-	t.Helper()
-	s := &httptest.Server{Listener: simtest.Listen(t, simtest.NetworkOf(t)), Config: &http.Server{Handler: h, Protocols: new(http.Protocols)}}
-	s.Config.Protocols.SetHTTP1(true)
-	s.Config.Protocols.SetUnencryptedHTTP2(true)
-	s.Start()
-	t.Cleanup(s.Close)
-	return s.URL
+	return apitest.ServeGatewayWith(t, gateway.Config{BodyGrace: grace}, "http://"+member)
 }
 
 // sendRaw sends text, half-closes the connection, and returns the whole response.
 func sendRaw(t *testing.T, address, text string) string {
 	t.Helper()
-	c := openConn(t, address)
-	defer c.close()
+	c := apitest.OpenConn(t, address)
+	defer c.HangUp()
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	answer, err := io.ReadAll(c.r)
+	answer, err := io.ReadAll(c.Reader)
 	if err != nil {
 		t.Errorf("%q: %v", text, err)
 	}
@@ -223,11 +190,11 @@ func TestSlowBody(t *testing.T) {
 		for _, d := range memberAndGateway(t, 20*time.Millisecond) {
 			for _, path := range someRoutes(t) {
 				for _, method := range []string{"GET", "POST", "PATCH"} {
-					c := openConn(t, d.address)
+					c := apitest.OpenConn(t, d.address)
 					if _, err := io.WriteString(c, method+" "+path+" HTTP/1.1\r\nHost: x\r\n"+unfinished["short"]); err != nil {
 						t.Fatal(err)
 					}
-					answer, err := io.ReadAll(c.r) // to the connection's end
+					answer, err := io.ReadAll(c.Reader) // to the connection's end
 					if err != nil {
 						t.Errorf("%s: %s %s: %v", d.name, method, path, err)
 					}
@@ -265,8 +232,8 @@ func TestHead(t *testing.T) {
 	for _, d := range memberAndGateway(t, 0) {
 		set(d.member, "/a", "1")
 		for _, path := range append(routes(t), "/v2/keys/a?quorum=true", "/v2/members") {
-			get, _ := request(t, d.address, "GET", path, "")
-			head, body := request(t, d.address, "HEAD", path, "")
+			get, _ := apitest.Request(t, d.address, "GET", path, "")
+			head, body := apitest.Request(t, d.address, "HEAD", path, "")
 			for _, name := range varyingHeaders(path) {
 				get.Header.Del(name)
 				head.Header.Del(name)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/poll"
@@ -55,8 +56,8 @@ func startHAProxy(t *testing.T, program, server string) string {
 func TestE2EHAProxy(t *testing.T) {
 	haproxy := witantest.Program(t, "haproxy")
 	ca := tlstest.NewCA(t)
-	member := runOn(t, httpapi.NewServer(flatNode(t), httpapi.Config{}), listenTLS(t, ca))
-	front := serveGatewayWith(t, gateway.Config{}, "http://"+member)
+	member := apitest.RunOn(t, httpapi.NewServer(apitest.FlatNode(t), httpapi.Config{}), apitest.ListenTLS(t, ca))
+	front := apitest.ServeGatewayWith(t, gateway.Config{}, "http://"+member)
 	cert, both := ca.Issue("proxy"), filepath.Join(t.TempDir(), "proxy.pem")
 	public, _ := os.ReadFile(cert.File)
 	private, _ := os.ReadFile(cert.KeyFile)
@@ -73,25 +74,25 @@ func TestE2EHAProxy(t *testing.T) {
 }
 
 func useThroughProxy(t *testing.T, address string) {
-	c := dialGRPC(t, address)
-	watch := c.watch(c.ctx) // so a call opens the connection that all share
+	c := apitest.DialGRPC(t, address)
+	watch := c.WatchKey(c.Ctx) // so a call opens the connection that all share
 	for _, size := range []int{1, 1 << 20} {
-		expectStatus(t, "put", c.put(size), "OK")
-		expectStatus(t, "its event", errOf(watch.Recv()), "OK")
-		expectStatus(t, "get", c.get(), "OK")
+		apitest.ExpectStatus(t, "put", c.PutKey(size), "OK")
+		apitest.ExpectStatus(t, "its event", apitest.ErrOf(watch.Recv()), "OK")
+		apitest.ExpectStatus(t, "get", c.GetKey(), "OK")
 	}
-	expectStatus(t, "a refusal", errOf(c.Range(c.ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
-	expectStatus(t, "a call that is refused while it is sent", c.put(3<<20), "ResourceExhausted")
-	unreadable := c.watch(c.ctx)
-	expectStatus(t, "sending a key that is no message", unreadable.SendMsg(&pb.PutRequest{Key: []byte{0xff}}), "OK")
-	expectStatus(t, "a stream that the server ends", errOf(unreadable.Recv()), "Internal grpc: error unmarshalling")
+	apitest.ExpectStatus(t, "a refusal", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
+	apitest.ExpectStatus(t, "a call that is refused while it is sent", c.PutKey(3<<20), "ResourceExhausted")
+	unreadable := c.WatchKey(c.Ctx)
+	apitest.ExpectStatus(t, "sending a key that is no message", unreadable.SendMsg(&pb.PutRequest{Key: []byte{0xff}}), "OK")
+	apitest.ExpectStatus(t, "a stream that the server ends", apitest.ErrOf(unreadable.Recv()), "Internal grpc: error unmarshalling")
 
 	for version := 1; version <= 2; version++ {
-		web := newProxyClient(t, "http://"+address, version)
-		web.expect("POST /v3/kv/range", `{"key":"YQ=="}`, `"revision"`)
-		longPoll := web.open("GET /v2/keys/k?wait=true", nil)
-		events := bufio.NewReader(web.open("POST /v3/watch", strings.NewReader(`{"create_request":{"key":"YQ=="}}`)).Body)
-		web.expect("PUT /v2/keys/k?value=v", "", `"value":"v"`)
+		web := apitest.NewProxyClient(t, "http://"+address, version)
+		web.Expect("POST /v3/kv/range", `{"key":"YQ=="}`, `"revision"`)
+		longPoll := web.Open("GET /v2/keys/k?wait=true", nil)
+		events := bufio.NewReader(web.Open("POST /v3/watch", strings.NewReader(`{"create_request":{"key":"YQ=="}}`)).Body)
+		web.Expect("PUT /v2/keys/k?value=v", "", `"value":"v"`)
 		if event, err := io.ReadAll(longPoll.Body); !strings.Contains(string(event), `"value":"v"`) {
 			t.Errorf("a long poll: %q, %v", event, err)
 		}
@@ -100,15 +101,15 @@ func useThroughProxy(t *testing.T, address string) {
 		}
 	}
 
-	lock := &v3lockpb.LockRequest{Name: c.key()}
+	lock := &v3lockpb.LockRequest{Name: c.Key()}
 	queued := func(want int64) func() bool {
 		return func() bool {
-			r, _ := c.Range(c.ctx, &pb.RangeRequest{Key: append(c.key(), '/'), RangeEnd: append(c.key(), '0')})
+			r, _ := c.Range(c.Ctx, &pb.RangeRequest{Key: append(c.Key(), '/'), RangeEnd: append(c.Key(), '0')})
 			return r.GetCount() == want
 		}
 	}
-	expectStatus(t, "lock", errOf(v3lockpb.NewLockClient(c).Lock(c.ctx, lock)), "OK")
-	waiting, giveUp := context.WithCancel(c.ctx)
+	apitest.ExpectStatus(t, "lock", apitest.ErrOf(v3lockpb.NewLockClient(c).Lock(c.Ctx, lock)), "OK")
+	waiting, giveUp := context.WithCancel(c.Ctx)
 	go func() { _, _ = v3lockpb.NewLockClient(c).Lock(waiting, lock) }()
 	poll.Until(t, "a second lock waits", queued(2))
 	giveUp()

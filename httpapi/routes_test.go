@@ -18,6 +18,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
 	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/watch"
@@ -44,27 +45,18 @@ func TestRefusedWatchIsServedOnce(t *testing.T) {
 	}
 	m := &countedWatches{member: newMember(t)}
 	m.fail(cluster.ErrTimeout)
-	address := serve(t, m, httpapi.Config{Audit: trail, Admission: admission.Limits{Rate: 1000}})
+	address := apitest.Serve(t, m, httpapi.Config{Audit: trail, Admission: admission.Limits{Rate: 1000}})
 	for _, target := range []string{"/v2/keys/a?wait=true", "/v2/keys/a?wait=true&timeout=1h"} {
-		if resp, body := request(t, address, "GET", target, ""); resp.StatusCode != http.StatusInternalServerError {
+		if resp, body := apitest.Request(t, address, "GET", target, ""); resp.StatusCode != http.StatusInternalServerError {
 			t.Errorf("%s: %s %s", target, resp.Status, body)
 		}
 	}
-	expectMetric(t, address, `witan_http_requests_total{code="500",method="WATCH",route="/v2/keys"} 2`)
+	apitest.ExpectMetric(t, address, `witan_http_requests_total{code="500",method="WATCH",route="/v2/keys"} 2`)
 	trail.Close()
 	entries, err := os.ReadFile(file)
 	if lines := bytes.Count(entries, []byte("\n")); lines != 2 || m.calls.Load() != 2 {
 		t.Errorf("%d calls, %d audit entries, %v; want 2 of each", m.calls.Load(), lines, err)
 	}
-}
-
-// expectMetric waits until /metrics has a line.
-func expectMetric(t *testing.T, address, line string) {
-	t.Helper()
-	poll.Until(t, line, func() bool {
-		_, metrics := request(t, address, "GET", "/metrics", "")
-		return strings.Contains(metrics, line+"\n")
-	})
 }
 
 const (
@@ -107,7 +99,7 @@ func TestCallsAreCounted(t *testing.T) {
 		expectCall(t, d.address, memberList, "0 ")
 		expectCall(t, d.address, alarms, "0 ")
 		succeeded := map[string]string{"member": "3", "gateway": "2"}[d.name] // net/http sees no codes
-		expectMetric(t, d.address, `witan_http_requests_total{code="200",method="POST",route="grpc"} `+succeeded)
+		apitest.ExpectMetric(t, d.address, `witan_http_requests_total{code="200",method="POST",route="grpc"} `+succeeded)
 	}
 }
 
@@ -116,7 +108,7 @@ func TestCallsAreRefused(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		s := httpapi.NewStartingServer(httpapi.Config{Admission: admission.Limits{InFlight: 1, Rate: 2}})
-		address := run(t, s)
+		address := apitest.Run(t, s)
 		expectCall(t, address, memberList, "14 the member has not started yet")
 
 		s.Start(newMember(t))

@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,20 +16,16 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/net/websocket"
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
-	"github.com/witan-kv/witan/internal/poll"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/openapitest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the server answers into testdata")
-
-// testTimeout bounds every wait for a response.
-const testTimeout = poll.Limit
 
 // TestScripts sends the requests in testdata/*.txt and compares the answers to
 // the byte. A step of a script is a line, perhaps with lines of request headers
@@ -48,7 +43,7 @@ func TestScripts(t *testing.T) {
 	for _, file := range scripts(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			m := newMember(t)
-			runScript(t, file, &session{tb: t, member: m, address: serve(t, m, httpapi.Config{MaxValueBytes: 100})})
+			runScript(t, file, &session{tb: t, member: m, address: apitest.Serve(t, m, httpapi.Config{MaxValueBytes: 100})})
 		})
 	}
 }
@@ -67,7 +62,7 @@ func TestScriptsOnCluster(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{})
-				runScript(t, file, &session{tb: t, address: serveMember(t, c, 0, httpapi.Config{MaxValueBytes: 100})})
+				runScript(t, file, &session{tb: t, address: apitest.ServeMember(t, c, 0, httpapi.Config{MaxValueBytes: 100})})
 			})
 		})
 	}
@@ -141,21 +136,21 @@ type session struct {
 	tb      testing.TB
 	member  *member // nil on a cluster
 	address string
-	conn    *conn
+	conn    *apitest.RawConn
 	watches map[string]*openWatch
 	mask    func(answer string) string // nil, or replaces what differs from run to run
 }
 
 type openWatch struct {
-	conn *conn
+	conn *apitest.RawConn
 	resp *http.Response
 	body *bufio.Reader
 }
 
 func (s *session) close() {
-	s.conn.close()
+	s.conn.HangUp()
 	for _, w := range s.watches {
-		w.conn.close()
+		w.conn.HangUp()
 	}
 }
 
@@ -181,14 +176,14 @@ func (s *session) run(step []string) (string, error) {
 		return "", nil
 	}
 	if s.conn == nil {
-		c, err := dial(s.tb, s.address)
+		c, err := apitest.Dial(s.tb, s.address)
 		if err != nil {
 			return "", err
 		}
 		s.conn = c
 	}
 	target, body, _ := strings.Cut(rest, " ")
-	resp, err := s.conn.do(verb, target, body, step[1:])
+	resp, err := s.conn.Do(verb, target, body, step[1:])
 	if err != nil {
 		return "", err
 	}
@@ -198,10 +193,10 @@ func (s *session) run(step []string) (string, error) {
 		return "", err
 	}
 	if resp.Close {
-		s.conn.close()
+		s.conn.HangUp()
 		s.conn = nil
 	}
-	if err := checkDocumented(openapitest.Request{Method: verb, Target: target, Header: step[1:], Body: body}, resp, text); err != nil {
+	if err := apitest.CheckDocumented(openapitest.Request{Method: verb, Target: target, Header: step[1:], Body: body}, resp, text); err != nil {
 		return "", err
 	}
 	return renderHead(resp) + renderBody(text), nil
@@ -225,11 +220,11 @@ func failureNamed(text string) error {
 
 func (s *session) watch(rest string) (string, error) {
 	name, target, _ := strings.Cut(rest, " ")
-	c, err := dial(s.tb, s.address)
+	c, err := apitest.Dial(s.tb, s.address)
 	if err != nil {
 		return "", err
 	}
-	resp, err := c.do(http.MethodGet, target, "", nil)
+	resp, err := c.Do(http.MethodGet, target, "", nil)
 	if err != nil {
 		return "", err
 	}
@@ -279,71 +274,4 @@ func renderBody(text []byte) string {
 	default:
 		return string(text) + "\n(no newline)\n"
 	}
-}
-
-// dialSocket opens a WebSocket that is closed when the test ends.
-func dialSocket(t *testing.T, address, path string, protocols ...string) *websocket.Conn {
-	t.Helper()
-	config, _ := websocket.NewConfig("ws://"+address+path, "http://"+address) // the URLs are valid
-	config.Protocol = protocols
-	socket, err := websocket.NewClient(config, openConn(t, address).Conn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return socket
-}
-
-// httpClient returns a client on the test's network.
-func httpClient(t *testing.T) *http.Client {
-	return &http.Client{Transport: simtest.Transport(t, simtest.NetworkOf(t))}
-}
-
-// conn is a raw HTTP client that can send malformed requests.
-type conn struct {
-	net.Conn
-	r *bufio.Reader
-}
-
-// dial connects on the test's network.
-func dial(tb testing.TB, address string) (*conn, error) {
-	c, err := simtest.NetworkOf(tb).Dial(tb.Context(), address)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.SetDeadline(time.Now().Add(testTimeout)); err != nil {
-		return nil, err
-	}
-	return &conn{c, bufio.NewReader(c)}, nil
-}
-
-func (c *conn) close() {
-	if c != nil {
-		_ = c.Close()
-	}
-}
-
-// do sends a request and returns the header of its response.
-func (c *conn) do(method, target, body string, headers []string) (*http.Response, error) {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: witan\r\n", method, target)
-	contentType := "application/x-www-form-urlencoded"
-	for _, h := range headers {
-		name, value, _ := strings.Cut(strings.TrimPrefix(h, "> "), ": ")
-		if name == "Content-Type" {
-			contentType = value
-			continue
-		}
-		fmt.Fprintf(&b, "%s: %s\r\n", name, value)
-	}
-	if body != "" {
-		if contentType != "-" {
-			fmt.Fprintf(&b, "Content-Type: %s\r\n", contentType)
-		}
-		fmt.Fprintf(&b, "Content-Length: %d\r\n", len(body))
-	}
-	b.WriteString("\r\n" + body)
-	if _, err := io.WriteString(c, b.String()); err != nil {
-		return nil, err
-	}
-	return http.ReadResponse(c.r, &http.Request{Method: method})
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/freeport"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store"
@@ -56,13 +57,13 @@ func startBlockedWrite(t *testing.T, m *member) (g *blockingMember, s *httpapi.S
 	})
 	answer = make(chan string, 1)
 	wg.Go(func() {
-		c, err := dial(t, l.Addr().String())
+		c, err := apitest.Dial(t, l.Addr().String())
 		if err != nil {
 			t.Error(err)
 			return
 		}
-		defer c.close()
-		resp, err := c.do("PUT", "/v2/keys/a", "value=1", nil)
+		defer c.HangUp()
+		resp, err := c.Do("PUT", "/v2/keys/a", "value=1", nil)
 		if err != nil {
 			answer <- "cut off"
 			return
@@ -80,12 +81,12 @@ func TestCloseDrains(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	defer poll.Until(t, "no goroutine is left", func() bool { return goleak.Find(before) == nil })
 	g, s, address, answer := startBlockedWrite(t, m)
-	c, err := dial(t, address)
+	c, err := apitest.Dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.close()
-	watch, err := c.do("GET", "/v2/keys/a?wait=true", "", nil)
+	defer c.HangUp()
+	watch, err := c.Do("GET", "/v2/keys/a?wait=true", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func TestCloseDrains(t *testing.T) {
 	if err := <-closed; err != nil {
 		t.Errorf("close: %v", err)
 	}
-	if _, err := dial(t, address); err == nil {
+	if _, err := apitest.Dial(t, address); err == nil {
 		t.Error("the server still accepts connections")
 	}
 }
@@ -129,14 +130,14 @@ func TestCloseCutsOff(t *testing.T) {
 func TestPanic(t *testing.T) {
 	var out lockedBuffer
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{Logger: zerolog.New(&out)})
+	address := apitest.Serve(t, m, httpapi.Config{Logger: zerolog.New(&out)})
 	m.setPanics(true)
-	resp, body := request(t, address, "PUT", "/v2/keys/a", "value=secret")
+	resp, body := apitest.Request(t, address, "PUT", "/v2/keys/a", "value=secret")
 	if resp.StatusCode != http.StatusInternalServerError || !strings.HasPrefix(body, `{"errorCode":300,`) {
 		t.Errorf("got %s %s", resp.Status, body)
 	}
 	m.setPanics(false)
-	if resp, _ := request(t, address, "GET", "/v2/keys/", ""); resp.StatusCode != http.StatusOK {
+	if resp, _ := apitest.Request(t, address, "GET", "/v2/keys/", ""); resp.StatusCode != http.StatusOK {
 		t.Errorf("afterwards: %s", resp.Status)
 	}
 	if log := out.String(); !strings.Contains(log, "told to panic") || !strings.Contains(log, "fixture_test.go") || strings.Contains(log, "secret") {
@@ -165,8 +166,8 @@ func (l *lockedBuffer) String() string {
 func TestAccessLog(t *testing.T) {
 	for level, want := range map[zerolog.Level]bool{zerolog.DebugLevel: true, zerolog.InfoLevel: false} {
 		var out lockedBuffer
-		address := serve(t, newMember(t), httpapi.Config{Logger: zerolog.New(&out).Level(level)})
-		request(t, address, "PUT", "/v2/keys/a%0ab?prevExist=true", "value=secret")
+		address := apitest.Serve(t, newMember(t), httpapi.Config{Logger: zerolog.New(&out).Level(level)})
+		apitest.Request(t, address, "PUT", "/v2/keys/a%0ab?prevExist=true", "value=secret")
 		if want {
 			poll.Until(t, "a line in the log", func() bool { return strings.Contains(out.String(), `"path":"/v2/keys/a\nb"`) })
 		}
@@ -175,14 +176,14 @@ func TestAccessLog(t *testing.T) {
 			t.Errorf("at level %v the log says %q", level, log)
 		}
 		// Streams pass through the recorder.
-		c, err := dial(t, address)
+		c, err := apitest.Dial(t, address)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if resp, err := c.do("GET", "/v2/keys/a?wait=true&stream=true", "", nil); err != nil || resp.StatusCode != http.StatusOK {
+		if resp, err := c.Do("GET", "/v2/keys/a?wait=true&stream=true", "", nil); err != nil || resp.StatusCode != http.StatusOK {
 			t.Errorf("a watch at level %v: %v", level, err)
 		}
-		c.close()
+		c.HangUp()
 	}
 }
 
@@ -204,13 +205,13 @@ func TestCORS(t *testing.T) {
 		{[]string{"*"}, "", "*"},
 	}
 	for _, tt := range tests {
-		address := serve(t, newMember(t), httpapi.Config{CORS: tt.allowed})
+		address := apitest.Serve(t, newMember(t), httpapi.Config{CORS: tt.allowed})
 		for _, method := range []string{"GET", "OPTIONS", "PATCH"} {
 			var given []string
 			if tt.origin != "" {
 				given = []string{"Origin: " + tt.origin}
 			}
-			resp, _ := request(t, address, method, "/v2/keys/", "", given...)
+			resp, _ := apitest.Request(t, address, method, "/v2/keys/", "", given...)
 			wantMethods, wantHeaders := methods, headers
 			if tt.want == "" {
 				wantMethods, wantHeaders = "", ""
@@ -240,7 +241,7 @@ func TestTwoListeners(t *testing.T) {
 				t.Errorf("serve: %v", err)
 			}
 		})
-		if _, body := request(t, l.Addr().String(), "GET", "/version", ""); body != `{"etcdserver":"3.4.23","etcdcluster":"3.4.0"}` {
+		if _, body := apitest.Request(t, l.Addr().String(), "GET", "/version", ""); body != `{"etcdserver":"3.4.23","etcdcluster":"3.4.0"}` {
 			t.Errorf("got %s", body)
 		}
 	}
@@ -260,20 +261,20 @@ func TestBrokenListener(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
-	address := serve(t, newMember(t), httpapi.Config{})
-	resp, body := request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("x", 10<<20))
+	address := apitest.Serve(t, newMember(t), httpapi.Config{})
+	resp, body := apitest.Request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("x", 10<<20))
 	want := `{"errorCode":210,"message":"Invalid POST form","cause":"http: POST too large","index":0}` + "\n"
 	if resp.StatusCode != http.StatusBadRequest || body != want {
 		t.Errorf("a form of more than 10 MiB: %s %s", resp.Status, body)
 	}
-	if resp, body := request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("x", 1<<20+1)); resp.StatusCode != http.StatusRequestEntityTooLarge {
+	if resp, body := apitest.Request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("x", 1<<20+1)); resp.StatusCode != http.StatusRequestEntityTooLarge {
 		t.Errorf("a value of more than 1 MiB: %s %s", resp.Status, body)
 	}
-	if resp, body := request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("%78", 1<<20)); resp.StatusCode != http.StatusCreated ||
+	if resp, body := apitest.Request(t, address, "PUT", "/v2/keys/a", "value="+strings.Repeat("%78", 1<<20)); resp.StatusCode != http.StatusCreated ||
 		len(body) < 1<<20 || resp.ContentLength != int64(len(body)) {
 		t.Errorf("a value of 1 MiB: %s, %d bytes, length %d", resp.Status, len(body), resp.ContentLength)
 	}
-	if resp, _ := request(t, address, "GET", "/v2/keys/a", "", "X-Long: "+strings.Repeat("x", 1<<20+16<<10)); resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
+	if resp, _ := apitest.Request(t, address, "GET", "/v2/keys/a", "", "X-Long: "+strings.Repeat("x", 1<<20+16<<10)); resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
 		t.Errorf("more than 1 MiB of headers: %s", resp.Status)
 	}
 }
@@ -281,7 +282,7 @@ func TestLimits(t *testing.T) {
 // A malformed request gets exactly one error response and has no effect.
 func TestMalformedRequests(t *testing.T) {
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	for name, text := range map[string]string{
 		"two lengths":     "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nContent-Length: 7\r\nContent-Length: 8\r\n\r\nvalue=1",
 		"negative length": "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nContent-Length: -7\r\n\r\nvalue=1",
@@ -294,21 +295,21 @@ func TestMalformedRequests(t *testing.T) {
 		"unknown encoding":    "PUT /v2/keys/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: xyz\r\n\r\n",
 		"control in the path": "GET /v2/keys/a\x01b HTTP/1.1\r\nHost: x\r\n\r\n",
 	} {
-		c, err := dial(t, address)
+		c, err := apitest.Dial(t, address)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := io.WriteString(c, text); err != nil {
 			t.Fatal(err)
 		}
-		answer, err := io.ReadAll(c.r)
+		answer, err := io.ReadAll(c.Reader)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		if n := bytes.Count(answer, []byte("HTTP/1.1 ")); n != 1 || !bytes.Contains(answer, []byte("HTTP/1.1 4")) && !bytes.Contains(answer, []byte("HTTP/1.1 501")) {
 			t.Errorf("%s: answered with %q", name, answer)
 		}
-		c.close()
+		c.HangUp()
 	}
 	if at := m.st.Frontier(); at != 3 {
 		t.Errorf("something was written: index %d", at)
@@ -318,13 +319,13 @@ func TestMalformedRequests(t *testing.T) {
 // /v2/stats/groups reports the member's status.
 func TestGroupStats(t *testing.T) {
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
-	request(t, address, "PUT", "/v2/keys/a", "value=1")
+	address := apitest.Serve(t, m, httpapi.Config{})
+	apitest.Request(t, address, "PUT", "/v2/keys/a", "value=1")
 	raftIndex, index, hash := m.st.Digest()
 	want := fmt.Sprintf(`{"closedIndex":%d,"groups":[{"group":0,"leader":"8e9e05c52164694d","term":2,"raftIndex":%d,"index":%d,"hash":"%x",`+
 		`"voters":["8e9e05c52164694d"],"skippedEntries":0,"storeBytes":0}],"meta":{"leader":"8e9e05c52164694d","term":3,"voters":[]}}`,
 		index, raftIndex, index, hash)
-	if _, body := request(t, address, "GET", "/v2/stats/groups", ""); body != want {
+	if _, body := apitest.Request(t, address, "GET", "/v2/stats/groups", ""); body != want {
 		t.Errorf("got  %s\nwant %s", body, want)
 	}
 }

@@ -12,13 +12,14 @@ import (
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/admission"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/service"
 )
 
 // listServices returns a listing, and its names, instances and skipped keys as one line.
 func listServices(t *testing.T, address, query string, headers ...string) (l service.Listing, line string) {
 	t.Helper()
-	resp, body := request(t, address, "GET", "/v2/services?"+query, "", headers...)
+	resp, body := apitest.Request(t, address, "GET", "/v2/services?"+query, "", headers...)
 	if err := json.Unmarshal([]byte(body), &l); err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("%s: %s %s, %v", query, resp.Status, body, err)
 	}
@@ -42,8 +43,8 @@ func summarizeServices(l service.Listing) string {
 func TestServices(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
-	if _, body := request(t, address, "GET", "/v2/services?format=prometheus", ""); body != "[]\n" {
+	address := apitest.Serve(t, m, httpapi.Config{})
+	if _, body := apitest.Request(t, address, "GET", "/v2/services?format=prometheus", ""); body != "[]\n" {
 		t.Errorf("targets without /services: %s", body)
 	}
 	for _, entry := range [][2]string{
@@ -79,7 +80,7 @@ func TestServices(t *testing.T) {
 		"?tag=": `"errorCode":209`, "?format=xml": "json or prometheus", "?waitIndex=x": `"errorCode":203`, "?wait=true&timeout=-1s": "a duration",
 		"?" + strings.Repeat("tag=a&", service.MaxTags+1): "at most 32",
 	} {
-		if _, body := request(t, address, "GET", "/v2/services"+target, ""); !strings.Contains(body, want) {
+		if _, body := apitest.Request(t, address, "GET", "/v2/services"+target, ""); !strings.Contains(body, want) {
 			t.Errorf("%s: %s, want %s", target, body, want)
 		}
 	}
@@ -88,12 +89,12 @@ func TestServices(t *testing.T) {
 func TestServicesLongPollAndPermissions(t *testing.T) {
 	t.Parallel()
 	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
-		user := basic("app:pw")
-		addUser(t, b, "app", "/services/web/*", "")
+		user := apitest.Basic("app:pw")
+		apitest.AddUser(t, b, "app", "/services/web/*", "")
 		setKey(t, b, "/services/db/a", "db:1")
-		enableAuth(t, b)
+		apitest.EnableAuth(t, b)
 		for _, target := range []string{"/v2/services/db", "/v2/services/db?wait=true", "/v2/services/none"} {
-			if resp, _ := request(t, address, "GET", target, "", user); resp.StatusCode != http.StatusUnauthorized {
+			if resp, _ := apitest.Request(t, address, "GET", target, "", user); resp.StatusCode != http.StatusUnauthorized {
 				t.Errorf("%s: %s", target, resp.Status)
 			}
 		}
@@ -101,10 +102,10 @@ func TestServicesLongPollAndPermissions(t *testing.T) {
 		// expectAfter makes changes while a long poll begins or waits; the result must be the same.
 		expectAfter := func(want string, change func()) {
 			t.Helper()
-			c := openConn(t, address)
+			c := apitest.OpenConn(t, address)
 			fmt.Fprintf(c, "GET /v2/services?wait=true&waitIndex=%d&view=%s HTTP/1.0\r\n%s\r\n\r\n", last.Index+1, last.View, user)
 			change()
-			resp, err := http.ReadResponse(c.r, nil)
+			resp, err := http.ReadResponse(c.Reader, nil)
 			if last = (service.Listing{}); err == nil {
 				err = json.NewDecoder(resp.Body).Decode(&last)
 			}
@@ -118,20 +119,22 @@ func TestServicesLongPollAndPermissions(t *testing.T) {
 		expectAfter("200 web: a", func() { setKey(t, b, "/services/web/a", "a:1") })
 		expectAfter("200 web: a b", func() {
 			for _, form := range []string{"refresh=true&ttl=600", "ttl=600&value=" + url.QueryEscape("a:1")} { // heartbeats
-				request(t, address, "PUT", "/v2/keys/services/web/a", form, basic("root:pw"))
+				apitest.Request(t, address, "PUT", "/v2/keys/services/web/a", form, apitest.Basic("root:pw"))
 			}
 			setKey(t, b, "/services/db/b", "not readable")
 			setKey(t, b, "/services/web/_hidden", "")
-			addUser(t, b, "other", "/*", "")
+			apitest.AddUser(t, b, "other", "/*", "")
 			setKey(t, b, "/services/web/b", "b:1")
 		})
 		if l, got := listServices(t, address, "wait=true&timeout=1ms", user); got != "web: a b" || l.Services[0].Instances[0].TTL == 0 {
 			t.Errorf("after the timeout: %+v", l)
 		}
 		db := auth.Permissions{Read: []string{"/services/db/*"}}
-		expectAfter("200 db: a b web: a b", func() { changeAuth(t, b, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: db}) })
-		expectAfter("200 ", func() { request(t, address, "DELETE", "/v2/keys/services?recursive=true", "", basic("root:pw")) })
-		expectAfter("401 ", func() { changeAuth(t, b, auth.Command{Op: auth.OpDeleteRole, Name: "app"}) })
+		expectAfter("200 db: a b web: a b", func() { apitest.ChangeAuth(t, b, auth.Command{Op: auth.OpUpdateRole, Name: "app", Grant: db}) })
+		expectAfter("200 ", func() {
+			apitest.Request(t, address, "DELETE", "/v2/keys/services?recursive=true", "", apitest.Basic("root:pw"))
+		})
+		expectAfter("401 ", func() { apitest.ChangeAuth(t, b, auth.Command{Op: auth.OpDeleteRole, Name: "app"}) })
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
 
 // TestStarting sends requests before and after Start, over one connection.
@@ -15,15 +16,15 @@ func TestStarting(t *testing.T) {
 	m := newMember(t)
 	s := httpapi.NewStartingServer(httpapi.Config{})
 	s.Waiting("it waits for infra2")
-	address := run(t, s)
-	c, err := dial(t, address)
+	address := apitest.Run(t, s)
+	c, err := apitest.Dial(t, address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.close()
+	defer c.HangUp()
 	ask := func(method, path, form string) (*http.Response, string) {
 		t.Helper()
-		resp, err := c.do(method, path, form, nil)
+		resp, err := c.Do(method, path, form, nil)
 		if err != nil {
 			t.Fatalf("%s %s: %v", method, path, err)
 		}

@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -11,68 +10,13 @@ import (
 	"time"
 
 	"github.com/witan-kv/witan/cluster"
-	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/route"
-	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
-
-// flatNode starts a member, and waits for its flat key space.
-func flatNode(t *testing.T) *cluster.Node {
-	t.Helper()
-	node := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-	awaitFlat(t, node)
-	return node
-}
-
-// awaitFlat returns the flat key space of a member when it has a leader.
-func awaitFlat(t *testing.T, node *cluster.Node) (space flatapi.Space) {
-	t.Helper()
-	poll.Until(t, "the flat key space has a leader", func() bool {
-		var err error
-		space, err = node.Flat()
-		return err == nil && space.Leader() != 0
-	})
-	return space
-}
-
-// parts are the subtests of one test, by name.
-type parts map[string]func(*testing.T, *cluster.Node)
-
-// runParts runs each part in simulated time, on a member of its own from start.
-func runParts(t *testing.T, start func(*testing.T) *cluster.Node, all parts) {
-	for name, part := range all {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			simtest.Run(t, func(t *testing.T) { part(t, start(t)) })
-		})
-	}
-}
-
-// runPartsInRealTime is like runParts, for parts that cannot be simulated: package tlsconn needs sockets, and a
-// watch of etcd's Go client waits on a global channel, which stops a fake clock.
-func runPartsInRealTime(t *testing.T, start func(*testing.T) *cluster.Node, all parts) {
-	for name, part := range all {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			part(t, start(t))
-		})
-	}
-}
-
-// expect sends a request, and fails unless the response has the status and its body the text.
-func expect(t *testing.T, address, line, body string, status int, text string, headers ...string) (http.Header, string) {
-	t.Helper()
-	method, target, _ := strings.Cut(line, " ")
-	resp, got := request(t, address, method, target, body, headers...)
-	if resp.StatusCode != status || !strings.Contains(got, text) {
-		t.Fatalf("%s: got %d %.300s, want %d with %s", line, resp.StatusCode, got, status, text)
-	}
-	return resp.Header, got
-}
 
 // TestV3Scripts is TestScripts for testdata/v3. The ids of the cluster and the member are masked, and so
 // is Content-Length where they count for it.
@@ -90,7 +34,7 @@ func TestV3Scripts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				runScript(t, "testdata/v3/"+name+".txt", &session{tb: t, address: serve(t, flatNode(t), config), mask: mask})
+				runScript(t, "testdata/v3/"+name+".txt", &session{tb: t, address: apitest.Serve(t, apitest.FlatNode(t), config), mask: mask})
 			})
 		})
 	}
@@ -99,7 +43,7 @@ func TestV3Scripts(t *testing.T) {
 // TestV3OverHTTP runs its parts each on a member of its own: some count all leases or revisions.
 func TestV3OverHTTP(t *testing.T) {
 	t.Parallel()
-	runParts(t, flatNode, parts{
+	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
 		"every path reaches its method":      testEveryJSONPath,
 		"a stream is full duplex":            testDuplexStream,
 		"streams are watches":                testStreamsAreWatches,
@@ -108,29 +52,18 @@ func TestV3OverHTTP(t *testing.T) {
 		"a WebSocket":                        testWebSocket,
 		"large requests":                     testLargeJSON,
 		"a client that does not read":        testStalledStream,
-		"bad parameters":                     testBadRESTParameters,
-		"leases of keys":                     testRESTLeases,
-		"audit":                              testRESTAudit,
-		"levels and searches":                testRESTLevelsAndSearches,
-		"a search is bounded":                testRESTSearchIsBounded,
 		"large pages":                        testLargePages,
-		"server-sent events":                 testRESTEventStream,
-		"the generated client":               testGeneratedV3Client,
 	})
 }
 
-func b64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
-
-func watchRequest(key string) string { return `{"create_request":{"key":"` + b64(key) + `"}}` }
-
 // An empty request gets a response that the document describes, or is refused by the method itself.
 func testEveryJSONPath(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
+	address := apitest.Serve(t, node, httpapi.Config{})
 	for _, rt := range route.Table {
 		if !rt.V3 || rt.Call == "" || rt.Waits == route.Always || strings.HasSuffix(rt.Call, "/Defragment") {
 			continue
 		}
-		resp, body := request(t, address, "POST", rt.Pattern, "")
+		resp, body := apitest.Request(t, address, "POST", rt.Pattern, "")
 		if unimplemented := resp.StatusCode == http.StatusNotImplemented; unimplemented && !isUnimplemented(rt) || strings.Contains(body, `"Not Found"`) {
 			t.Errorf("%s: %s %s", rt.Pattern, resp.Status, body)
 		}
@@ -143,16 +76,16 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 	}
 	server, address := serveWith(t, node, time.Hour)
 	put := func(size int) string {
-		return `{"key":"` + b64("large") + `","value":"` + b64(strings.Repeat("\xfe", size)) + `"}`
+		return `{"key":"` + apitest.B64("large") + `","value":"` + apitest.B64(strings.Repeat("\xfe", size)) + `"}`
 	}
 	const fits = 3<<19 - 16
-	expect(t, address, "POST /v3/kv/put", put(fits), 200, "revision")
-	expect(t, address, "POST /v3/kv/range", put(0), 200, b64(strings.Repeat("\xfe", fits)))
-	expect(t, address, "GET /v3/keys/large", "", 200, strings.Repeat("\xfe", fits))
-	expect(t, address, "POST /v3/kv/put", put(3<<19), 400, "etcdserver: request is too large")
-	expect(t, address, "POST /v3/kv/put", put(2<<20), 429, "grpc: received message larger than max (2097164 vs. 2097152)")
-	expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 3<<19), 413, "--max-request-bytes")
-	expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 10<<20+1), 413, "--max-body-bytes")
+	apitest.Expect(t, address, "POST /v3/kv/put", put(fits), 200, "revision")
+	apitest.Expect(t, address, "POST /v3/kv/range", put(0), 200, apitest.B64(strings.Repeat("\xfe", fits)))
+	apitest.Expect(t, address, "GET /v3/keys/large", "", 200, strings.Repeat("\xfe", fits))
+	apitest.Expect(t, address, "POST /v3/kv/put", put(3<<19), 400, "etcdserver: request is too large")
+	apitest.Expect(t, address, "POST /v3/kv/put", put(2<<20), 429, "grpc: received message larger than max (2097164 vs. 2097152)")
+	apitest.Expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 3<<19), 413, "--max-request-bytes")
+	apitest.Expect(t, address, "PUT /v3/keys/large", strings.Repeat("v", 10<<20+1), 413, "--max-body-bytes")
 
 	s := openJSONStream(t, address, "/v3/lease/keepalive", `{"ID":1}`, true)
 	s.expect(`"ID":"1"`)
@@ -161,25 +94,25 @@ func testLargeJSON(t *testing.T, node *cluster.Node) {
 	poll.Until(t, "all memory is returned", func() bool { return server.MemoryUsed() == 0 })
 
 	defer server.HoldMemory()()
-	expect(t, address, "POST /v3/kv/range", put(0), 503, "holds as much")
-	expect(t, address, "GET /v3/keys/large", "", 503, "holds as much")
+	apitest.Expect(t, address, "POST /v3/kv/range", put(0), 503, "holds as much")
+	apitest.Expect(t, address, "GET /v3/keys/large", "", 503, "holds as much")
 }
 
 // While v2's auth is enabled, v3's keys are refused, even to root.
 func TestV3OverHTTPIsLockedByAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		address := serve(t, flatNode(t), httpapi.Config{})
-		expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
-		expect(t, address, "PUT /v2/auth/enable", "", 200, "")
+		address := apitest.Serve(t, apitest.FlatNode(t), httpapi.Config{})
+		apitest.Expect(t, address, "PUT /v2/auth/users/root", `{"user":"root","password":"pw"}`, 201, "", "Content-Type: application/json")
+		apitest.Expect(t, address, "PUT /v2/auth/enable", "", 200, "")
 		for _, line := range []string{
 			"GET /v3/keys/a", "GET /v3/keys/health", "GET /v3/keys?prefix=true", "GET /v3/keys/health?prefix=true", "GET /v3/keys/a?prefix=true&revision=1",
 			"GET /v3/keys/a?wait=true", "PUT /v3/keys/a", "PUT /v3/keys/a?ttl=5", "DELETE /v3/keys/a",
 			"POST /v3/kv/put", "POST /v3beta/kv/range", "POST /v3/watch", "POST /v3/lock/lock",
 		} {
-			expect(t, address, line, "", 403, "auth is enabled", basic("root:pw"))
+			apitest.Expect(t, address, line, "", 403, "auth is enabled", apitest.Basic("root:pw"))
 		}
-		expect(t, address, "POST /v3/cluster/member/remove", "", 403, "needs a user of v2 with the role root")
+		apitest.Expect(t, address, "POST /v3/cluster/member/remove", "", 403, "needs a user of v2 with the role root")
 	})
 }
 
@@ -189,14 +122,14 @@ func testLargePages(t *testing.T, node *cluster.Node) {
 		t.Skip("sends many megabytes")
 	}
 	server := httpapi.NewServer(node, httpapi.Config{})
-	address := run(t, server)
+	address := apitest.Run(t, server)
 	value := strings.Repeat("€\x01a", 210_000)
 	for i := range 9 {
-		expect(t, address, fmt.Sprint("PUT /v3/keys/pages/", i), value, 201, "")
+		apitest.Expect(t, address, fmt.Sprint("PUT /v3/keys/pages/", i), value, 201, "")
 	}
 	var sizes []int
 	for query := new("?prefix=true"); query != nil; {
-		_, body := expect(t, address, "GET /v3/keys/pages/"+*query, "", 200, "")
+		_, body := apitest.Expect(t, address, "GET /v3/keys/pages/"+*query, "", 200, "")
 		var page v3keys.FlatResult
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)

@@ -11,21 +11,10 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
-
-const acceptEvents = "Accept: text/event-stream"
-
-// openStream sends a GET and returns its body, which ends with the test.
-func openStream(t *testing.T, address, target string, headers ...string) *bufio.Reader {
-	t.Helper()
-	resp, err := openConn(t, address).do("GET", target, "", headers)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %v, %v", target, resp, err)
-	}
-	return bufio.NewReader(resp.Body)
-}
 
 // readThrough returns the lines of a stream up to the first that contains text.
 func readThrough(t *testing.T, r *bufio.Reader, text string) string {
@@ -46,7 +35,7 @@ func readThrough(t *testing.T, r *bufio.Reader, text string) string {
 func TestEventPagesMissAndRepeatNothing(t *testing.T) {
 	t.Parallel()
 	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
-		stream := openStream(t, address, "/v2/keys/?wait=true&recursive=true&hidden=true", acceptEvents)
+		stream := apitest.OpenStream(t, address, "/v2/keys/?wait=true&recursive=true&hidden=true", apitest.AcceptEvents)
 		var want, got []uint64
 		var page pageBody
 		for i := 0; i < 20 || len(got) < len(want); i++ {
@@ -74,16 +63,16 @@ func TestWaitsEndWithTheWrite(t *testing.T) {
 	t.Parallel()
 	onGroups(t, func(t *testing.T, b httpapi.Backend, address string) {
 		next := setKey(t, b, "/a", "old") + 1
-		var waiting []*conn
+		var waiting []*apitest.RawConn
 		for _, target := range []string{"/v2/keys/a?minIndex=", "/v2/keys/a?wait=true&waitIndex=", "/v2/events?prefix=/a&wait=true&since="} {
-			c := openConn(t, address)
+			c := apitest.OpenConn(t, address)
 			fmt.Fprintf(c, "GET %s%d&timeout=1m HTTP/1.1\r\nHost: witan\r\n\r\n", target, next)
 			waiting = append(waiting, c)
 		}
 		poll.Until(t, "two watchers wait", func() bool { return b.Status().Watchers == 2 })
 		setKey(t, b, "/a", "new")
 		for _, c := range waiting {
-			readThrough(t, c.r, `"node":{"key":"/a","value":"new"`)
+			readThrough(t, c.Reader, `"node":{"key":"/a","value":"new"`)
 		}
 	})
 }
@@ -92,11 +81,11 @@ func TestServerSentEvents(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
-		address := serve(t, m, httpapi.Config{})
+		address := apitest.Serve(t, m, httpapi.Config{})
 		set(m, "/a/x", "1")
 		set(m, "/a/y", "two\nlines")
 		const target = "/v2/keys/a?wait=true&recursive=true&waitIndex=1&heartbeat=100ms"
-		stream := openStream(t, address, target, acceptEvents, "Last-Event-ID: 4")
+		stream := apitest.OpenStream(t, address, target, apitest.AcceptEvents, "Last-Event-ID: 4")
 		want := "retry: 1000\nid: 4\n\nid: 5\nevent: set\n" +
 			`data: {"action":"set","node":{"key":"/a/y","value":"two\nlines","modifiedIndex":5,"createdIndex":5}}` + "\n\n: heartbeat\n"
 		if got := readThrough(t, stream, "heartbeat"); got != want {
@@ -107,15 +96,15 @@ func TestServerSentEvents(t *testing.T) {
 		}
 		readThrough(t, stream, "id: 1006") // a quiet key's stream keeps up with the history
 
-		readThrough(t, openStream(t, address, target, acceptEvents), `data: {"errorCode":401`)
+		readThrough(t, apitest.OpenStream(t, address, target, apitest.AcceptEvents), `data: {"errorCode":401`)
 		for _, cleared := range []string{"/v2/events?since=4", "/v2/keys/a?atIndex=4"} {
-			if _, text := request(t, address, "GET", cleared, ""); !strings.Contains(text, `"errorCode":401`) {
+			if _, text := apitest.Request(t, address, "GET", cleared, ""); !strings.Contains(text, `"errorCode":401`) {
 				t.Errorf("%s: %s", cleared, text)
 			}
 		}
 		m.fail(cluster.ErrStopped)
-		for _, unavailable := range []string{address, run(t, httpapi.NewStartingServer(httpapi.Config{}))} {
-			readThrough(t, openStream(t, unavailable, target, acceptEvents), "retry: ")
+		for _, unavailable := range []string{address, apitest.Run(t, httpapi.NewStartingServer(httpapi.Config{}))} {
+			readThrough(t, apitest.OpenStream(t, unavailable, target, apitest.AcceptEvents), "retry: ")
 		}
 	})
 }
@@ -125,12 +114,12 @@ func TestStreamHeartbeatAndEnd(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		m := newMember(t)
 		s := httpapi.NewServer(m, httpapi.Config{})
-		address := run(t, s)
+		address := apitest.Run(t, s)
 		const target = "/v2/keys/a?wait=true&stream=true"
-		if rest, err := io.ReadAll(openStream(t, address, target+"&timeout=10ms")); err != nil || len(rest) > 0 {
+		if rest, err := io.ReadAll(apitest.OpenStream(t, address, target+"&timeout=10ms")); err != nil || len(rest) > 0 {
 			t.Errorf("after the timeout: %q, %v", rest, err)
 		}
-		stream := openStream(t, address, target+"&heartbeat=0.1&encoding=base64")
+		stream := apitest.OpenStream(t, address, target+"&heartbeat=0.1&encoding=base64")
 		if got := readThrough(t, stream, "\n"); got != "\n" {
 			t.Errorf("got %q, want a heartbeat", got)
 		}
@@ -148,12 +137,12 @@ func TestStreamHeartbeatAndEnd(t *testing.T) {
 func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
 	t.Parallel()
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	for _, target := range []string{"/v2/events?", "/v2/keys/a?timeout=1h&", "/v2/keys/a?stream=true&hidden=true&"} {
-		c := openConn(t, address)
+		c := apitest.OpenConn(t, address)
 		fmt.Fprintf(c, "GET %swait=true HTTP/1.1\r\nHost: witan\r\n\r\n", target)
 		poll.Until(t, target+" waits", func() bool { return m.hub.Watchers() == 1 })
-		c.close()
+		c.HangUp()
 		poll.Until(t, target+" has ended", func() bool { return m.hub.Watchers() == 0 })
 	}
 }
@@ -161,11 +150,11 @@ func TestWaitsEndWhenTheClientLeaves(t *testing.T) {
 // A watch that its handler serves ends with its client, and loses no request that is sent behind it.
 func TestUnparkedWatchEndsWithClient(t *testing.T) {
 	m := newMember(t)
-	c := openConn(t, serve(t, m, httpapi.Config{}))
+	c := apitest.OpenConn(t, apitest.Serve(t, m, httpapi.Config{}))
 	const watch = "GET /v2/keys/a?wait=true&hidden=true HTTP/1.1\r\nHost: h\r\n\r\n"
 	_, _ = io.WriteString(c, watch)
 	for range 20 {
-		resp, err := http.ReadResponse(c.r, nil)
+		resp, err := http.ReadResponse(c.Reader, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,9 +164,9 @@ func TestUnparkedWatchEndsWithClient(t *testing.T) {
 			t.Fatalf("got %q, %v", body, err)
 		}
 	}
-	if _, err := http.ReadResponse(c.r, nil); err != nil {
+	if _, err := http.ReadResponse(c.Reader, nil); err != nil {
 		t.Fatal(err)
 	}
-	c.close()
+	c.HangUp()
 	poll.Until(t, "the watch has ended", func() bool { return m.hub.Watchers() == 0 })
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -25,13 +26,13 @@ import (
 func TestWatchHeadIsFlushed(t *testing.T) {
 	m := newMember(t)
 	set(m, "/a", "1")
-	c := openConn(t, serve(t, m, httpapi.Config{}))
+	c := apitest.OpenConn(t, apitest.Serve(t, m, httpapi.Config{}))
 	if _, err := io.WriteString(c, "GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
 	var head []string
 	for {
-		line, err := c.r.ReadString('\n')
+		line, err := c.Reader.ReadString('\n')
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,11 +60,11 @@ func TestWatchHeadIsFlushed(t *testing.T) {
 	event := `{"action":"set","node":{"key":"/a","value":"2","modifiedIndex":5,"createdIndex":5},"prevNode":{"key":"/a","value":"1","modifiedIndex":4,"createdIndex":4}}` + "\n"
 	body := fmt.Sprintf("%x\r\n%s\r\n0\r\n\r\n", len(event), event)
 	got := make([]byte, len(body))
-	if _, err := io.ReadFull(c.r, got); err != nil || string(got) != body {
+	if _, err := io.ReadFull(c.Reader, got); err != nil || string(got) != body {
 		t.Errorf("got %q, %v", got, err)
 	}
 	// The connection stays usable.
-	if resp, err := c.do("GET", "/version", "", nil); err != nil || resp.StatusCode != http.StatusOK {
+	if resp, err := c.Do("GET", "/version", "", nil); err != nil || resp.StatusCode != http.StatusOK {
 		t.Errorf("the next request: %v", err)
 	}
 }
@@ -72,11 +73,11 @@ func TestWatchHeadIsFlushed(t *testing.T) {
 func TestWatchHTTP10(t *testing.T) {
 	m := newMember(t)
 	set(m, "/a", "1")
-	c := openConn(t, serve(t, m, httpapi.Config{}))
+	c := apitest.OpenConn(t, apitest.Serve(t, m, httpapi.Config{}))
 	if _, err := io.WriteString(c, "GET /v2/keys/a?wait=true&waitIndex=1 HTTP/1.0\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
-	text, err := io.ReadAll(c.r)
+	text, err := io.ReadAll(c.Reader)
 	if err != nil || !strings.HasSuffix(string(text), "\r\n\r\n{\"action\":\"set\",\"node\":{\"key\":\"/a\",\"value\":\"1\",\"modifiedIndex\":4,\"createdIndex\":4}}\n") {
 		t.Errorf("got %q, %v", text, err)
 	}
@@ -85,16 +86,16 @@ func TestWatchHTTP10(t *testing.T) {
 // A disconnect removes the client's watcher.
 func TestWatchEndsWithClient(t *testing.T) {
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	for _, target := range []string{"/v2/keys/a?wait=true", "/v2/keys/a?wait=true&stream=true"} {
-		c := openConn(t, address)
-		if _, err := c.do("GET", target, "", nil); err != nil {
+		c := apitest.OpenConn(t, address)
+		if _, err := c.Do("GET", target, "", nil); err != nil {
 			t.Fatal(err)
 		}
 		if n := m.hub.Watchers(); n != 1 {
 			t.Errorf("%s: %d watchers", target, n)
 		}
-		c.close()
+		c.HangUp()
 		poll.Until(t, "the watcher is gone", func() bool { return m.hub.Watchers() == 0 })
 	}
 }
@@ -105,8 +106,8 @@ func TestWatchHistoryCleared(t *testing.T) {
 	for i := range 2004 { // indexes 4…2007
 		set(m, "/other", fmt.Sprint(i))
 	}
-	address := serve(t, m, httpapi.Config{})
-	resp, body := request(t, address, "GET", "/v2/keys/x?wait=true&waitIndex=8", "")
+	address := apitest.Serve(t, m, httpapi.Config{})
+	resp, body := apitest.Request(t, address, "GET", "/v2/keys/x?wait=true&waitIndex=8", "")
 	want := `{"errorCode":401,"message":"The event in requested index is outdated and cleared","cause":"the requested history has been cleared [1008/8]","index":2007}` + "\n"
 	if resp.StatusCode != http.StatusBadRequest || body != want || resp.Header.Get("X-Etcd-Index") != "2007" || resp.Header.Get("X-Raft-Index") != "" {
 		t.Errorf("got %s %v\n%s", resp.Status, resp.Header, body)
@@ -116,11 +117,11 @@ func TestWatchHistoryCleared(t *testing.T) {
 // overrun starts a stream and writes more than its queue and the buffers of
 // the connection hold, without reading any of it. It returns the index of the
 // last event.
-func overrun(t *testing.T, writeTimeout time.Duration, events int) (m *member, c *conn, resp *http.Response, last int) {
+func overrun(t *testing.T, writeTimeout time.Duration, events int) (m *member, c *apitest.RawConn, resp *http.Response, last int) {
 	t.Helper()
 	m = newMember(t)
-	c = openConn(t, serve(t, m, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}}))
-	resp, err := c.do("GET", "/v2/keys/?wait=true&recursive=true&stream=true", "", nil)
+	c = apitest.OpenConn(t, apitest.Serve(t, m, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: writeTimeout}}))
+	resp, err := c.Do("GET", "/v2/keys/?wait=true&recursive=true&stream=true", "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +137,7 @@ func TestSlowReaderGetsEverything(t *testing.T) {
 	_, c, resp, last := overrun(t, time.Hour, 600)
 	body := bufio.NewReader(resp.Body)
 	for index := 4; index <= last; index++ {
-		_ = c.SetDeadline(time.Now().Add(testTimeout)) // for each: reading the past is slow with the race detector
+		_ = c.SetDeadline(time.Now().Add(apitest.Timeout)) // for each: reading the past is slow with the race detector
 		line, err := body.ReadString('\n')
 		if want := fmt.Sprintf(`"modifiedIndex":%d,`, index); err != nil || !strings.Contains(line, want) {
 			t.Fatalf("event %d: %.50q…, %v", index, line, err)
@@ -162,12 +163,12 @@ func TestStuckReaderIsCutOff(t *testing.T) {
 func TestManyLongPolls(t *testing.T) {
 	const clients = 200
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	bodies := make([]string, clients)
 	var wg sync.WaitGroup
 	for i := range clients {
-		c := openConn(t, address)
-		resp, err := c.do("GET", "/v2/keys/dir?wait=true&recursive=true", "", nil)
+		c := apitest.OpenConn(t, address)
+		resp, err := c.Do("GET", "/v2/keys/dir?wait=true&recursive=true", "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,7 +195,7 @@ func TestManyLongPolls(t *testing.T) {
 // somebody writes, misses nothing and gets nothing twice.
 func TestLongPollAfterLongPoll(t *testing.T) {
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	const writes = 300
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -203,10 +204,10 @@ func TestLongPollAfterLongPoll(t *testing.T) {
 			set(m, "/a", fmt.Sprint(i))
 		}
 	})
-	c := openConn(t, address)
+	c := apitest.OpenConn(t, address)
 	next := uint64(4)
 	for next < 4+writes {
-		resp, err := c.do("GET", fmt.Sprintf("/v2/keys/a?wait=true&waitIndex=%d", next), "", nil)
+		resp, err := c.Do("GET", fmt.Sprintf("/v2/keys/a?wait=true&waitIndex=%d", next), "", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +230,7 @@ func TestLongPollMemory(t *testing.T) {
 		t.Skip("the race detector needs memory of its own")
 	}
 	m := newMember(t)
-	address := serve(t, m, httpapi.Config{})
+	address := apitest.Serve(t, m, httpapi.Config{})
 	before := memoryInUse()
 	for range clients {
 		c, err := net.Dial("tcp", address)

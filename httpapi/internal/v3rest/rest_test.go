@@ -1,4 +1,4 @@
-package httpapi_test
+package v3rest_test
 
 import (
 	"bufio"
@@ -21,12 +21,27 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
+// TestV3OverHTTP runs its parts each on a member of its own: some count all leases or revisions.
+func TestV3OverHTTP(t *testing.T) {
+	t.Parallel()
+	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+		"bad parameters":       testBadRESTParameters,
+		"leases of keys":       testRESTLeases,
+		"audit":                testRESTAudit,
+		"levels and searches":  testRESTLevelsAndSearches,
+		"a search is bounded":  testRESTSearchIsBounded,
+		"server-sent events":   testRESTEventStream,
+		"the generated client": testGeneratedV3Client,
+	})
+}
+
 func testBadRESTParameters(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
+	address := apitest.Serve(t, node, httpapi.Config{})
 	for _, tt := range []struct{ line, header, want string }{
 		{"GET /v3/keys/", "", "the key is empty"},
 		{"PUT /v3/keys", "", "the key is empty"},
@@ -70,21 +85,21 @@ func testBadRESTParameters(t *testing.T, node *cluster.Node) {
 		if tt.header == "" {
 			tt.header = "Accept: */*"
 		}
-		expect(t, address, tt.line, "", 400, tt.want, tt.header)
+		apitest.Expect(t, address, tt.line, "", 400, tt.want, tt.header)
 	}
-	expect(t, address, "DELETE /v3/keys/a", "prefix=true", 400, "has no body")
+	apitest.Expect(t, address, "DELETE /v3/keys/a", "prefix=true", 400, "has no body")
 }
 
 // A write leaves no lease of its own behind, and never ends one that a client has made or uses.
 func testRESTLeases(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
+	address := apitest.Serve(t, node, httpapi.Config{})
 	leases := func() int {
-		_, body := expect(t, address, "POST /v3/lease/leases", "", 200, "")
+		_, body := apitest.Expect(t, address, "POST /v3/lease/leases", "", 200, "")
 		return strings.Count(body, `"ID"`)
 	}
 	step := func(line string, status, want int, headers ...string) http.Header {
 		t.Helper()
-		h, _ := expect(t, address, line, "", status, "", headers...)
+		h, _ := apitest.Expect(t, address, line, "", status, "", headers...)
 		if got := leases(); got != want {
 			t.Fatalf("after %s: %d leases, want %d", line, got, want)
 		}
@@ -106,7 +121,7 @@ func testRESTLeases(t *testing.T, node *cluster.Node) {
 	step("PUT /v3/keys/ttl?ttl=9000", 200, 2)
 	step("DELETE /v3/keys/ttl", 200, 1)
 
-	step("PUT /v3/keys/ttl?lease="+grant(t, address), 201, 2)
+	step("PUT /v3/keys/ttl?lease="+apitest.Grant(t, address), 201, 2)
 	step("DELETE /v3/keys/ttl", 200, 2)
 }
 
@@ -117,10 +132,10 @@ func testRESTAudit(t *testing.T, node *cluster.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := serve(t, node, httpapi.Config{Audit: trail})
+	address := apitest.Serve(t, node, httpapi.Config{Audit: trail})
 	for _, line := range []string{"PUT ?ttl=9000", "PUT ?ttl=9000", "GET ", "DELETE ", "PUT ?bad=1"} {
 		method, query, _ := strings.Cut(line, " ")
-		request(t, address, method, "/v3/keys/audited"+query, "")
+		apitest.Request(t, address, method, "/v3/keys/audited"+query, "")
 	}
 	trail.Close()
 	text, err := os.ReadFile(file)
@@ -150,14 +165,14 @@ func nextEvent(t *testing.T, r *bufio.Reader) (event string) {
 }
 
 func testRESTEventStream(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
-	h, _ := expect(t, address, "PUT /v3/keys/sse/a", "1", 201, "")
+	address := apitest.Serve(t, node, httpapi.Config{})
+	h, _ := apitest.Expect(t, address, "PUT /v3/keys/sse/a", "1", 201, "")
 	first, _ := strconv.Atoi(h.Get("X-Witan-Revision"))
 	const target = "/v3/keys/sse/?prefix=true&wait=true"
-	live := openStream(t, address, target+"&heartbeat=1h", acceptEvents)
-	expect(t, address, "PUT /v3/keys/sse/b", "x\ny", 201, "")
-	expect(t, address, "DELETE /v3/keys/sse/?prefix=true", "", 200, `"deleted":2`)
-	resumed := openStream(t, address, target+"&heartbeat=1h&revision=1", acceptEvents, fmt.Sprint("Last-Event-ID: ", first))
+	live := apitest.OpenStream(t, address, target+"&heartbeat=1h", apitest.AcceptEvents)
+	apitest.Expect(t, address, "PUT /v3/keys/sse/b", "x\ny", 201, "")
+	apitest.Expect(t, address, "DELETE /v3/keys/sse/?prefix=true", "", 200, `"deleted":2`)
+	resumed := apitest.OpenStream(t, address, target+"&heartbeat=1h&revision=1", apitest.AcceptEvents, fmt.Sprint("Last-Event-ID: ", first))
 	numbers := strings.NewReplacer("R0", strconv.Itoa(first), "R1", strconv.Itoa(first+1), "R2", strconv.Itoa(first+2))
 	for _, r := range []*bufio.Reader{live, resumed} {
 		for _, want := range []string{
@@ -173,20 +188,20 @@ func testRESTEventStream(t *testing.T, node *cluster.Node) {
 	}
 
 	// The id of an idle stream follows the revision, so its client does not fall out of the history.
-	idle := openStream(t, address, target+"&heartbeat=1ms", acceptEvents)
-	expect(t, address, "PUT /v3/keys/elsewhere", "", 201, "")
+	idle := apitest.OpenStream(t, address, target+"&heartbeat=1ms", apitest.AcceptEvents)
+	apitest.Expect(t, address, "PUT /v3/keys/elsewhere", "", 201, "")
 	poll.Until(t, "a heartbeat has the new revision", func() bool { return nextEvent(t, idle) == fmt.Sprint(": heartbeat\nid: ", first+3) })
 
-	expect(t, address, "POST /v3/kv/compaction", fmt.Sprintf(`{"revision":%d}`, first+3), 200, "")
-	late := openStream(t, address, target, acceptEvents, fmt.Sprint("Last-Event-ID: ", first))
+	apitest.Expect(t, address, "POST /v3/kv/compaction", fmt.Sprintf(`{"revision":%d}`, first+3), 200, "")
+	late := apitest.OpenStream(t, address, target, apitest.AcceptEvents, fmt.Sprint("Last-Event-ID: ", first))
 	if got, err := io.ReadAll(late); err != nil || !strings.Contains(string(got), "event: compacted\ndata: {\"error\":\"the history is compacted") {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
 
 func testGeneratedV3Client(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
-	c, err := v3keys.NewClientWithResponses("http://"+address, v3keys.WithHTTPClient(httpClient(t)))
+	address := apitest.Serve(t, node, httpapi.Config{})
+	c, err := v3keys.NewClientWithResponses("http://"+address, v3keys.WithHTTPClient(apitest.HTTPClient(t)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +214,7 @@ func testGeneratedV3Client(t *testing.T, node *cluster.Node) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	// A value is JSON only to a client that takes nothing else.
-	if h, _ := expect(t, address, "GET /v3/keys/"+url.PathEscape(key), "", 200, "[1]", "Accept: application/json"); h.Get("Content-Type") != "application/json" {
+	if h, _ := apitest.Expect(t, address, "GET /v3/keys/"+url.PathEscape(key), "", 200, "[1]", "Accept: application/json"); h.Get("Content-Type") != "application/json" {
 		t.Errorf("got %v", h)
 	}
 	page, err := c.GetFlatKeyWithResponse(t.Context(), "/generated/", &v3keys.GetFlatKeyParams{Prefix: new(true)})

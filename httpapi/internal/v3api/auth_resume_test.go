@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"bufio"
@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/flatauth"
@@ -26,15 +27,15 @@ import (
 // channel, which would stop a fake clock.
 func TestWatchLastsWithTheRightPassword(t *testing.T) {
 	t.Parallel()
-	guest := visit(t, flatNode(t), httpapi.Config{})
+	guest := visit(t, apitest.FlatNode(t), httpapi.Config{})
 	watch := func(user, password string) clientv3.WatchChan {
-		client := newEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: user, Password: password, Context: guest.ctx})
-		return client.Watch(guest.ctx, "k")
+		client := apitest.NewEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: user, Password: password, Context: guest.Ctx})
+		return client.Watch(guest.Ctx, "k")
 	}
 	expect := func(name string, events clientv3.WatchChan, value string) {
 		t.Helper()
 		r := <-events
-		if got := len(r.Events) == 1 && string(r.Events[0].Kv.Value) == value; got != (value != "") || value == "" && len(r.Events) > 0 || guest.ctx.Err() != nil {
+		if got := len(r.Events) == 1 && string(r.Events[0].Kv.Value) == value; got != (value != "") || value == "" && len(r.Events) > 0 || guest.Ctx.Err() != nil {
 			t.Fatalf("%s: got %v, %v; want the value %q", name, r.Events, r.Err(), value)
 		}
 	}
@@ -61,35 +62,37 @@ func TestWatchLastsWithTheRightPassword(t *testing.T) {
 func TestWaitsOutlastEnablingAuth(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		guest := visit(t, flatNode(t), httpapi.Config{})
-		client := newEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: "root", Password: "pw", Context: guest.ctx})
+		guest := visit(t, apitest.FlatNode(t), httpapi.Config{})
+		client := apitest.NewEtcdClient(t, clientv3.Config{Endpoints: []string{guest.address}, Username: "root", Password: "pw", Context: guest.Ctx})
 		locks, elections := v3lockpb.NewLockClient(client.ActiveConnection()), v3electionpb.NewElectionClient(client.ActiveConnection())
 		guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:1 TTL:9000", "OK")
 		guest.try(pb.Lease_LeaseGrant_FullMethodName, "ID:2 TTL:9000", "OK")
 		guest.try(v3lockpb.Lock_Lock_FullMethodName, `name:"q/l" lease:1`, "OK")
 		guest.try(v3electionpb.Election_Campaign_FullMethodName, `name:"q/e" lease:1`, "OK")
 		waits := make(chan error, 2)
-		go func() { waits <- errOf(locks.Lock(guest.ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 2})) }()
 		go func() {
-			waits <- errOf(elections.Campaign(guest.ctx, &v3electionpb.CampaignRequest{Name: []byte("q/e"), Lease: 2}))
+			waits <- apitest.ErrOf(locks.Lock(guest.Ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 2}))
+		}()
+		go func() {
+			waits <- apitest.ErrOf(elections.Campaign(guest.Ctx, &v3electionpb.CampaignRequest{Name: []byte("q/e"), Lease: 2}))
 		}()
 		poll.Until(t, "both wait", func() bool {
-			r, _ := guest.Range(guest.ctx, &pb.RangeRequest{Key: []byte("q/"), RangeEnd: []byte("q0")})
+			r, _ := guest.Range(guest.Ctx, &pb.RangeRequest{Key: []byte("q/"), RangeEnd: []byte("q0")})
 			return r.GetCount() == 4
 		})
 		observe := func() v3electionpb.Election_ObserveClient {
-			stream, err := elections.Observe(guest.ctx, &v3electionpb.LeaderRequest{Name: []byte("q/e")})
-			expectStatus(t, "observing", err, "OK")
-			expectStatus(t, "the leader", errOf(stream.Recv()), "OK")
+			stream, err := elections.Observe(guest.Ctx, &v3electionpb.LeaderRequest{Name: []byte("q/e")})
+			apitest.ExpectStatus(t, "observing", err, "OK")
+			apitest.ExpectStatus(t, "the leader", apitest.ErrOf(stream.Recv()), "OK")
 			return stream
 		}
 		observer := observe()
 
 		root := guest.enable()
 		root.try(pb.Lease_LeaseRevoke_FullMethodName, "ID:1", "OK")
-		expectStatus(t, "a wait", <-waits, "OK")
-		expectStatus(t, "the other", <-waits, "OK")
-		expectStatus(t, "the observer", errOf(observer.Recv()), "Unavailable etcdserver: auth was enabled")
+		apitest.ExpectStatus(t, "a wait", <-waits, "OK")
+		apitest.ExpectStatus(t, "the other", <-waits, "OK")
+		apitest.ExpectStatus(t, "the observer", apitest.ErrOf(observer.Recv()), "Unavailable etcdserver: auth was enabled")
 		observe()
 		guest.try(v3electionpb.Election_Observe_FullMethodName, `name:"q/e"`, userEmpty)
 	})
@@ -118,7 +121,7 @@ func (n *laggingNode) CurrentMembers(ctx context.Context) ([]cluster.Member, err
 func TestLoginAtALaggingMember(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		lagging := &laggingNode{Node: flatNode(t)}
+		lagging := &laggingNode{Node: apitest.FlatNode(t)}
 		ahead, behind := visit(t, lagging.Node, httpapi.Config{}), visit(t, lagging, httpapi.Config{})
 		lag := func() {
 			table, _ := lagging.LocalFlatAuth()
@@ -140,26 +143,26 @@ func TestLoginAtALaggingMember(t *testing.T) {
 func TestV2KeepsTheSamePassword(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		m := startTwoAPIs(t)
-		m.setAuth(true, false)
+		m := apitest.StartTwoAPIs(t)
+		m.SetAuth(true, false)
 		guest := visit(t, m, httpapi.Config{})
 		setPassword := func(password string) {
-			expect(t, guest.address, "PUT /v2/auth/users/root", `{"user":"root","password":"`+password+`"}`, 200, "", basic("root:pw"))
+			apitest.Expect(t, guest.address, "PUT /v2/auth/users/root", `{"user":"root","password":"`+password+`"}`, 200, "", apitest.Basic("root:pw"))
 		}
-		name, value, _ := strings.Cut(basic("root:pw"), ": ")
-		events := bufio.NewReader(newProxyClient(t, "http://"+guest.address, 1).open("GET /v2/keys/k?wait=true&stream=true", nil, name, value).Body)
+		name, value, _ := strings.Cut(apitest.Basic("root:pw"), ": ")
+		events := bufio.NewReader(apitest.NewProxyClient(t, "http://"+guest.address, 1).Open("GET /v2/keys/k?wait=true&stream=true", nil, name, value).Body)
 		root := guest.logIn("root", "pw")
 
 		setPassword("pw")
 		root.try(pb.Auth_UserList_FullMethodName, "", "OK")
-		expect(t, guest.address, "PUT /v2/keys/k?value=same", "", 201, "", basic("root:pw"))
+		apitest.Expect(t, guest.address, "PUT /v2/keys/k?value=same", "", 201, "", apitest.Basic("root:pw"))
 		if event, err := events.ReadString('\n'); !strings.Contains(event, "same") {
 			t.Fatalf("after the same password: %q, %v", event, err)
 		}
 
 		setPassword("new")
 		root.try(pb.Auth_UserList_FullMethodName, "", invalidToken)
-		expect(t, guest.address, "PUT /v2/keys/k?value=secret", "", 200, "", basic("root:new"))
+		apitest.Expect(t, guest.address, "PUT /v2/keys/k?value=secret", "", 200, "", apitest.Basic("root:new"))
 		if event, _ := events.ReadString('\n'); event != "" {
 			t.Errorf("after another password: %q", event)
 		}
@@ -170,18 +173,18 @@ func TestV2KeepsTheSamePassword(t *testing.T) {
 func TestPasswordWithAZeroByte(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		m := startTwoAPIs(t)
+		m := apitest.StartTwoAPIs(t)
 		guest := visit(t, m, httpapi.Config{})
 		for i, password := range []string{"a\x00b", "a\x00", "\x00a"} {
 			user := fmt.Sprint("imported", i)
 			hash, _ := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
-			changeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: user, Hash: string(hash), GrantRoles: []string{auth.Root}})
-			m.changeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
+			apitest.ChangeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: user, Hash: string(hash), GrantRoles: []string{auth.Root}})
+			m.ChangeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
 
-			m.setAuth(true, false)
-			expect(t, guest.address, "GET /v2/auth/users", "", 200, "", basic(user+":"+password))
+			m.SetAuth(true, false)
+			apitest.Expect(t, guest.address, "GET /v2/auth/users", "", 200, "", apitest.Basic(user+":"+password))
 			guest.logIn(user, password).try(pb.Auth_UserList_FullMethodName, "", "OK")
-			m.setAuth(true, true)
+			m.SetAuth(true, true)
 			guest.logIn(user, password)
 			guest.try(pb.Auth_Authenticate_FullMethodName, `name:"`+user+`" password:"a"`, loginFailed)
 		}

@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"bytes"
@@ -24,6 +24,7 @@ import (
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/httpserver"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 )
 
@@ -33,7 +34,7 @@ const snapshotKeys = 4
 // filledNode starts a member that has snapshotKeys keys.
 func filledNode(t *testing.T) *cluster.Node {
 	t.Helper()
-	node := flatNode(t)
+	node := apitest.FlatNode(t)
 	o, random := operate(t, node, httpapi.Config{}), rand.NewChaCha8([32]byte{})
 	for i := range snapshotKeys {
 		put := &pb.PutRequest{Key: fmt.Append(nil, i), Value: make([]byte, 256<<10)}
@@ -45,7 +46,7 @@ func filledNode(t *testing.T) *cluster.Node {
 
 func TestV3Snapshot(t *testing.T) {
 	t.Parallel()
-	runParts(t, filledNode, parts{
+	apitest.RunParts(t, filledNode, apitest.Parts{
 		"over gRPC":                   testSnapshotOverGRPC,
 		"over JSON":                   testSnapshotOverJSON,
 		"the limit is shared with v2": testSnapshotLimit,
@@ -86,7 +87,7 @@ func testSnapshotOverGRPC(t *testing.T, node *cluster.Node) {
 }
 
 func testSnapshotOverJSON(t *testing.T, node *cluster.Node) {
-	_, body := request(t, serve(t, node, httpapi.Config{}), http.MethodPost, "/v3/maintenance/snapshot", "")
+	_, body := apitest.Request(t, apitest.Serve(t, node, httpapi.Config{}), http.MethodPost, "/v3/maintenance/snapshot", "")
 	var file []byte
 	for line := range strings.Lines(body) {
 		var m struct{ Result struct{ Blob []byte } }
@@ -101,16 +102,16 @@ func testSnapshotOverJSON(t *testing.T, node *cluster.Node) {
 // narrowClient returns a client whose streams take in little while they are not read.
 func narrowClient(t *testing.T, address string) pb.MaintenanceClient {
 	t.Helper()
-	return pb.NewMaintenanceClient(dialGRPC(t, address))
+	return pb.NewMaintenanceClient(apitest.DialGRPC(t, address))
 }
 
 func servesBackup(t *testing.T, address string) bool {
-	resp, _ := request(t, address, http.MethodHead, "/v2/backup", "")
+	resp, _ := apitest.Request(t, address, http.MethodHead, "/v2/backup", "")
 	return resp.StatusCode == http.StatusOK
 }
 
 func testSnapshotLimit(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: time.Hour}})
+	address := apitest.Serve(t, node, httpapi.Config{Limits: httpserver.Limits{WriteTimeout: time.Hour}})
 	ctx, leave := context.WithCancel(t.Context())
 	defer leave()
 	c := narrowClient(t, address)
@@ -137,7 +138,7 @@ func testStalledSnapshot(t *testing.T, node *cluster.Node) {
 			aborted.Store(true)
 		}
 	}))
-	c := narrowClient(t, serve(t, node, httpapi.Config{Logger: log, Limits: httpserver.Limits{WriteTimeout: 200 * time.Millisecond}}))
+	c := narrowClient(t, apitest.Serve(t, node, httpapi.Config{Logger: log, Limits: httpserver.Limits{WriteTimeout: 200 * time.Millisecond}}))
 	answered(c.Snapshot(t.Context(), &pb.SnapshotRequest{}))(t)
 	poll.Until(t, "the member gives up", aborted.Load)
 }

@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"context"
@@ -10,24 +10,32 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 )
+
+func TestV3Lease(t *testing.T) {
+	t.Parallel()
+	apitest.RunParts(t, apitest.FlatNode, apitest.Parts{
+		"renewals": testRenewalsShareCommands,
+	})
+}
 
 // Requests that arrive together share a log entry, and are answered in order.
 func testRenewalsShareCommands(t *testing.T, node *cluster.Node) {
 	const requests = 2000
 	s := httpapi.NewServer(node, httpapi.Config{})
-	c := dialGRPC(t, run(t, s))
+	c := apitest.DialGRPC(t, apitest.Run(t, s))
 	leases := pb.NewLeaseClient(c)
-	lease, err := leases.LeaseGrant(c.ctx, &pb.LeaseGrantRequest{TTL: 600})
-	expectStatus(t, "grant", err, "OK")
+	lease, err := leases.LeaseGrant(c.Ctx, &pb.LeaseGrantRequest{TTL: 600})
+	apitest.ExpectStatus(t, "grant", err, "OK")
 	want := func(i int) (id, ttl int64) {
 		if i%2 == 0 {
 			return lease.ID, 600
 		}
 		return int64(-i), 0
 	}
-	stream, err := leases.LeaseKeepAlive(c.ctx)
-	expectStatus(t, "opening a stream", err, "OK")
+	stream, err := leases.LeaseKeepAlive(c.Ctx)
+	apitest.ExpectStatus(t, "opening a stream", err, "OK")
 	before := node.Status().Added[0].RaftIndex
 	go func() {
 		for i := range requests {
@@ -48,12 +56,12 @@ func testRenewalsShareCommands(t *testing.T, node *cluster.Node) {
 	if entries := node.Status().Added[0].RaftIndex - before; entries >= requests {
 		t.Errorf("%d renewals took %d log entries", requests, entries)
 	}
-	expectStatus(t, "revoke", errOf(leases.LeaseRevoke(c.ctx, &pb.LeaseRevokeRequest{ID: lease.ID})), "OK")
+	apitest.ExpectStatus(t, "revoke", apitest.ErrOf(leases.LeaseRevoke(c.Ctx, &pb.LeaseRevokeRequest{ID: lease.ID})), "OK")
 
-	idle, err := leases.LeaseKeepAlive(c.ctx)
-	expectStatus(t, "another stream", errors.Join(err, idle.Send(&pb.LeaseKeepAliveRequest{ID: 1}), errOf(idle.Recv())), "OK")
-	ctx, cancel := context.WithTimeout(c.ctx, testTimeout)
+	idle, err := leases.LeaseKeepAlive(c.Ctx)
+	apitest.ExpectStatus(t, "another stream", errors.Join(err, idle.Send(&pb.LeaseKeepAliveRequest{ID: 1}), apitest.ErrOf(idle.Recv())), "OK")
+	ctx, cancel := context.WithTimeout(c.Ctx, apitest.Timeout)
 	defer cancel()
-	expectStatus(t, "closing the server", s.Close(ctx), "OK")
-	expectStatus(t, "an open stream", errOf(idle.Recv()), "Unavailable")
+	apitest.ExpectStatus(t, "closing the server", s.Close(ctx), "OK")
+	apitest.ExpectStatus(t, "an open stream", apitest.ErrOf(idle.Recv()), "Unavailable")
 }

@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"encoding/base64"
@@ -14,6 +14,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -22,23 +23,23 @@ import (
 // authNode starts a member and enables auth, which ends a watch that was open before.
 func authNode(t *testing.T) *cluster.Node {
 	t.Helper()
-	node := flatNode(t)
+	node := apitest.FlatNode(t)
 	nobody := visit(t, node, httpapi.Config{})
 	open := nobody.watches("early")
 	nobody.try(pb.Auth_RoleAdd_FullMethodName, `name:"root"`, "OK")
 	nobody.enable().set("early", "x")
-	expectStatus(t, "the watches", errOf(open.Recv()), "Unavailable etcdserver: auth was enabled")
+	apitest.ExpectStatus(t, "the watches", apitest.ErrOf(open.Recv()), "Unavailable etcdserver: auth was enabled")
 	return node
 }
 
 func TestV3Auth(t *testing.T) {
 	t.Parallel()
-	runPartsInRealTime(t, authNode, parts{
+	apitest.RunPartsInRealTime(t, authNode, apitest.Parts{
 		"certificates":                testV3Certificates,
 		"the relay":                   testRelayKnowsTheCaller,
 		"the Go client logs in again": testGoClientLogsInAgain,
 	})
-	runParts(t, authNode, parts{
+	apitest.RunParts(t, authNode, apitest.Parts{
 		"what requests need":            testV3Permissions,
 		"leases":                        testV3LeasePermissions,
 		"users and passwords":           testV3Passwords,
@@ -149,7 +150,7 @@ func testV3Passwords(t *testing.T, node *cluster.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addUser(t, node, "pat", "", "") // of v2, with the password "pw"
+	apitest.AddUser(t, node, "pat", "", "") // of v2, with the password "pw"
 	for _, c := range [][3]string{
 		{add, `name:"pat" hashedPassword:"` + base64.StdEncoding.EncodeToString(hash) + `"`, "OK"},
 		{login, `name:"pat" password:"hashed"`, "OK"},
@@ -183,17 +184,17 @@ func TestV2RootInV3(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		const users, notRoot = pb.Auth_UserList_FullMethodName, "PermissionDenied auth is enabled only in the v2 API, so this needs"
-		node := flatNode(t)
-		enableAuth(t, node)
-		addUser(t, node, "bob", "/*", "/*")
-		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", GrantRoles: []string{auth.Root}})
+		node := apitest.FlatNode(t)
+		apitest.EnableAuth(t, node)
+		apitest.AddUser(t, node, "bob", "/*", "/*")
+		apitest.ChangeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", GrantRoles: []string{auth.Root}})
 		nobody := visit(t, node, httpapi.Config{UnprotectedAPI: "v3"})
 
 		bob := nobody.logIn("bob", "pw")
 		bob.try(users, "", "OK")
 		nobody.try(users, "", notRoot)
 		nobody.with("token", bob.token[:len(bob.token)-4]+"AAAA").try(users, "", invalidToken)
-		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", RevokeRoles: []string{auth.Root}})
+		apitest.ChangeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: "bob", RevokeRoles: []string{auth.Root}})
 		bob.try(users, "", notRoot)
 
 		// Other clients with a password go on without a token, and an outdated token does no harm.
@@ -207,7 +208,7 @@ func TestV2RootInV3(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		changeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: auth.Root, Hash: string(hash)})
+		apitest.ChangeAuth(t, node, auth.Command{Op: auth.OpUpdateUser, Name: auth.Root, Hash: string(hash)})
 		root.try(users, "", invalidToken)
 
 		root = nobody.logIn("root", "new")

@@ -1,4 +1,4 @@
-package httpapi_test
+package v3rest_test
 
 import (
 	"encoding/json"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/openapi/client/v3keys"
 )
 
@@ -24,7 +25,7 @@ func flatPages(t *testing.T, address, prefix, query string, between func()) stri
 		return strings.TrimPrefix(*text, prefix)
 	}
 	for next := new("?prefix=true&" + query); next != nil; between() {
-		_, body := expect(t, address, "GET /v3/keys/"+url.PathEscape(prefix)+*next, "", 200, "")
+		_, body := apitest.Expect(t, address, "GET /v3/keys/"+url.PathEscape(prefix)+*next, "", 200, "")
 		var page v3keys.FlatResult
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)
@@ -45,9 +46,9 @@ func flatPages(t *testing.T, address, prefix, query string, between func()) stri
 }
 
 func testRESTLevelsAndSearches(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
+	address := apitest.Serve(t, node, httpapi.Config{})
 	for _, name := range []string{"", "/x", "../x", "a", "a.b", "a/", "a/b", "a/c/d", "a0", "b::c", "\xff/x"} {
-		expect(t, address, "PUT /v3/keys/"+url.PathEscape("level/"+name), "Value of "+name, 201, "")
+		apitest.Expect(t, address, "PUT /v3/keys/"+url.PathEscape("level/"+name), "Value of "+name, 201, "")
 	}
 	for _, tt := range []struct{ prefix, query, want string }{
 		{"level/", "delimiter=/", " a a.b a0 b::c [../] [/] [a/] [\xff/]"},
@@ -72,23 +73,23 @@ func testRESTLevelsAndSearches(t *testing.T, node *cluster.Node) {
 		}
 	}
 
-	expect(t, address, "PUT /v3/keys/level/leased?ttl=9000", "", 201, "")
+	apitest.Expect(t, address, "PUT /v3/keys/level/leased?ttl=9000", "", 201, "")
 	const leased = "GET /v3/keys/level/leased?prefix=true&keysOnly=true"
-	expect(t, address, leased, "", 200, `"version":1}`)
-	h, _ := expect(t, address, leased+"&leases=true", "", 200, `","ttl":8`)
+	apitest.Expect(t, address, leased, "", 200, `"version":1}`)
+	h, _ := apitest.Expect(t, address, leased+"&leases=true", "", 200, `","ttl":8`)
 
-	remove := func() { expect(t, address, "DELETE /v3/keys/level/?prefix=true", "", 200, "") }
+	remove := func() { apitest.Expect(t, address, "DELETE /v3/keys/level/?prefix=true", "", 200, "") }
 	if got, want := flatPages(t, address, "level/a/", "delimiter=/&limit=1", remove), " | b | [c/]"; got != want {
 		t.Errorf("while the keys are deleted: got %q, want %q", got, want)
 	}
-	expect(t, address, "POST /v3/lease/revoke", `{"ID":`+leaseOf(t, address, leased, h.Get("X-Witan-Revision"))+`}`, 200, "")
-	expect(t, address, leased+"&leases=true&revision="+h.Get("X-Witan-Revision"), "", 200, `"}]}`)
+	apitest.Expect(t, address, "POST /v3/lease/revoke", `{"ID":`+leaseOf(t, address, leased, h.Get("X-Witan-Revision"))+`}`, 200, "")
+	apitest.Expect(t, address, leased+"&leases=true&revision="+h.Get("X-Witan-Revision"), "", 200, `"}]}`)
 }
 
 // leaseOf returns the lease of the first key of a page at a revision.
 func leaseOf(t *testing.T, address, line, revision string) string {
 	t.Helper()
-	_, body := expect(t, address, line+"&leases=true&revision="+revision, "", 200, `"lease"`)
+	_, body := apitest.Expect(t, address, line+"&leases=true&revision="+revision, "", 200, `"lease"`)
 	_, rest, _ := strings.Cut(body, `"lease":"`)
 	id, _, _ := strings.Cut(rest, `"`)
 	return id
@@ -96,10 +97,10 @@ func leaseOf(t *testing.T, address, line, revision string) string {
 
 // A costly search ends a page that has found nothing, and the next one goes on from there.
 func testRESTSearchIsBounded(t *testing.T, node *cluster.Node) {
-	address := serve(t, node, httpapi.Config{})
+	address := apitest.Serve(t, node, httpapi.Config{})
 	prefix := "bounded/" + strings.Repeat("k", 3500)
 	for i := range 12 {
-		expect(t, address, fmt.Sprintf("PUT /v3/keys/%s%02d", prefix, i), "", 201, "")
+		apitest.Expect(t, address, fmt.Sprintf("PUT /v3/keys/%s%02d", prefix, i), "", 201, "")
 	}
 	if got := flatPages(t, address, prefix, "match=glob&q="+strings.Repeat("*", 1000)+"11", func() {}); got != "| 11" {
 		t.Errorf("got %q", got)

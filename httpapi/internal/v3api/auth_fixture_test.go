@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"context"
@@ -17,10 +17,11 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/auth"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/flatauth"
 )
 
-// The refusals of the v3 API, for expectStatus.
+// The refusals of the v3 API, for apitest.ExpectStatus.
 const (
 	permissionDenied = "PermissionDenied etcdserver: permission denied"
 	userEmpty        = "InvalidArgument etcdserver: user name is empty"
@@ -30,28 +31,28 @@ const (
 
 // v3Session makes calls with the credentials of one caller.
 type v3Session struct {
-	*grpcClient
+	*apitest.GRPCClient
 	address, token string
 }
 
 // visit starts a server for b, and returns a session without credentials.
 func visit(t *testing.T, b httpapi.Backend, c httpapi.Config) v3Session {
 	t.Helper()
-	address := serve(t, b, c)
-	return v3Session{grpcClient: dialGRPC(t, address), address: address}
+	address := apitest.Serve(t, b, c)
+	return v3Session{GRPCClient: apitest.DialGRPC(t, address), address: address}
 }
 
 // with returns a session on the same connection whose calls have only this metadata.
 func (s v3Session) with(pairs ...string) v3Session {
-	c := *s.grpcClient
-	c.ctx = metadata.NewOutgoingContext(c.ctx, metadata.Pairs(pairs...))
-	return v3Session{grpcClient: &c, address: s.address}
+	c := *s.GRPCClient
+	c.Ctx = metadata.NewOutgoingContext(c.Ctx, metadata.Pairs(pairs...))
+	return v3Session{GRPCClient: &c, address: s.address}
 }
 
 func (s v3Session) logIn(name, password string) v3Session {
-	s.t.Helper()
-	r, err := pb.NewAuthClient(s).Authenticate(s.ctx, &pb.AuthenticateRequest{Name: name, Password: password})
-	expectStatus(s.t, "the login of "+name, err, "OK")
+	s.T.Helper()
+	r, err := pb.NewAuthClient(s).Authenticate(s.Ctx, &pb.AuthenticateRequest{Name: name, Password: password})
+	apitest.ExpectStatus(s.T, "the login of "+name, err, "OK")
 	user := s.with("token", r.Token)
 	user.token = r.Token
 	return user
@@ -60,13 +61,13 @@ func (s v3Session) logIn(name, password string) v3Session {
 // try makes a call whose request is written in protobuf's text format, and checks its status. Of a
 // stream it reads the first response.
 func (s v3Session) try(method, request, want string) proto.Message {
-	s.t.Helper()
-	m := descriptorOf[protoreflect.MethodDescriptor](s.t, method)
+	s.T.Helper()
+	m := apitest.DescriptorOf[protoreflect.MethodDescriptor](s.T, method)
 	req, resp := dynamicpb.NewMessage(m.Input()), dynamicpb.NewMessage(m.Output())
 	if err := prototext.Unmarshal([]byte(request), req); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(s.ctx)
+	ctx, cancel := context.WithCancel(s.Ctx)
 	defer cancel()
 	stream, err := s.NewStream(ctx, &pb.Watch_ServiceDesc.Streams[0], method) // on the wire any method is like this one
 	if err == nil {
@@ -74,26 +75,26 @@ func (s v3Session) try(method, request, want string) proto.Message {
 		_ = stream.CloseSend()
 		err = stream.RecvMsg(resp)
 	}
-	expectStatus(s.t, method+" "+request, err, want)
+	apitest.ExpectStatus(s.T, method+" "+request, err, want)
 	return resp
 }
 
 // addUser adds a user with the password "pw", and a role of the same name. It returns the user's session.
 func (s v3Session) addUser(name string, permissions ...*authpb.Permission) v3Session {
-	s.t.Helper()
+	s.T.Helper()
 	s.try(pb.Auth_UserAdd_FullMethodName, `name:"`+name+`" password:"pw"`, "OK")
 	s.try(pb.Auth_RoleAdd_FullMethodName, `name:"`+name+`"`, "OK")
 	s.try(pb.Auth_UserGrantRole_FullMethodName, `user:"`+name+`" role:"`+name+`"`, "OK")
 	for _, p := range permissions {
-		_, err := pb.NewAuthClient(s).RoleGrantPermission(s.ctx, &pb.AuthRoleGrantPermissionRequest{Name: name, Perm: p})
-		expectStatus(s.t, "granting a permission", err, "OK")
+		_, err := pb.NewAuthClient(s).RoleGrantPermission(s.Ctx, &pb.AuthRoleGrantPermissionRequest{Name: name, Perm: p})
+		apitest.ExpectStatus(s.T, "granting a permission", err, "OK")
 	}
 	return s.logIn(name, "pw")
 }
 
 // enable adds root with the password "pw", enables auth, and returns root's session.
 func (s v3Session) enable() v3Session {
-	s.t.Helper()
+	s.T.Helper()
 	s.try(pb.Auth_UserAdd_FullMethodName, `name:"root" password:"pw"`, "OK")
 	s.try(pb.Auth_UserGrantRole_FullMethodName, `user:"root" role:"root"`, "OK")
 	s.try(pb.Auth_AuthEnable_FullMethodName, "", "OK")
@@ -107,19 +108,19 @@ func below(dir string, kind authpb.Permission_Type) *authpb.Permission {
 
 // revokeBelow takes what below gave from a role.
 func (s v3Session) revokeBelow(role, dir string) {
-	s.t.Helper()
+	s.T.Helper()
 	s.try(pb.Auth_RoleRevokePermission_FullMethodName, `role:"`+role+`" key:"`+dir+`/" range_end:"`+dir+`0"`, "OK")
 }
 
 func (s v3Session) set(key, value string) {
-	s.t.Helper()
+	s.T.Helper()
 	s.try(pb.KV_Put_FullMethodName, `key:"`+key+`" value:"`+value+`"`, "OK")
 }
 
 // watches opens a stream with a watch of each key.
 func (s v3Session) watches(keys ...string) watchClient {
-	s.t.Helper()
-	w := (&watchedMember{t: s.t, ctx: s.ctx}).openWatches(s.ClientConn)
+	s.T.Helper()
+	w := (&watchedMember{t: s.T, ctx: s.Ctx}).openWatches(s.ClientConn)
 	for _, key := range keys {
 		w.create(`key:"` + key + `"`)
 		w.expectPart(" created")

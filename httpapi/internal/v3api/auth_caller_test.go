@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"bytes"
@@ -22,6 +22,7 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 	"github.com/witan-kv/witan/httpapi/audit"
 	"github.com/witan-kv/witan/httpapi/gateway"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/tlsconn"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
 	"github.com/witan-kv/witan/internal/poll"
@@ -32,26 +33,26 @@ func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {
 	token := root.addUser("hal", below("h", authpb.Permission_READWRITE), below("drop", authpb.Permission_WRITE)).token
 	root.set("h/a", "value")
 	root.with("authorization", "Bearer "+token).set("h/b", "value")
-	read, foreign := `{"key":"`+b64("h/a")+`"}`, "Origin: https://page.example"
+	read, foreign := `{"key":"`+apitest.B64("h/a")+`"}`, "Origin: https://page.example"
 
-	for _, address := range []string{root.address, serveGatewayWith(t, gateway.Config{CORS: []string{"*"}}, "http://"+root.address)} {
-		for _, header := range []string{basic("hal:pw"), "Authorization: " + token, "Authorization: Bearer " + token, "Grpc-Metadata-Token: " + token} {
-			expect(t, address, "GET /v3/keys/h/a", "", 200, "value", header)
-			expect(t, address, "GET /v3/keys/other", "", 403, "permission denied", header)
-			expect(t, address, "POST /v3/kv/range", read, 200, b64("value"), header)
+	for _, address := range []string{root.address, apitest.ServeGatewayWith(t, gateway.Config{CORS: []string{"*"}}, "http://"+root.address)} {
+		for _, header := range []string{apitest.Basic("hal:pw"), "Authorization: " + token, "Authorization: Bearer " + token, "Grpc-Metadata-Token: " + token} {
+			apitest.Expect(t, address, "GET /v3/keys/h/a", "", 200, "value", header)
+			apitest.Expect(t, address, "GET /v3/keys/other", "", 403, "permission denied", header)
+			apitest.Expect(t, address, "POST /v3/kv/range", read, 200, apitest.B64("value"), header)
 		}
-		expect(t, address, "GET /v3/keys/h/a", "", 401, "send a user and a password")
-		expect(t, address, "GET /v3/keys/health", "", 401, "send a user and a password")
-		expect(t, address, "GET /v3/keys/h/a", "", 401, "invalid user ID or password", basic("hal:wrong"))
-		expect(t, address, "GET /v3/keys/h/a", "", 401, "invalid auth token", "Authorization: wrong")
-		expect(t, address, "POST /v3/kv/range", read, 400, "user name is empty")
+		apitest.Expect(t, address, "GET /v3/keys/h/a", "", 401, "send a user and a password")
+		apitest.Expect(t, address, "GET /v3/keys/health", "", 401, "send a user and a password")
+		apitest.Expect(t, address, "GET /v3/keys/h/a", "", 401, "invalid user ID or password", apitest.Basic("hal:wrong"))
+		apitest.Expect(t, address, "GET /v3/keys/h/a", "", 401, "invalid auth token", "Authorization: wrong")
+		apitest.Expect(t, address, "POST /v3/kv/range", read, 400, "user name is empty")
 
 		// A browser adds a remembered password by itself, and never a token.
-		expect(t, address, "POST /v3/kv/range", read, 403, "another origin", foreign, basic("hal:pw"))
-		expect(t, address, "POST /v3/kv/range", read, 200, b64("value"), foreign, "Authorization: "+token)
+		apitest.Expect(t, address, "POST /v3/kv/range", read, 403, "another origin", foreign, apitest.Basic("hal:pw"))
+		apitest.Expect(t, address, "POST /v3/kv/range", read, 200, apitest.B64("value"), foreign, "Authorization: "+token)
 
-		socket := dialSocket(t, address, "/v3/watch", "Bearer", token)
-		fmt.Fprint(socket, watchRequest("h/a"))
+		socket := apitest.DialSocket(t, address, "/v3/watch", "Bearer", token)
+		fmt.Fprint(socket, apitest.WatchRequest("h/a"))
 		var got string
 		if err := websocket.Message.Receive(socket, &got); err != nil || !strings.Contains(got, `"created":true`) || strings.Contains(got, "canceled") {
 			t.Errorf("a WebSocket with a token: %s, %v", got, err)
@@ -60,9 +61,9 @@ func testV3CredentialsOverHTTP(t *testing.T, node *cluster.Node) {
 	}
 
 	// Whoever may only write can do so, but learns no value.
-	expect(t, root.address, "PUT /v3/keys/drop/a?ttl=9000", "x", 201, `"ttl":9000`, basic("hal:pw"))
-	expect(t, root.address, "PUT /v3/keys/drop/a", "x", 403, "permission denied", basic("hal:pw"), `If-Match: "1"`)
-	expect(t, root.address, "DELETE /v3/keys/drop/a", "", 200, `"deleted":1`, basic("hal:pw"))
+	apitest.Expect(t, root.address, "PUT /v3/keys/drop/a?ttl=9000", "x", 201, `"ttl":9000`, apitest.Basic("hal:pw"))
+	apitest.Expect(t, root.address, "PUT /v3/keys/drop/a", "x", 403, "permission denied", apitest.Basic("hal:pw"), `If-Match: "1"`)
+	apitest.Expect(t, root.address, "DELETE /v3/keys/drop/a", "", 200, `"deleted":1`, apitest.Basic("hal:pw"))
 }
 
 func testV3Certificates(t *testing.T, node *cluster.Node) {
@@ -81,10 +82,10 @@ func testV3Certificates(t *testing.T, node *cluster.Node) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return runOn(t, httpapi.NewServer(node, c), load(true).Listen(l, false))
+		return apitest.RunOn(t, httpapi.NewServer(node, c), load(true).Listen(l, false))
 	}
 	showing := func(address string, cert tlstest.Cert) v3Session {
-		return v3Session{grpcClient: dialGRPC(t, address, grpc.WithTransportCredentials(credentials.NewTLS(ca.ClientConfig(cert))))}
+		return v3Session{GRPCClient: apitest.DialGRPC(t, address, grpc.WithTransportCredentials(credentials.NewTLS(ca.ClientConfig(cert))))}
 	}
 	const get, mine, other = pb.KV_Range_FullMethodName, `key:"c/a"`, `key:"other"`
 	address := serveTLS(httpapi.Config{CertUsers: true, CORS: []string{"*"}})
@@ -96,16 +97,16 @@ func testV3Certificates(t *testing.T, node *cluster.Node) {
 	showing(serveTLS(httpapi.Config{}), own).try(get, mine, userEmpty)
 
 	// The gateway's own certificate is root's.
-	front := serveGatewayWith(t, gateway.Config{ClientTLS: load(false)}, "https://"+address)
-	forwarded := v3Session{grpcClient: dialGRPC(t, front)}
+	front := apitest.ServeGatewayWith(t, gateway.Config{ClientTLS: load(false)}, "https://"+address)
+	forwarded := v3Session{GRPCClient: apitest.DialGRPC(t, front)}
 	forwarded.try(get, mine, userEmpty)
 	forwarded.logIn("cert", "pw").try(get, mine, "OK")
-	expect(t, front, "GET /v3/keys/c/a", "", 401, "user name is empty")
+	apitest.Expect(t, front, "GET /v3/keys/c/a", "", 401, "user name is empty")
 
-	web := newProxyClient(t, "https://"+address, 1)
+	web := apitest.NewProxyClient(t, "https://"+address, 1)
 	web.TLSClientConfig = ca.ClientConfig(own)
 	for header, want := range map[[2]string]int{{"Accept", "*/*"}: 200, {"Via", "1.1 proxy"}: 400, {"Origin", "https://page.example"}: 403} {
-		if got := web.open("POST /v3/auth/user/list", nil, header[:]...); got.StatusCode != want {
+		if got := web.Open("POST /v3/auth/user/list", nil, header[:]...); got.StatusCode != want {
 			t.Errorf("JSON with a certificate and %s: %s, want %d", header, got.Status, want)
 		}
 	}
@@ -170,18 +171,18 @@ func testRelayKnowsTheCaller(t *testing.T, node *cluster.Node) {
 	}
 	t.Cleanup(trail.Close)
 	ca := tlstest.NewCA(t)
-	address := runOn(t, httpapi.NewServer(node, httpapi.Config{CertUsers: true, Audit: trail}), listenTLS(t, ca))
+	address := apitest.RunOn(t, httpapi.NewServer(node, httpapi.Config{CertUsers: true, Audit: trail}), apitest.ListenTLS(t, ca))
 	const get = pb.KV_Range_FullMethodName
 	mine := &pb.RangeRequest{Key: []byte("f/a")}
 	for version := 1; version <= 2; version++ {
-		c := newProxyClient(t, "https://"+address, version)
+		c := apitest.NewProxyClient(t, "https://"+address, version)
 		c.TLSClientConfig = ca.ClientConfig(ca.Issue("far"))
-		c.expect("GET /v3/auth/whoami", "", `"user":"far"`)
-		c.call(get, mine, "code 0")
-		c.call(get, mine, "user name is empty", "X-Forwarded-For", "192.0.2.1")
-		c.call(get, mine, "code 0", "X-Forwarded-For", "192.0.2.1", "Token", token)
-		c.call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: mine.Key}, "permission denied")
-		c.expect("PUT /v3/keys/f/a", "v", "permission denied")
+		c.Expect("GET /v3/auth/whoami", "", `"user":"far"`)
+		c.Call(get, mine, "code 0")
+		c.Call(get, mine, "user name is empty", "X-Forwarded-For", "192.0.2.1")
+		c.Call(get, mine, "code 0", "X-Forwarded-For", "192.0.2.1", "Token", token)
+		c.Call(pb.KV_Put_FullMethodName, &pb.PutRequest{Key: mine.Key}, "permission denied")
+		c.Expect("PUT /v3/keys/f/a", "v", "permission denied")
 	}
 	poll.Until(t, "the audit log has the four writes, with their user and address", func() bool {
 		text, _ := os.ReadFile(file)

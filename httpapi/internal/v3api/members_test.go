@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"context"
@@ -19,6 +19,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -35,8 +36,8 @@ type operator struct {
 
 func operate(t *testing.T, n *cluster.Node, c httpapi.Config) operator {
 	t.Helper()
-	address := serve(t, n, c)
-	conn := dialGRPC(t, address)
+	address := apitest.Serve(t, n, c)
+	conn := apitest.DialGRPC(t, address)
 	return operator{pb.NewClusterClient(conn), pb.NewMaintenanceClient(conn), pb.NewKVClient(conn), pb.NewWatchClient(conn), "http://" + address, n.Status().ID}
 }
 
@@ -48,7 +49,7 @@ func (o operator) status(t *testing.T) *pb.StatusResponse {
 // expectGet checks the status and a part of the body of a GET.
 func (o operator) expectGet(t *testing.T, path string, want int, part string) {
 	t.Helper()
-	if got, body := sendJSON(t, http.MethodGet, o.url+path, ""); got != want || !strings.Contains(body, part) {
+	if got, body := apitest.SendJSON(t, http.MethodGet, o.url+path, ""); got != want || !strings.Contains(body, part) {
 		t.Errorf("GET %s: got %d %s, want %d with %s", path, got, body, want, part)
 	}
 }
@@ -221,7 +222,7 @@ func TestV3LearnerServesAndThenLeads(t *testing.T) {
 			t.Error("Status does not tell the learner from the voter")
 		}
 		poll.Until(t, "the learner is ready", func() bool {
-			code, _ := sendJSON(t, http.MethodGet, learner.url+"/readyz", "")
+			code, _ := apitest.SendJSON(t, http.MethodGet, learner.url+"/readyz", "")
 			return code == http.StatusOK
 		})
 		refusedWith(learner.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: voter.id}))(t, rpctypes.ErrGRPCNotLeader)

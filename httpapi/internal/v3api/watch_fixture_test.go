@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -36,13 +37,13 @@ func serveWatchedMember(t *testing.T, members *clustertest.Cluster, c httpapi.Co
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	c.Limits.WriteTimeout = time.Hour // tests pause their clients
-	space, server := awaitFlat(t, members.Nodes[0]), httpapi.NewServer(members.Nodes[0], c)
-	return &watchedMember{Space: space, t: t, ctx: ctx, server: server, address: runOn(t, server, simtest.Listen(t, members.Host(0)))}
+	space, server := apitest.AwaitFlat(t, members.Nodes[0]), httpapi.NewServer(members.Nodes[0], c)
+	return &watchedMember{Space: space, t: t, ctx: ctx, server: server, address: apitest.RunOn(t, server, simtest.Listen(t, members.Host(0)))}
 }
 
 // connect returns a new connection. Its windows are fixed, so a stream that is not read soon stalls.
 func (m *watchedMember) connect() *grpc.ClientConn {
-	return dialGRPC(m.t, m.address).ClientConn
+	return apitest.DialGRPC(m.t, m.address).ClientConn
 }
 
 func (m *watchedMember) must(_ any, err error) {

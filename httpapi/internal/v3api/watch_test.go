@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"context"

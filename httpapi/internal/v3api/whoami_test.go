@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"net/http"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -14,15 +15,15 @@ import (
 func TestV3Whoami(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
-		m := startTwoAPIs(t)
+		m := apitest.StartTwoAPIs(t)
 		for _, p := range []flatauth.Permission{
 			{Key: []byte("app/x"), Read: true}, // inside the role's prefix
 			{Key: []byte("one"), Write: true},
 			{Key: []byte("z"), RangeEnd: []byte{0}, Read: true},
 		} {
-			m.changeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app", Permission: p})
+			m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app", Permission: p})
 		}
-		address := serve(t, m.Node, httpapi.Config{BcryptCost: 4})
+		address := apitest.Serve(t, m.Node, httpapi.Config{BcryptCost: 4})
 		const (
 			all    = `"permissions":{"read":[{"key":"AA==","range_end":"AA=="}],"write":[{"key":"AA==","range_end":"AA=="}]}}`
 			none   = `"permissions":{"read":[],"write":[]}}`
@@ -43,15 +44,15 @@ func TestV3Whoami(t *testing.T) {
 			{true, false, "", `{"enabled":false,"locked":true,` + nobody + `"root":false,` + none},
 			{true, false, "root:pw", `{"enabled":false,"locked":true,` + nobody + `"root":true,` + none},
 		} {
-			m.setAuth(c.v2, c.v3)
+			m.SetAuth(c.v2, c.v3)
 			var headers []string
 			if c.credentials != "" {
-				headers = append(headers, basic(c.credentials))
+				headers = append(headers, apitest.Basic(c.credentials))
 			}
 			var resp *http.Response
 			var body string
 			poll.Until(t, "the member answers", func() bool {
-				resp, body = request(t, address, "GET", "/v3/auth/whoami", "", headers...)
+				resp, body = apitest.Request(t, address, "GET", "/v3/auth/whoami", "", headers...)
 				return resp.StatusCode < http.StatusInternalServerError
 			})
 			if refused := resp.StatusCode == http.StatusUnauthorized; refused != (c.want == "") || !refused && strings.TrimSpace(body) != c.want {

@@ -1,4 +1,4 @@
-package httpapi_test
+package v3api_test
 
 import (
 	"net/http"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3electionpb"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/internal/poll"
@@ -31,7 +32,7 @@ func testRevocationEndsWatches(t *testing.T, node *cluster.Node) {
 	root.try(pb.Auth_UserChangePassword_FullMethodName, `name:"wes" password:"new"`, "OK")
 	root.set("kept/a", "no")
 	w.expectPart(" canceled (rpc error: code = Unauthenticated desc = etcdserver: invalid auth token)")
-	expectStatus(t, "the stream", errOf(w.Recv()), invalidToken)
+	apitest.ExpectStatus(t, "the stream", apitest.ErrOf(w.Recv()), invalidToken)
 }
 
 func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
@@ -39,7 +40,7 @@ func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
 	user := root.addUser("wanda", below("q", authpb.Permission_READWRITE))
 	queued := func(want int64) {
 		poll.Until(t, "the queue has its length", func() bool {
-			r, err := root.Range(root.ctx, &pb.RangeRequest{Key: []byte("q/l/"), RangeEnd: []byte("q/l0")})
+			r, err := root.Range(root.Ctx, &pb.RangeRequest{Key: []byte("q/l/"), RangeEnd: []byte("q/l0")})
 			return err == nil && r.Count == want
 		})
 	}
@@ -48,30 +49,30 @@ func testRevocationEndsWaits(t *testing.T, node *cluster.Node) {
 	root.try(v3lockpb.Lock_Lock_FullMethodName, `name:"q/l" lease:10`, "OK")
 	waiter := make(chan error, 1)
 	go func() {
-		waiter <- errOf(v3lockpb.NewLockClient(user).Lock(user.ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 11}))
+		waiter <- apitest.ErrOf(v3lockpb.NewLockClient(user).Lock(user.Ctx, &v3lockpb.LockRequest{Name: []byte("q/l"), Lease: 11}))
 	}()
 	queued(2)
-	observer, err := v3electionpb.NewElectionClient(user).Observe(user.ctx, &v3electionpb.LeaderRequest{Name: []byte("q/l")})
-	expectStatus(t, "observing", err, "OK")
-	expectStatus(t, "the leader", errOf(observer.Recv()), "OK")
-	renewals, err := pb.NewLeaseClient(user).LeaseKeepAlive(user.ctx)
-	expectStatus(t, "a stream of renewals", err, "OK")
-	expectStatus(t, "asking for one", renewals.Send(&pb.LeaseKeepAliveRequest{ID: 11}), "OK")
-	expectStatus(t, "a renewal", errOf(renewals.Recv()), "OK")
-	longPoll := openConn(t, root.address)
+	observer, err := v3electionpb.NewElectionClient(user).Observe(user.Ctx, &v3electionpb.LeaderRequest{Name: []byte("q/l")})
+	apitest.ExpectStatus(t, "observing", err, "OK")
+	apitest.ExpectStatus(t, "the leader", apitest.ErrOf(observer.Recv()), "OK")
+	renewals, err := pb.NewLeaseClient(user).LeaseKeepAlive(user.Ctx)
+	apitest.ExpectStatus(t, "a stream of renewals", err, "OK")
+	apitest.ExpectStatus(t, "asking for one", renewals.Send(&pb.LeaseKeepAliveRequest{ID: 11}), "OK")
+	apitest.ExpectStatus(t, "a renewal", apitest.ErrOf(renewals.Recv()), "OK")
+	longPoll := apitest.OpenConn(t, root.address)
 	if _, err := longPoll.Write([]byte("GET /v3/keys/q/none?wait=true HTTP/1.1\r\nHost: a\r\nAuthorization: " + user.token + "\r\n\r\n")); err != nil {
 		t.Fatal(err)
 	}
 
 	root.revokeBelow("wanda", "q")
-	expectStatus(t, "the waiter", <-waiter, permissionDenied)
+	apitest.ExpectStatus(t, "the waiter", <-waiter, permissionDenied)
 	queued(1)
-	expectStatus(t, "the observer", errOf(observer.Recv()), permissionDenied)
-	if resp, err := http.ReadResponse(longPoll.r, nil); err != nil || resp.StatusCode != http.StatusForbidden {
+	apitest.ExpectStatus(t, "the observer", apitest.ErrOf(observer.Recv()), permissionDenied)
+	if resp, err := http.ReadResponse(longPoll.Reader, nil); err != nil || resp.StatusCode != http.StatusForbidden {
 		t.Errorf("the long poll: %v, %v", resp, err)
 	}
 	root.try(pb.Auth_UserDelete_FullMethodName, `name:"wanda"`, "OK")
-	expectStatus(t, "the renewals", errOf(renewals.Recv()), invalidToken)
+	apitest.ExpectStatus(t, "the renewals", apitest.ErrOf(renewals.Recv()), invalidToken)
 }
 
 // A member whose lease has run out holds events back. Once it is renewed, it delivers those that are still allowed.
@@ -94,13 +95,13 @@ func testWatchesWaitForTheLease(t *testing.T, node *cluster.Node) {
 func testGoClientLogsInAgain(t *testing.T, node *cluster.Node) {
 	root := asRoot(t, node, httpapi.Config{})
 	root.addUser("gopher", below("go", authpb.Permission_READWRITE))
-	client := newEtcdClient(t, clientv3.Config{Endpoints: []string{root.address}, Username: "gopher", Password: "pw", Context: root.ctx})
+	client := apitest.NewEtcdClient(t, clientv3.Config{Endpoints: []string{root.address}, Username: "gopher", Password: "pw", Context: root.Ctx})
 	root.try(pb.Auth_UserChangePassword_FullMethodName, `name:"gopher" password:"pw"`, "OK") // which ends its token
-	put, err := client.Put(root.ctx, "go/a", "b")
+	put, err := client.Put(root.Ctx, "go/a", "b")
 	if err != nil {
 		t.Fatalf("a put with an ended token: %v", err)
 	}
-	events := client.Watch(root.ctx, "go/a", clientv3.WithRev(put.Header.Revision))
+	events := client.Watch(root.Ctx, "go/a", clientv3.WithRev(put.Header.Revision))
 	if r := <-events; len(r.Events) != 1 {
 		t.Fatalf("the watch: %v, %v", r, r.Err())
 	}
@@ -111,7 +112,7 @@ func testGoClientLogsInAgain(t *testing.T, node *cluster.Node) {
 			t.Errorf("an event after the revocation: %v", r.Events)
 		}
 	}
-	if err := root.ctx.Err(); err != nil {
+	if err := root.Ctx.Err(); err != nil {
 		t.Errorf("the watch has not ended: %v", err)
 	}
 }

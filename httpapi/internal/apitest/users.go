@@ -1,0 +1,125 @@
+package apitest
+
+import (
+	"context"
+	"encoding/base64"
+	"strings"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/witan-kv/witan/cluster"
+	"github.com/witan-kv/witan/cluster/auth"
+	"github.com/witan-kv/witan/httpapi"
+	"github.com/witan-kv/witan/internal/flatauth"
+	"github.com/witan-kv/witan/internal/poll"
+)
+
+// Basic returns the header line for "user:password".
+func Basic(credentials string) string {
+	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(credentials))
+}
+
+// ChangeAuth applies commands to v2's users and roles, or fails the test.
+func ChangeAuth(tb testing.TB, b httpapi.Users, commands ...auth.Command) {
+	tb.Helper()
+	for _, c := range commands {
+		if _, _, err := b.ChangeAuth(tb.Context(), &c); err != nil {
+			tb.Fatal(err)
+		}
+	}
+}
+
+// AddUser adds a user with the password "pw" and a role of the same name. Patterns
+// are separated by spaces.
+func AddUser(tb testing.TB, b httpapi.Users, name, read, write string) {
+	tb.Helper()
+	hash, err := bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	ChangeAuth(tb, b, auth.Command{Op: auth.OpCreateUser, Name: name, Hash: string(hash), GrantRoles: []string{name}})
+	if name != auth.Root {
+		ChangeAuth(tb, b, auth.Command{Op: auth.OpCreateRole, Name: name, Grant: auth.Permissions{Read: strings.Fields(read), Write: strings.Fields(write)}})
+	}
+}
+
+// EnableAuth adds root and enables auth. Guests may read /pub/* and the key /dir.
+func EnableAuth(tb testing.TB, b httpapi.Users) {
+	tb.Helper()
+	AddUser(tb, b, auth.Root, "", "")
+	ChangeAuth(tb, b, auth.Command{Op: auth.OpEnable, Grant: auth.Permissions{Read: []string{"/pub/*", "/dir"}}})
+}
+
+// TwoAPIs is a member that has users in both APIs. v2's have the password "pw", and v3's "v3". In each API, root and
+// one more (admin2, admin3) have the role root, and app may use the keys below app. v3's idle and v2's guests may use none.
+type TwoAPIs struct {
+	*cluster.Node
+	T *testing.T
+}
+
+// ChangeV3 applies a command to v3's users and roles, or fails the test.
+func (m TwoAPIs) ChangeV3(c flatauth.Command) {
+	m.T.Helper()
+	if _, err := m.ChangeFlatAuth(m.T.Context(), &c, nil); err != nil {
+		m.T.Fatal(err)
+	}
+}
+
+// SetAuth enables or disables the auth of each API, and reports whether that has changed anything.
+func (m TwoAPIs) SetAuth(v2, v3 bool) (changed bool) {
+	m.T.Helper()
+	poll.Until(m.T, "auth is switched", func() bool { // a change that fails is tried again
+		ctx := m.T.Context()
+		hasV2, hasV3, err := m.AuthTables(ctx)
+		switch {
+		case err != nil:
+			return false
+		case hasV2.Enabled != v2:
+			_, _, _ = m.ChangeAuth(ctx, &auth.Command{Op: map[bool]auth.Op{true: auth.OpEnable, false: auth.OpDisable}[v2]})
+		case hasV3.Enabled != v3:
+			_, _ = m.ChangeFlatAuth(ctx, &flatauth.Command{Op: map[bool]flatauth.Op{true: flatauth.OpEnable, false: flatauth.OpDisable}[v3]}, nil)
+		default:
+			return true
+		}
+		changed = true
+		return false
+	})
+	return changed
+}
+
+// PutLeasedKey makes sure of the lease 1 and its key app/e/1.
+func (m TwoAPIs) PutLeasedKey(ctx context.Context) {
+	poll.Until(m.T, "the key is put", func() bool {
+		space, err := m.Flat()
+		if err == nil {
+			_, _ = space.LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: 1, TTL: 3600}) // it may exist
+			_, err = space.Put(ctx, &pb.PutRequest{Key: []byte("app/e/1"), Lease: 1})
+		}
+		return err == nil
+	})
+}
+
+// StartTwoAPIs starts a member with these users, and auth disabled.
+func StartTwoAPIs(t *testing.T) TwoAPIs {
+	t.Helper()
+	m := TwoAPIs{FlatNode(t), t}
+	hash, err := bcrypt.GenerateFromPassword([]byte("v3"), bcrypt.MinCost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	AddUser(t, m, auth.Root, "", "")
+	AddUser(t, m, "app", "/app* /services/app/*", "/app*")
+	ChangeAuth(t, m, auth.Command{Op: auth.OpCreateUser, Name: "admin2", Hash: string(hash), GrantRoles: []string{auth.Root}})
+	m.ChangeV3(flatauth.Command{Op: flatauth.OpAddRole, Role: "app"})
+	m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantPermission, Role: "app",
+		Permission: flatauth.Permission{Key: []byte("app/"), RangeEnd: []byte("app0"), Read: true, Write: true}})
+	for user, role := range map[string]string{flatauth.Root: flatauth.Root, "admin3": flatauth.Root, "app": "app", "idle": ""} {
+		m.ChangeV3(flatauth.Command{Op: flatauth.OpAddUser, User: user, Hash: string(hash)})
+		if role != "" {
+			m.ChangeV3(flatauth.Command{Op: flatauth.OpGrantRole, User: user, Role: role})
+		}
+	}
+	return m
+}
