@@ -21,6 +21,8 @@ import (
 	"github.com/witan-kv/witan/httpapi"
 )
 
+const formType = "application/x-www-form-urlencoded"
+
 // heapCost is what one request allocates in the whole process.
 type heapCost struct{ objects, bytes uint64 }
 
@@ -35,9 +37,9 @@ func TestAllocationsOfAMember(t *testing.T) {
 	)
 	c := clustertest.Start(t, clustertest.Options{})
 	conn := dialMember(t, c.Nodes[0])
-	check := func(name, head, form string, limit heapCost) {
+	check := func(name, head, form string, limit heapCost, setup ...[]byte) {
 		t.Helper()
-		got := conn.cost(head, form)
+		got := conn.cost(head, form, setup...)
 		t.Logf("%s: %d objects, %d bytes", name, got.objects, got.bytes)
 		if got.objects > limit.objects || got.bytes > limit.bytes {
 			t.Errorf("%s allocates %d objects and %d bytes, want at most %d and %d", name, got.objects, got.bytes, limit.objects, limit.bytes)
@@ -68,7 +70,9 @@ func TestAllocationsOfAMember(t *testing.T) {
 	}
 	checkListings("after updates and deletes")
 	check("PUT of 64 KiB", "PUT /v2/keys/large", "value="+large, heapCost{77, 252_000})
-	check("GET of 64 KiB", "GET /v2/keys/large", "", heapCost{29, 2900})
+	// A flush may come at any time, and from then on each read copies the value out of the cache.
+	putLarge := memberRequest("PUT /v2/keys/large", formType, "value="+large)
+	check("GET of 64 KiB", "GET /v2/keys/large", "", heapCost{29, 2900}, putLarge)
 
 	conn.close()
 	c.Stop(0)
@@ -140,12 +144,16 @@ func (c *memberConn) send(request []byte) {
 
 // cost returns what a request allocates. Timers, flushes and the refilling of pools only add to a
 // count, so the lowest of many short runs does not depend on the machine or its load.
-func (c *memberConn) cost(head, form string) heapCost {
+// The requests of setup are sent before each run, and do not count.
+func (c *memberConn) cost(head, form string, setup ...[]byte) heapCost {
 	const runs, requests = 20, 5
-	request := memberRequest(head, "application/x-www-form-urlencoded", form)
+	request := memberRequest(head, formType, form)
 	least := heapCost{math.MaxUint64, math.MaxUint64}
 	var before, after runtime.MemStats
 	for range runs {
+		for _, r := range setup {
+			c.send(r)
+		}
 		runtime.ReadMemStats(&before)
 		for range requests {
 			c.send(request)
