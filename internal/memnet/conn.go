@@ -95,8 +95,6 @@ func (c *conn) Read(b []byte) (int, error) {
 			return n, nil
 		case ended:
 			return 0, io.EOF
-		case passed(next): // only on a real clock
-			continue
 		}
 		c.network.waitLocked(p.changed.next(), next, p.readDeadline)
 	}

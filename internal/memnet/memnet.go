@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -123,8 +124,11 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	defer n.mu.Unlock()
 	out, back := n.wayLocked(from, to.Addr()), n.wayLocked(to.Addr(), from)
 	answered := time.Now().Add(max(out.Delay, MinDelay) + max(back.Delay, MinDelay))
-	for ctx.Err() == nil && (out.Cut || back.Cut || time.Now().Before(answered)) {
+	for ctx.Err() == nil && !passed(answered) {
 		n.waitLocked(ctx.Done(), answered)
+	}
+	for ctx.Err() == nil && (out.Cut || back.Cut) {
+		n.waitLocked(ctx.Done())
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, opError("dial", to, err)
@@ -139,17 +143,12 @@ func (n *Network) Dial(ctx context.Context, from netip.Addr, to netip.AddrPort) 
 	return &conn{network: n, local: local, remote: to, in: down, out: up}, nil
 }
 
-// waitLocked releases the lock until wake is closed, a link changes, or the earliest future time has come.
+// waitLocked releases the lock until wake is closed, a link changes, or the earliest of the times has come. Zero
+// times do not count. On a real clock a time may have passed since the caller looked.
 func (n *Network) waitLocked(wake <-chan struct{}, times ...time.Time) {
-	var soonest time.Duration
-	for _, t := range times {
-		if d := time.Until(t); d > 0 && (soonest == 0 || d < soonest) {
-			soonest = d
-		}
-	}
 	var due <-chan time.Time
-	if soonest > 0 {
-		timer := time.NewTimer(soonest)
+	if times = slices.DeleteFunc(times, time.Time.IsZero); len(times) > 0 {
+		timer := time.NewTimer(time.Until(slices.MinFunc(times, time.Time.Compare)))
 		defer timer.Stop()
 		due = timer.C
 	}

@@ -79,3 +79,13 @@ func TestDialFails(t *testing.T) {
 		}
 	})
 }
+
+// On a real clock, data can become due between a reader's look at it and the reader's wait.
+func TestWaitForAPastTimeEnds(t *testing.T) {
+	synctest.Test(t, func(*testing.T) {
+		n := New()
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.waitLocked(nil, time.Time{}, time.Now().Add(-time.Nanosecond)) // a deadlock fails the test
+	})
+}
