@@ -150,6 +150,8 @@ func (c *channels) dial(ctx context.Context, member url.URL, address string) (ne
 		return conn, err
 	}
 	if c.config.ClientTLS == nil {
+		ctx, cancel := c.config.withDialTimeout(ctx)
+		defer cancel()
 		secure := tls.Client(conn, &tls.Config{ServerName: member.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}})
 		if err := secure.HandshakeContext(ctx); err != nil {
 			_ = conn.Close() // it has failed already

@@ -21,13 +21,17 @@ const (
 	maxIdle = 256
 )
 
+func (c *Config) withDialTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if c.DialTimeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, c.DialTimeout)
+}
+
 // dial connects to a member within DialTimeout.
 func (c *Config) dial(ctx context.Context, address string) (net.Conn, error) {
-	if c.DialTimeout != 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.DialTimeout)
-		defer cancel()
-	}
+	ctx, cancel := c.withDialTimeout(ctx)
+	defer cancel()
 	if c.Dial != nil {
 		return c.Dial(ctx, address)
 	}
