@@ -108,7 +108,7 @@ linters:
       # The data that is decompressed here is embedded in the program.
       - {linters: [gosec], path: ^httpapi/apidocs/, text: G110}
       # This code reads responses from raw connections, and must inspect unfinished bodies too.
-      - path: scripts/conformance/
+      - path: (scripts/conformance|httpapi/internal/apitest)/
         linters: [bodyclose]
 
 issues:

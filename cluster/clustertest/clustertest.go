@@ -83,7 +83,7 @@ func Prepare(tb testing.TB, o Options) *Cluster {
 		if simtest.Of(tb) != nil {
 			cfg.MemoryLimit = simulatedMemory
 		}
-		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel)
+		cfg.Logger = zerolog.New(zerolog.NewTestWriter(tb)).Level(zerolog.InfoLevel).With().Timestamp().Logger()
 		c.configs = append(c.configs, cfg)
 	}
 	c.Nodes = make([]*cluster.Node, len(peers))
@@ -114,7 +114,14 @@ func (c *Cluster) newPeerURL(cfg *cluster.Config) {
 }
 
 // Host returns the machine of a member in simulated time, whose links and disk a test can slow down.
-func (c *Cluster) Host(i int) *simtest.Host { return c.configs[i].PeerNetwork.(*simtest.Host) }
+func (c *Cluster) Host(i int) *simtest.Host {
+	c.tb.Helper()
+	host, ok := c.configs[i].PeerNetwork.(*simtest.Host)
+	if !ok {
+		c.tb.Fatal("only a cluster that was started inside simtest.Run has hosts")
+	}
+	return host
+}
 
 // Stop closes member i.
 func (c *Cluster) Stop(i int) {

@@ -11,7 +11,7 @@ import (
 	"github.com/witan-kv/witan/internal/memnet"
 )
 
-// Link is the state of the way from one host to another.
+// Link is the state of the way from one host to another: its Delay, its BytesPerSecond, and whether it is Cut.
 type Link = memnet.Link
 
 // Host is a simulated machine, with an address and a disk. It is safe for concurrent use.
