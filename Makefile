@@ -75,15 +75,18 @@ build: ## build static binaries into bin/
 # Tests open thousands of databases. These settings let them reuse that memory with fewer collections and page faults.
 REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
 
+# make test keeps its files in memory if there is room, which spares it the fsyncs. make race uses the disk.
+IN_MEMORY = $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm" }'))
+
 # make test leaves the tests of the other programs under scripts to make race.
-SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/releasetest ./scripts/repotest ./scripts/torture/simulation
+SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/repotest ./scripts/torture/simulation
 test compile: PKG := $(SHORT_PKG)
 
-# Tests wait for their disks, so more run at once than there are cores. -short draws fewer random cases, and skips
+# Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
 # the largest inputs and most tests with real processes; make race runs it all.
 .PHONY: test
 test: compile ## run the units, the simulated clusters and a short run of the binaries (PKG=./store for one package)
-	$(QUICK) $(REUSE_MEMORY) go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
+	$(QUICK) $(REUSE_MEMORY) $(IN_MEMORY) go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 # This is a step of its own, because the compiler is slower with more processes than cores.
 .PHONY: compile

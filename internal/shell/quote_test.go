@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ func TestQuoteGivesOneWord(t *testing.T) {
 	if strings.ContainsFunc(script, func(r rune) bool { return !unicode.IsGraphic(r) }) {
 		t.Errorf("%q has a control character", script)
 	}
-	if _, err := exec.LookPath("bash"); err != nil {
+	if _, err := exec.LookPath("bash"); err != nil && os.Getenv("CI") == "" {
 		t.Skip(err)
 	}
 	got, err := exec.Command("bash", "-c", script).Output()

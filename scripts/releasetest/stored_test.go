@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 	"github.com/witan-kv/witan/scripts/internal/procs"
 )
@@ -28,7 +27,6 @@ func expect(t *testing.T, file, got string) {
 // eachRelease runs a test for every release that makes a promise.
 func eachRelease(t *testing.T, promise string, test func(*testing.T, release)) {
 	t.Helper()
-	launch.KeepInShort(t)
 	t.Parallel()
 	for _, r := range releases(t, promise) {
 		t.Run(r.commit, func(t *testing.T) {
