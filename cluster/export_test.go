@@ -30,6 +30,15 @@ func (n *Node) LeadAll() bool {
 	return all
 }
 
+// LeadMeta is like LeadAll for the meta group.
+func (n *Node) LeadMeta() bool {
+	if leader, _, _ := n.metaGroup.Leader(); leader == n.id.MemberID {
+		return true
+	}
+	_ = n.nh.RequestLeaderTransfer(n.metaGroup.Shard, n.id.MemberID) // the caller tries again
+	return false
+}
+
 // StopLastGroup stops this member's replica of the newest group.
 func (n *Node) StopLastGroup() error {
 	groups := n.groups.all()

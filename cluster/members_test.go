@@ -318,7 +318,7 @@ func TestLeaderJoinedMeanwhile(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
 		c.Stop(2)
 		joined := c.Join(0)
-		letLead(t, c, joined)
+		poll.Until(t, "the new member leads the meta group", c.Nodes[joined].LeadMeta)
 		c.Restart(2)
 		if len(c.Nodes[2].Members()) != 4 {
 			t.Errorf("it knows of %v", c.Nodes[2].Members())
@@ -338,30 +338,9 @@ func TestLeaderMovedMeanwhile(t *testing.T) {
 		}
 		c.Stop(0)
 		c.Restart(0)
-		letLead(t, c, 0)
+		poll.Until(t, "the moved member leads the meta group", c.Nodes[0].LeadMeta)
 		c.Restart(2)
 	})
-}
-
-// letLead makes a member the leader of the meta group.
-func letLead(t *testing.T, c *clustertest.Cluster, i int) {
-	t.Helper()
-	for {
-		var leader uint64
-		poll.Until(t, "the meta group has a leader", func() bool {
-			leader = c.Nodes[i].Status().Meta.Leader
-			return leader != 0
-		})
-		if leader == c.Nodes[i].Status().ID {
-			return
-		}
-		for j, n := range c.Nodes { // a leader that stops hands over to another member
-			if n != nil && n.Status().ID == leader {
-				c.Stop(j)
-				c.Restart(j)
-			}
-		}
-	}
 }
 
 // Anybody can send a join request. Its URLs are validated, and it cannot replace a running member.
