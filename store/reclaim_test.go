@@ -8,6 +8,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,6 +100,37 @@ func TestReclaimFreesSpace(t *testing.T) {
 				t.Errorf("the next event: %v", err)
 			}
 		})
+	}
+}
+
+// The compactor reads no versions, so it must not keep those from the time when it began its step.
+func TestReclaimBesideSlowCompactor(t *testing.T) {
+	t.Parallel()
+	o := Options{Dir: t.TempDir(), MemoryBytes: 1}
+	// The compactor asks first, and stands still until Reclaim, which has then decided what to keep, asks too.
+	var calls atomic.Int64
+	stalled, resumed := make(chan struct{}), make(chan struct{})
+	resume := sync.OnceFunc(func() { close(resumed) })
+	defer resume()
+	o.Headroom = func() int64 {
+		if calls.Add(1) == 1 {
+			close(stalled)
+			<-resumed
+		}
+		resume()
+		return math.MaxInt64
+	}
+	s := openFor(t, o)
+	t.Cleanup(func() { mustClose(t, s) })
+	<-stalled
+	random := rand.NewChaCha8([32]byte{})
+	for range 10 {
+		mustApply(t, s, Command{Op: OpSet, Key: ParseKey("/k"), Value: randomValue(random, 100_000)})
+	}
+	mustReclaim(t, s, 0, math.MaxUint64)
+	mustClose(t, s)
+	if left := dataBytes(t, o.Dir); left > 150_000 {
+		t.Errorf("%d bytes are left for one value of 100,000", left)
 	}
 }
 

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"errors"
+	"math"
 	"sync"
 	"time"
 
@@ -128,11 +129,24 @@ func (e *Engine[H]) Head() H {
 	return e.head
 }
 
-// DB returns the database in use. Unless the caller has a view of it, it may be closed at any time.
+// DB returns the database in use. Unless the caller has a view of it or holds it, it may be closed at any time.
 func (e *Engine[H]) DB() *DB {
 	e.layers.mu.RLock()
 	defer e.layers.mu.RUnlock()
 	return e.layers.db
+}
+
+// Hold returns the database in use, which stays open until release is called, exactly once. Unlike a
+// view it keeps no versions, so work that reads none does not keep Reclaim from freeing them. The error
+// is ErrClosed.
+func (e *Engine[H]) Hold() (db *DB, release func(), err error) {
+	e.layers.mu.RLock()
+	defer e.layers.mu.RUnlock()
+	v, err := e.layers.pinLocked(math.MaxUint64)
+	if err != nil {
+		return nil, nil, err
+	}
+	return v.db, v.Release, nil
 }
 
 // Publish adds versions, makes them visible by replacing the head, and schedules a flush. The

@@ -142,6 +142,27 @@ func TestViewPinsVersions(t *testing.T) {
 	}
 }
 
+func TestHoldKeepsOnlyTheDatabase(t *testing.T) {
+	e := newTestEngine(t, 1)
+	e.write("/a", "old")
+	db, release, err := e.Hold()
+	e.must(err)
+	e.write("/a", "new")
+	if got := db.lowestPinned(2); got != 2 {
+		t.Errorf("versions are kept from index %d, want 2", got)
+	}
+	e.must(e.Stop())
+	if _, _, err := e.Hold(); !errors.Is(err, ErrClosed) {
+		t.Errorf("Hold after Stop: %v, want ErrClosed", err)
+	}
+	if db.retire(false); db.Guard.Badger.IsClosed() {
+		t.Error("a held database was closed")
+	}
+	release()
+	e.must(db.waitClosed())
+	e.open()
+}
+
 // TestScanAcrossChunks merges several chunks of the memtable with the keys on disk.
 func TestScanAcrossChunks(t *testing.T) {
 	e := newTestEngine(t, 100_000)

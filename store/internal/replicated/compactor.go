@@ -26,12 +26,12 @@ func (s *Store[H]) runCompactor() {
 			unchanged = 0
 		default:
 		}
-		v, err := s.currentView()
+		db, release, err := s.Engine.Hold()
 		if err != nil {
 			return
 		}
-		pause := s.compact(v.DB().Guard, unchanged >= idleLooks)
-		v.Release()
+		pause := s.compact(db.Guard, unchanged >= idleLooks)
+		release()
 		var wake <-chan struct{}
 		if pause == idleCompactPause {
 			wake = s.changed
@@ -64,10 +64,10 @@ func (s *Store[H]) compactionLimits(stop <-chan struct{}) badgerguard.Limits {
 
 // CompactionBytes estimates the free disk space that the store's compactions may need for a while.
 func (s *Store[H]) CompactionBytes() int64 {
-	v, err := s.currentView()
+	db, release, err := s.Engine.Hold()
 	if err != nil {
 		return 0
 	}
-	defer v.Release()
-	return v.DB().Guard.CompactionBytes()
+	defer release()
+	return db.Guard.CompactionBytes()
 }

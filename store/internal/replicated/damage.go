@@ -151,12 +151,12 @@ func (s *Store[H]) runMonitor() {
 
 // Poll runs the periodic checks of the database. If they fail, it stops the store.
 func (s *Store[H]) Poll() (ok bool) {
-	v, err := s.currentView()
+	db, release, err := s.Engine.Hold()
 	if err != nil {
 		return false // the store is closed
 	}
-	defer v.Release()
-	err = v.DB().Guard.Poll()
+	defer release()
+	err = db.Guard.Poll()
 	if errors.Is(err, ErrDamaged) {
 		_ = s.FailIfDamaged(err) // reported through Failed
 	} else if err != nil && s.Engine.Fail(err) {

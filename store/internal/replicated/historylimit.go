@@ -1,6 +1,10 @@
 package replicated
 
-import "github.com/witan-kv/witan/store/internal/mvcc"
+import (
+	"math"
+
+	"github.com/witan-kv/witan/store/internal/mvcc"
+)
 
 // The size of the history is not stored. Measuring it reads the keys of the whole database, so that is
 // spread: each call of LimitHistory earns the right to read a number of entries.
@@ -45,7 +49,7 @@ func (m *measurement[H]) due(db *mvcc.DB, head H, limit int64) bool {
 func (s *Store[H]) LimitHistory(limit int64, maxIndex func() uint64, stop <-chan struct{}) (dropped int, err error) {
 	s.reclaimMu.Lock()
 	defer s.reclaimMu.Unlock()
-	v, err := s.currentView()
+	v, _, err := s.Engine.View(math.MaxUint64)
 	if err != nil {
 		return 0, err
 	}

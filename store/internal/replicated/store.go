@@ -3,7 +3,6 @@ package replicated
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"sync"
 
@@ -213,12 +212,6 @@ func (s *Store[H]) Interrupted(stop <-chan struct{}) func() error {
 			return nil
 		}
 	}
-}
-
-// currentView returns a view at the frontier, which keeps the database open.
-func (s *Store[H]) currentView() (mvcc.View, error) {
-	v, _, err := s.Engine.View(math.MaxUint64)
-	return v, err
 }
 
 // Close flushes, waits for readers and closes the database. Snapshots that are being written end

@@ -1,0 +1,50 @@
+package flat
+
+import (
+	"math"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/witan-kv/witan/internal/dirglob"
+	"github.com/witan-kv/witan/store"
+)
+
+// The compactor reads no versions, so it must not keep those from the time when it began its step.
+func TestReclaimBesideSlowCompactor(t *testing.T) {
+	t.Parallel()
+	o := small
+	// The compactor asks first, and stands still until Reclaim, which has then decided what to keep, asks too.
+	var calls atomic.Int64
+	stalled, resumed := make(chan struct{}), make(chan struct{})
+	resume := sync.OnceFunc(func() { close(resumed) })
+	defer resume()
+	o.Headroom = func() int64 {
+		if calls.Add(1) == 1 {
+			close(stalled)
+			<-resumed
+		}
+		resume()
+		return math.MaxInt64
+	}
+	r := newReplica(t, o, defaultLimits)
+	<-stalled
+	for range 10 {
+		r.put("k", strings.Repeat("v", 100_000), 0)
+	}
+	r.do(&pb.CompactionRequest{Revision: r.Revision()})
+	must(r.Reclaim(store.ReclaimOptions{}))
+	dir := r.engine.DB().Guard.Dir()
+	r.ok(r.Close())
+	var left int64
+	for _, path := range must(dirglob.Glob(dir, "*.vlog")) {
+		left += must(os.Stat(path)).Size()
+	}
+	if left < 100_000 || left > 150_000 {
+		t.Errorf("the value logs have %d bytes for one value of 100,000", left)
+	}
+}
