@@ -77,8 +77,11 @@ func useThroughProxy(t *testing.T, address string) {
 	c := apitest.DialGRPC(t, address)
 	watch := c.WatchKey(c.Ctx) // so a call opens the connection that all share
 	for _, size := range []int{1, 1 << 20} {
-		apitest.ExpectStatus(t, "put", c.PutKey(size), "OK")
-		apitest.ExpectStatus(t, "its event", apitest.ErrOf(watch.Recv()), "OK")
+		// HAProxy stops reading the connection while one stream is unread, so the event may hold up the put's answer.
+		put := make(chan error, 1)
+		go func() { put <- c.PutKey(size) }()
+		apitest.ExpectStatus(t, "the event of a put", apitest.ErrOf(watch.Recv()), "OK")
+		apitest.ExpectStatus(t, "the put", <-put, "OK")
 		apitest.ExpectStatus(t, "get", c.GetKey(), "OK")
 	}
 	apitest.ExpectStatus(t, "a refusal", apitest.ErrOf(c.Range(c.Ctx, &pb.RangeRequest{})), "InvalidArgument etcdserver: key is not provided")
