@@ -1,0 +1,50 @@
+package raftlog
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cockroachdb/pebble/sstable"
+	"github.com/lni/dragonboat/v4/raftpb"
+
+	"github.com/witan-kv/witan/cluster/internal/catalog"
+	"github.com/witan-kv/witan/internal/simtest"
+)
+
+// One process writes tables in several bubbles and in real time. Whether a second block in a bubble ends the
+// process depends on the garbage collector, so the test counts blocks.
+func TestTablesHaveOneBlockOnlyInSimulatedTime(t *testing.T) {
+	var first, second uint64
+	simtest.Run(t, func(t *testing.T) { first = writeTables(t) })
+	simtest.Run(t, func(t *testing.T) { second = writeTables(t) })
+	if outside := writeTables(t); first != 1 || second != 1 || outside < 2 {
+		t.Errorf("tables have up to %d and %d blocks in two bubbles and %d in real time, want 1, 1 and more", first, second, outside)
+	}
+}
+
+// writeTables fills several memtables of a new log, and returns the most data blocks that one of its tables has.
+func writeTables(t *testing.T) (blocks uint64) {
+	t.Helper()
+	c := testConfig(t.TempDir())
+	h := mustOpen(t, c)
+	for i := range uint64(32) {
+		entries := []raftpb.Entry{{Term: 1, Index: i + 1, Cmd: make([]byte, c.MemtableBytes/10)}}
+		must(t, h.log.SaveRaftState([]raftpb.Update{{ShardID: catalog.MetaShard, ReplicaID: 1, EntriesToSave: entries}}, 1))
+	}
+	must(t, h.Close())
+	must(t, mustOpen(t, c).Close()) // a start flushes the write-ahead log
+	must(t, filepath.WalkDir(c.DataDir, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".sst" {
+			return err
+		}
+		file, err := os.Open(path)
+		must(t, err)
+		table, err := sstable.NewReader(file, sstable.ReaderOptions{})
+		must(t, err)
+		blocks = max(blocks, table.Properties.NumDataBlocks)
+		return table.Close()
+	}))
+	return blocks
+}
