@@ -8,6 +8,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -17,18 +18,18 @@ func TestFlagsThatContradictStoredState(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{})
-		quiet := keepLog(c, 0)
+		quiet := nodetest.KeepLog(c, 0)
 		c.Restart(0)
 		id, cfg := c.Nodes[0].Status().ID, c.Config(0)
 		c.Stop(0)
-		if warnings := quiet.with(`"warn"`, `"component":"cluster"`); len(warnings) > 0 {
+		if warnings := quiet.With(`"warn"`, `"component":"cluster"`); len(warnings) > 0 {
 			t.Errorf("with the right flags: %s", warnings)
 		}
 		stored := cfg.AdvertisePeerURLs[0]
 		moved := c.Move(0)[0]
 		cfg.Name, cfg.Token, cfg.Groups, cfg.AdvertiseClientURLs = "renamed", "another", 2, []string{"http://127.0.0.1:2"}
 		cfg.InitialCluster = append(cfg.InitialCluster, cluster.Peer{Name: "extra", URLs: []string{"http://127.0.0.1:1"}})
-		log := keepLog(c, 0)
+		log := nodetest.KeepLog(c, 0)
 		c.Restart(0)
 		for _, parts := range [][]string{
 			{"knows this member at " + stored, "--initial-advertise-peer-urls is " + moved, fmt.Sprintf("witanctl member update %x %s", id, moved)},
@@ -37,7 +38,7 @@ func TestFlagsThatContradictStoredState(t *testing.T) {
 			{"the number of groups is fixed", `"asked":2,"groups":1`},
 			{"a member of another name", `"stored":"m0","name":"renamed"`},
 		} {
-			poll.Until(t, strings.Join(parts, " … "), func() bool { return len(log.with(append(parts, `"warn"`)...)) == 1 })
+			poll.Until(t, strings.Join(parts, " … "), func() bool { return len(log.With(append(parts, `"warn"`)...)) == 1 })
 		}
 		if m := c.Nodes[0].Members()[0]; m.Name != cfg.Name || !slices.Equal(m.ClientURLs, cfg.AdvertiseClientURLs) {
 			t.Errorf("the name and the client URLs do not follow the flags: %+v", m)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
@@ -35,10 +36,10 @@ func fillSpace(t *testing.T, s flatapi.Space) int64 {
 			t.Fatal(err)
 		}
 	}
-	spacePut(t, s, "twice", "1", 0)
-	spacePut(t, s, "leased", strings.Repeat("large", 1<<15), leaseWithKey)
-	spacePut(t, s, "\x00\xff", "", 0)
-	return spacePut(t, s, "twice", "2", 0)
+	nodetest.FlatPut(t, s, "twice", "1", 0)
+	nodetest.FlatPut(t, s, "leased", strings.Repeat("large", 1<<15), leaseWithKey)
+	nodetest.FlatPut(t, s, "\x00\xff", "", 0)
+	return nodetest.FlatPut(t, s, "twice", "2", 0)
 }
 
 // spaceKeys returns all keys at a revision, or the present ones.
@@ -58,7 +59,7 @@ func sameKeys(a, b []*mvccpb.KeyValue) bool {
 // checkContinues checks that a member has the keys and the leases of fillSpace, and is at least a billion revisions on.
 func checkContinues(t *testing.T, n *cluster.Node, want []*mvccpb.KeyValue, old int64) {
 	t.Helper()
-	s := spaceOf(t, n)
+	s := nodetest.Space(t, n)
 	first := s.Header().Revision
 	if first < old+offline.DefaultIndexBump {
 		t.Errorf("revision %d follows %d", first, old)
@@ -66,7 +67,7 @@ func checkContinues(t *testing.T, n *cluster.Node, want []*mvccpb.KeyValue, old 
 	if got := spaceKeys(t, s, first); !sameKeys(got, want) {
 		t.Errorf("it has the keys %.200v, want %.200v", got, want)
 	}
-	if !isCompacted(t, s, old) || !isCompacted(t, s, first-1) {
+	if !nodetest.IsCompacted(t, s, old) || !nodetest.IsCompacted(t, s, first-1) {
 		t.Errorf("the revisions from %d to %d are not compacted", old, first-1)
 	}
 	for id, keys := range map[int64]int{leaseWithKey: 1, leaseAlone: 0} {
@@ -81,11 +82,11 @@ func TestFlatSpaceIsRestored(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		old := clustertest.Start(t, clustertest.Options{})
-		s := spaceOf(t, old.Nodes[0])
+		s := nodetest.Space(t, old.Nodes[0])
 		revision := fillSpace(t, s)
 		want := spaceKeys(t, s, 0)
 		file, _ := clustertest.Backup(t, old.Nodes[0])
-		spacePut(t, s, "after the backup", "", 0)
+		nodetest.FlatPut(t, s, "after the backup", "", 0)
 		if r, err := offline.VerifyBackup(bytes.NewReader(file)); err != nil || r.FlatKeys != 3 || r.Leases != 2 || r.Revision != revision {
 			t.Fatalf("%+v, %v", r, err)
 		}
@@ -98,10 +99,10 @@ func TestFlatSpaceIsRestored(t *testing.T) {
 				t.Errorf("member %d does not know that the old cluster claimed etcd 3", i)
 			}
 		}
-		s = spaceOf(t, c.Nodes[2])
+		s = nodetest.Space(t, c.Nodes[2])
 		first := s.Header().Revision
 		r, err := s.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: leaseWithKey})
-		if err != nil || r.Header.Revision != first+1 || spaceGet(t, s, "leased") != nil {
+		if err != nil || r.Header.Revision != first+1 || nodetest.FlatGet(t, s, "leased") != nil {
 			t.Errorf("the end of a restored lease: %v, %v", r, err)
 		}
 		clustertest.SameHashes(t, c)
@@ -119,7 +120,7 @@ func TestFlatUsersAloneAreRestored(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		old := clustertest.Start(t, clustertest.Options{}).Nodes[0]
-		spaceOf(t, old)
+		nodetest.Space(t, old)
 		want, err := old.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddUser, User: "app", Hash: "hash"}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -151,9 +152,9 @@ func TestRestoreWithoutFlatDataReusesNoRevision(t *testing.T) {
 		old.Stop(0)
 		old.Config(0).MaxClusterVersion = 0
 		old.Restart(0)
-		s := spaceOf(t, old.Nodes[0])
+		s := nodetest.Space(t, old.Nodes[0])
 		for range 20 { // more than the tree has indexes
-			spacePut(t, s, "gone", "", 0)
+			nodetest.FlatPut(t, s, "gone", "", 0)
 		}
 		deleted, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("gone")}, nil)
 		if err != nil {
@@ -184,8 +185,8 @@ func TestRestoreWithoutFlatDataReusesNoRevision(t *testing.T) {
 				t.Errorf("%s: the identity is %+v", tt.name, id)
 			}
 			c.Restart(0)
-			s := spaceOf(t, c.Nodes[0])
-			if first := spacePut(t, s, "new", "", 0); first <= tt.above+offline.DefaultIndexBump || !isCompacted(t, s, first-2) {
+			s := nodetest.Space(t, c.Nodes[0])
+			if first := nodetest.FlatPut(t, s, "new", "", 0); first <= tt.above+offline.DefaultIndexBump || !nodetest.IsCompacted(t, s, first-2) {
 				t.Errorf("%s: the first write has revision %d", tt.name, first)
 			}
 			c.Join(0)
@@ -198,9 +199,9 @@ func TestBackupIsOfOneRevision(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
-		s := spaceOf(t, c.Nodes[0])
+		s := nodetest.Space(t, c.Nodes[0])
 		for i := range 50 {
-			spacePut(t, s, fmt.Sprint(i), "old", 0)
+			nodetest.FlatPut(t, s, fmt.Sprint(i), "old", 0)
 		}
 		want := spaceKeys(t, s, 0)
 		b, err := c.Nodes[0].OpenBackup(t.Context())
@@ -211,7 +212,7 @@ func TestBackupIsOfOneRevision(t *testing.T) {
 		if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}}, nil); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: spacePut(t, s, "0", "new", 0), Physical: true}); err != nil {
+		if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: nodetest.FlatPut(t, s, "0", "new", 0), Physical: true}); err != nil {
 			t.Fatal(err)
 		}
 		var file bytes.Buffer
@@ -219,7 +220,7 @@ func TestBackupIsOfOneRevision(t *testing.T) {
 			t.Fatal(err)
 		}
 		restored := clustertest.Restore(t, clustertest.Options{}, file.Bytes())
-		if got := spaceKeys(t, spaceOf(t, restored.Nodes[0]), 0); !sameKeys(got, want) {
+		if got := spaceKeys(t, nodetest.Space(t, restored.Nodes[0]), 0); !sameKeys(got, want) {
 			t.Errorf("it has the keys %v, want %v", got, want)
 		}
 	})
@@ -229,11 +230,11 @@ func TestFlatSpaceIsRecovered(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
-		s := spaceOf(t, c.Nodes[0])
+		s := nodetest.Space(t, c.Nodes[0])
 		revision := fillSpace(t, s)
-		want := spaceKeys(t, spaceOf(t, c.Nodes[2]), 0)
+		want := spaceKeys(t, nodetest.Space(t, c.Nodes[2]), 0)
 		c.Stop(2)
-		spacePut(t, s, "lost", "", 0)
+		nodetest.FlatPut(t, s, "lost", "", 0)
 		c.Stop(0)
 		c.Stop(1)
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 	"github.com/witan-kv/witan/store"
@@ -145,8 +146,8 @@ func TestForceNewClusterInterrupted(t *testing.T) {
 		for _, key := range []string{"/a", "/b", "/c", "/d"} {
 			mustPut(t, c.Nodes[0], key, "v")
 		}
-		revision := fillSpace(t, spaceOf(t, c.Nodes[0]))
-		flatKeys := spaceKeys(t, spaceOf(t, c.Nodes[0]), 0)
+		revision := fillSpace(t, nodetest.Space(t, c.Nodes[0]))
+		flatKeys := spaceKeys(t, nodetest.Space(t, c.Nodes[0]), 0)
 		c.Stop(1)
 		c.Stop(0)
 		dir := c.Config(0).DataDir
@@ -221,25 +222,13 @@ func TestForceNewClusterRefuses(t *testing.T) {
 		"no member":  {func(t *testing.T, dir string) { mustRemove(t, dir) }, "holds no member"},
 		"no log":     {func(t *testing.T, dir string) { mustRemove(t, filepath.Join(dir, "raft")) }, "raft log"},
 		"a new disk": {func(t *testing.T, dir string) { mustRemove(t, filepath.Join(dir, "identity.json")) }, "holds no member"},
-		"an old log": {func(t *testing.T, dir string) {
-			mustRemove(t, filepath.Join(dir, "raft"))
-			mustCopy(t, filepath.Join(dir, "..", "old"), filepath.Join(dir, "raft"))
-		}, "behind the store"},
+		"an old log": {nodetest.PutOldLog, "behind the store"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				c := clustertest.Start(t, clustertest.Options{})
-				mustPut(t, c.Nodes[0], "/k", "v")
-				c.Stop(0)
-				dir := c.Config(0).DataDir
-				mustCopy(t, filepath.Join(dir, "raft"), filepath.Join(dir, "..", "old"))
-				c.Restart(0)
-				for range 20 {
-					mustPut(t, c.Nodes[0], "/k", "w")
-				}
-				c.Stop(0)
-				tc.change(t, dir)
+				c := nodetest.RunTwice(t)
+				tc.change(t, c.Config(0).DataDir)
 				c.Config(0).ForceNewCluster = true
 				n, err := cluster.Open(withDeadline(t), *c.Config(0))
 				if err == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/catalog"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/cluster/peer"
 	"github.com/witan-kv/witan/internal/poll"
@@ -25,7 +26,7 @@ import (
 // starting is a member whose Open runs in the background.
 type starting struct {
 	t         *testing.T
-	log, told *lines // told has what clients get with their 503
+	log, told *nodetest.Log // told has what clients get with their 503
 	cancel    context.CancelFunc
 	done      chan struct{}
 	node      *cluster.Node
@@ -34,7 +35,7 @@ type starting struct {
 
 // begin starts member i without waiting for it.
 func begin(t *testing.T, c *clustertest.Cluster, i int) *starting {
-	s := &starting{t: t, log: new(lines), told: new(lines), done: make(chan struct{})}
+	s := &starting{t: t, log: new(nodetest.Log), told: new(nodetest.Log), done: make(chan struct{})}
 	cfg := *c.Config(i)
 	cfg.Logger = zerolog.New(s.log)
 	cfg.Waiting = func(what string) { _, _ = s.told.Write([]byte(what + "\n")) }
@@ -46,7 +47,7 @@ func begin(t *testing.T, c *clustertest.Cluster, i int) *starting {
 	}()
 	t.Cleanup(func() {
 		if s.stop(); t.Failed() {
-			t.Logf("%s ended with %v:\n%s", cfg.Name, s.err, strings.Join(append(s.log.with(`"level":"warn"`), s.told.with()...), ""))
+			t.Logf("%s ended with %v:\n%s", cfg.Name, s.err, strings.Join(append(s.log.With(`"level":"warn"`), s.told.With()...), ""))
 		}
 	})
 	return s
@@ -62,9 +63,9 @@ func (s *starting) ended() bool {
 }
 
 // waits returns when a line of l has all the parts. The member must still be starting.
-func (s *starting) waits(l *lines, parts ...string) {
+func (s *starting) waits(l *nodetest.Log, parts ...string) {
 	s.t.Helper()
-	poll.Until(s.t, strings.Join(parts, " … "), func() bool { return s.ended() || len(l.with(parts...)) > 0 })
+	poll.Until(s.t, strings.Join(parts, " … "), func() bool { return s.ended() || len(l.With(parts...)) > 0 })
 	if s.ended() {
 		s.t.Fatalf("the member does not wait: %v", s.err)
 	}
@@ -194,12 +195,12 @@ func TestSecondFoundingIsKeptApart(t *testing.T) {
 				c.Config(2).Join, c.Config(2).ReplaceLostSelf = cluster.JoinAuto, true
 				survivor := begin(t, c, 2)
 				survivor.waits(survivor.told, "it catches up")
-				log := keepLog(c, 0)
+				log := nodetest.KeepLog(c, 0)
 				c.Config(1).Logger = c.Config(0).Logger
 				c.Restart(0, 1)
 				survivor.waits(survivor.told, "m0=", "another founding", "witan recover")
 				survivor.waits(survivor.log, `"error"`, "some of which are of another founding")
-				poll.Until(t, "the new cluster warns", func() bool { return len(log.with("a member is of another founding", `"m2"`)) > 0 })
+				poll.Until(t, "the new cluster warns", func() bool { return len(log.With("a member is of another founding", `"m2"`)) > 0 })
 
 				// Neither a removal nor a recovery on one side ends the members of the other.
 				if err := c.Nodes[0].RemoveMember(t.Context(), identityOf(t, c, 2).MemberID); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/added"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/internal/proposal"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup"
 	"github.com/witan-kv/witan/cluster/internal/raftgroup/counter"
@@ -140,7 +141,7 @@ func TestMemberThatWasDownGainsTheGroup(t *testing.T) {
 		kinds := added.Kinds
 		added.Kinds = nil
 		c := clustertest.Start(t, clustertest.Options{Members: 3})
-		awaitVersion(t, c, formats.Cluster)
+		nodetest.AwaitVersion(t, c, formats.Cluster)
 		for i := range c.Nodes {
 			c.Stop(i)
 		}

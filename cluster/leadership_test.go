@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -19,10 +20,10 @@ func TestNoLeadershipForStoppedMember(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
-		logs := []*lines{keepLog(c, 0), keepLog(c, 1)}
+		logs := []*nodetest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
 		c.Restart(0, 1)
 		c.Restart(2)
-		attempts := func(i int) int { return len(logs[i].with("leadership given away", `"to":"m2"`)) }
+		attempts := func(i int) int { return len(logs[i].With("leadership given away", `"to":"m2"`)) }
 		poll.Until(t, "m2 leads a group", func() bool {
 			s := c.Nodes[2].Status()
 			return slices.ContainsFunc(s.Groups, func(g cluster.GroupStatus) bool { return g.Leader == s.ID })

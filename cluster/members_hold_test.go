@@ -7,6 +7,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -20,7 +21,7 @@ func TestOwnRemovalHolds(t *testing.T) {
 			simtest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{Members: 2, Groups: groups})
 				survivor, leaving := c.Nodes[0], c.Nodes[1]
-				spaceOf(t, survivor)
+				nodetest.Space(t, survivor)
 				id := leaving.Status().ID
 				if err := leaving.RemoveMember(t.Context(), id); err != nil {
 					t.Fatal(err)
@@ -42,7 +43,7 @@ func TestLearnersAddedAtOnce(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
-		spaceOf(t, c.Nodes[0])
+		nodetest.Space(t, c.Nodes[0])
 		var wg sync.WaitGroup
 		var configs []cluster.Config
 		for i := range 2 {
@@ -73,7 +74,7 @@ func TestForcedMemberLeavesTheMajority(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-		log := keepLog(c, 0)
+		log := nodetest.KeepLog(c, 0)
 		c.Config(1).Logger = c.Config(0).Logger
 		c.Restart(0, 1, 2)
 		c.Stop(2)
@@ -87,7 +88,7 @@ func TestForcedMemberLeavesTheMajority(t *testing.T) {
 				default:
 				}
 			}
-			return len(log.with(`"warn"`, "begun by a recovery", "data is intact")) > 0
+			return len(log.With(`"warn"`, "begun by a recovery", "data is intact")) > 0
 		})
 		c.Stop(1)
 		c.Restart(1)

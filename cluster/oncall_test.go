@@ -1,77 +1,39 @@
 package cluster_test
 
 import (
-	"bytes"
 	"context"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
-
-// lines is a log that a test can search.
-type lines struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-// with returns the lines that have all the parts.
-func (l *lines) with(parts ...string) []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var found []string
-	for line := range strings.Lines(l.text.String()) {
-		missing := false
-		for _, part := range parts {
-			missing = missing || !strings.Contains(line, part)
-		}
-		if !missing {
-			found = append(found, line)
-		}
-	}
-	return found
-}
-
-// keepLog records the log of a member. Call it before the member starts.
-func keepLog(c *clustertest.Cluster, i int) *lines {
-	l := new(lines)
-	c.Config(i).Logger = zerolog.New(l)
-	return l
-}
 
 // TestQuorumInLog checks the log of one member while the others stop and return.
 func TestQuorumInLog(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 3, Groups: 4})
-		log := keepLog(c, 0)
+		log := nodetest.KeepLog(c, 0)
 		c.Restart(0, 1, 2)
 		awaitLine := func(parts ...string) {
 			t.Helper()
-			poll.Until(t, strings.Join(parts, " … "), func() bool { return len(log.with(parts...)) > 0 })
+			poll.Until(t, strings.Join(parts, " … "), func() bool { return len(log.With(parts...)) > 0 })
 		}
 		awaitLine(" leads now")
-		starting := len(log.with("a member cannot be reached")) // a slow start may have logged some
+		starting := len(log.With("a member cannot be reached")) // a slow start may have logged some
 		if _, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"}); err != nil {
 			t.Fatal(err)
 		}
 		c.Stop(1)
 		c.Stop(2)
 		awaitLine(`"level":"warn"`, "the quorum is lost", `"m1=`, `"m2=`, "--force-new-cluster")
-		if found := log.with("the quorum is lost", "127.0.0.1:1 ("); len(found) > 0 {
+		if found := log.With("the quorum is lost", "127.0.0.1:1 ("); len(found) > 0 {
 			t.Errorf("a member that has never been started counts for no quorum:\n%s", found)
 		}
 		awaitLine("a member cannot be reached", `"name":"m1"`)
@@ -81,7 +43,7 @@ func TestQuorumInLog(t *testing.T) {
 		awaitLine("a member can be reached again", `"name":"m1"`)
 		awaitLine("a member can be reached again", `"name":"m2"`)
 		for once, most := range map[string]int{"the quorum is lost": 2, "there is a quorum and a leader again": 2, "a member cannot be reached": 3 + starting} {
-			if found := log.with(once); len(found) > most {
+			if found := log.With(once); len(found) > most {
 				t.Errorf("%d lines, one for each change is enough:\n%s", len(found), strings.Join(found, ""))
 			}
 		}
@@ -93,7 +55,7 @@ func TestMembersInLog(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Prepare(t, clustertest.Options{Members: 2})
-		log := keepLog(c, 1)
+		log := nodetest.KeepLog(c, 1)
 		c.Restart(0, 1)
 		m, err := c.Nodes[0].AddMember(t.Context(), []string{"http://127.0.0.1:1"})
 		if err != nil {
@@ -101,7 +63,7 @@ func TestMembersInLog(t *testing.T) {
 		}
 		awaitLine := func(what string) {
 			t.Helper()
-			poll.Until(t, what, func() bool { return len(log.with(what, "127.0.0.1:1")) == 1 })
+			poll.Until(t, what, func() bool { return len(log.With(what, "127.0.0.1:1")) == 1 })
 		}
 		awaitLine("a member was added") // wait for it: a member that comes and goes quickly is not logged
 		if err := c.Nodes[0].RemoveMember(t.Context(), m.ID); err != nil {
@@ -124,7 +86,7 @@ func TestFounderWithOtherSettings(t *testing.T) {
 				t.Parallel()
 				simtest.Run(t, func(t *testing.T) {
 					c := clustertest.Prepare(t, clustertest.Options{Members: 3})
-					logs := []*lines{keepLog(c, 0), keepLog(c, 1)}
+					logs := []*nodetest.Log{nodetest.KeepLog(c, 0), nodetest.KeepLog(c, 1)}
 					wrong := *c.Config(2)
 					wrong.InitialCluster = append([]cluster.Peer(nil), wrong.InitialCluster...)
 					set(&wrong)
@@ -158,7 +120,7 @@ func TestFounderWithOtherSettings(t *testing.T) {
 					}
 					if first {
 						poll.Until(t, "a right one tells of the wrong one", func() bool {
-							return len(logs[0].with("is of another cluster", "here", "help"))+len(logs[1].with("is of another cluster", "here", "help")) > 0
+							return len(logs[0].With("is of another cluster", "here", "help"))+len(logs[1].With("is of another cluster", "here", "help")) > 0
 						})
 					}
 				})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
@@ -27,7 +28,7 @@ type numbers struct {
 // raiseNumbers changes both key spaces and the users.
 func raiseNumbers(t *testing.T, n *cluster.Node, name string) numbers {
 	t.Helper()
-	revision := spacePut(t, spaceOf(t, n), name, "", 0)
+	revision := nodetest.FlatPut(t, nodetest.Space(t, n), name, "", 0)
 	users, err := n.ChangeFlatAuth(t.Context(), &flatauth.Command{Op: flatauth.OpAddRole, Role: name}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +49,7 @@ func checkAbove(t *testing.T, c *clustertest.Cluster, old numbers) {
 				t.Errorf("member %d: a watch of %s after %d: %v", i, key, old.index, err)
 			}
 		}
-		_, err := spaceOf(t, n).Watch(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: old.revision + 1})
+		_, err := nodetest.Space(t, n).Watch(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: old.revision + 1})
 		if _, ok := errors.AsType[*flatapi.CompactedError](err); !ok {
 			t.Errorf("member %d: a watch after revision %d: %v", i, old.revision, err)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/flatauth"
 	"github.com/witan-kv/witan/internal/permit"
@@ -54,7 +55,7 @@ type holder struct {
 func newHolder(t *testing.T, n *cluster.Node) holder {
 	t.Helper()
 	enableFlatAuth(t, n)
-	space := spaceOf(t, n)
+	space := nodetest.Space(t, n)
 	lease, err := space.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{TTL: 600})
 	if err != nil {
 		t.Fatal(err)

@@ -8,19 +8,13 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// awaitVersion waits until all running members have a cluster version.
-func awaitVersion(t *testing.T, c *clustertest.Cluster, version int) {
-	t.Helper()
-	poll.Until(t, fmt.Sprint("the cluster has version ", version), func() bool {
-		return !slices.ContainsFunc(c.Nodes, func(n *cluster.Node) bool { return n != nil && n.Status().Upgrade.Cluster != version })
-	})
-}
-
+// nodetest.AwaitVersion waits until all running members have a cluster version.
 // awaitWaits waits until a member says that the version waits for exactly these members and reasons.
 func awaitWaits(t *testing.T, n *cluster.Node, want ...string) {
 	t.Helper()
@@ -70,7 +64,7 @@ func TestVersionRisesWhenAllMembersOfferIt(t *testing.T) {
 		}
 
 		c.Restart(2)
-		awaitVersion(t, c, formats.Cluster)
+		nodetest.AwaitVersion(t, c, formats.Cluster)
 		awaitWaits(t, c.Nodes[0])
 		for i := range c.Nodes {
 			if id := identity(t, c, i); id.Format != formats.IdentityVersioned || id.Required() != formats.Cluster {
@@ -84,7 +78,7 @@ func TestVersionNeverFalls(t *testing.T) {
 	t.Parallel()
 	simtest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
-		awaitVersion(t, c, formats.Cluster)
+		nodetest.AwaitVersion(t, c, formats.Cluster)
 		c.Stop(0)
 		c.Config(0).MaxClusterVersion, c.Config(0).ForceNewCluster = 1, true // a recovery begins a new log
 		c.Restart(0)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/etcdversion"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/simtest"
@@ -51,7 +52,7 @@ func TestClaimedVersionIsKept(t *testing.T) {
 				c.Stop(0)
 				c.Config(0).MaxClusterVersion = 0
 				c.Restart(0)
-				awaitVersion(t, c, formats.Cluster)
+				nodetest.AwaitVersion(t, c, formats.Cluster)
 				check("after the rise", c.Nodes[0])
 
 				next := c.Join(0)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/datadir"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/cluster/offline"
 	"github.com/witan-kv/witan/internal/simtest"
 )
@@ -63,11 +64,8 @@ func TestVerifyDirFinds(t *testing.T) {
 	}{
 		"nothing there": {func(t *testing.T, dir string) { must(t, os.RemoveAll(dir)) }, "holds no member's data"},
 		"no log":        {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, "raft"))) }, "the raft log"},
-		"an old log": {func(t *testing.T, dir string) {
-			must(t, os.RemoveAll(filepath.Join(dir, "raft")))
-			must(t, os.CopyFS(filepath.Join(dir, "raft"), os.DirFS(filepath.Join(dir, "..", "old"))))
-		}, "behind the store"},
-		"no store": {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, "group-0"))) }, "holds no store"},
+		"an old log":    {nodetest.PutOldLog, "behind the store"},
+		"no store":      {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, "group-0"))) }, "holds no store"},
 		"a damaged table": {func(t *testing.T, dir string) {
 			tables, err := filepath.Glob(filepath.Join(dir, "group-0", "db-*", "*.sst"))
 			if err != nil || len(tables) == 0 {
@@ -92,17 +90,8 @@ func TestVerifyDirFinds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			simtest.Run(t, func(t *testing.T) {
-				c := clustertest.Start(t, clustertest.Options{})
-				mustPut(t, c.Nodes[0], "/k", "v")
-				c.Stop(0)
-				dir := c.Config(0).DataDir
-				must(t, os.CopyFS(filepath.Join(dir, "..", "old"), os.DirFS(filepath.Join(dir, "raft"))))
-				c.Restart(0)
-				for range 20 {
-					mustPut(t, c.Nodes[0], "/k", "w")
-				}
-				c.Stop(0)
-				tc.damage(t, dir)
+				c := nodetest.RunTwice(t)
+				tc.damage(t, c.Config(0).DataDir)
 				if _, err := offline.VerifyDir(c.Config(0).Offline()); err == nil || !strings.Contains(err.Error(), tc.want) {
 					t.Errorf("%v does not say %q", err, tc.want)
 				}

@@ -63,6 +63,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"httpapi/...", "", "it does not depend on the rest of the server"},
 
 	{"cluster/clustertest", "cluster offline simtest poll", "tests use the public API"},
+	{"cluster/internal/nodetest", "cluster clustertest datadir store flatapi poll", "it is only for tests"},
 	{"cluster/discovery", "cluster", "it finds members before there is a Node"},
 	{"cluster", "cluster/internal/... offline peer auth store store/backup store/flat watch stored flatapi flatauth", "httpapi uses it, not the other way round"},
 	{"cluster/offline", "bootstrap membership keyspace raftgroup groupstore raftlog datadir peer auth store store/backup store/flat proposal durable dirglob stored catalog added etcdsnap flatauth numbering", "it needs no Node"},

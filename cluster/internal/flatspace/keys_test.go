@@ -1,4 +1,4 @@
-package cluster_test
+package flatspace_test
 
 import (
 	"context"

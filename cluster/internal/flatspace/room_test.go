@@ -1,4 +1,4 @@
-package cluster_test
+package flatspace_test
 
 import (
 	"errors"
@@ -15,6 +15,7 @@ import (
 	"github.com/witan-kv/witan/cluster"
 	"github.com/witan-kv/witan/cluster/clustertest"
 	"github.com/witan-kv/witan/cluster/internal/flatspace"
+	"github.com/witan-kv/witan/cluster/internal/nodetest"
 	"github.com/witan-kv/witan/internal/flatapi"
 	"github.com/witan-kv/witan/internal/formats"
 	"github.com/witan-kv/witan/internal/poll"
@@ -28,7 +29,7 @@ func startSpace(t *testing.T, change func(*cluster.Config)) (*clustertest.Cluste
 	c := clustertest.Prepare(t, clustertest.Options{})
 	change(c.Config(0))
 	c.Restart(0)
-	return c, spaceOf(t, c.Nodes[0])
+	return c, nodetest.Space(t, c.Nodes[0])
 }
 
 func alarmsOf(t *testing.T, s flatapi.Space, r *pb.AlarmRequest) []*pb.AlarmMember {
@@ -54,7 +55,7 @@ func expectNoSpace(t *testing.T, s flatapi.Space) {
 	}
 	_, txnErr = s.Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: remove}}}}, nil)
 	_, renewErr := s.LeaseKeepAlive(ctx, 1)
-	if err := errors.Join(txnErr, renewErr); err != nil || spaceGet(t, s, "new") != nil {
+	if err := errors.Join(txnErr, renewErr); err != nil || nodetest.FlatGet(t, s, "new") != nil {
 		t.Errorf("a delete and a renewal: %v", err)
 	}
 	listed, said := alarmsOf(t, s, new(pb.AlarmRequest)), s.Status().Errors
@@ -70,17 +71,17 @@ func TestQuotaCutsHistoryAndItsAlarmClearsItself(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes = 100_000 })
 		for range 30 {
-			spacePut(t, s, "k", tenKB, 0)
+			nodetest.FlatPut(t, s, "k", tenKB, 0)
 		}
-		poll.Until(t, "the history fits the quota", func() bool { return isCompacted(t, s, 20) })
+		poll.Until(t, "the history fits the quota", func() bool { return nodetest.IsCompacted(t, s, 20) })
 		for i := range 9 {
-			spacePut(t, s, fmt.Sprint("k", i), tenKB, 0)
+			nodetest.FlatPut(t, s, fmt.Sprint("k", i), tenKB, 0)
 		}
 		expectNoSpace(t, s)
 		if _, err := s.DeleteRange(t.Context(), &pb.DeleteRangeRequest{Key: []byte("k0"), RangeEnd: []byte("k5")}, nil); err != nil {
 			t.Fatal(err)
 		}
-		spacePut(t, s, "new", "v", 0)
+		nodetest.FlatPut(t, s, "new", "v", 0)
 		if left := alarmsOf(t, s, new(pb.AlarmRequest)); len(left) > 0 {
 			t.Errorf("still raised: %v", left)
 		}
@@ -92,13 +93,13 @@ func TestHistoryThatMustBeKeptCountsAgainstTheQuota(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		_, s := startSpace(t, func(c *cluster.Config) { c.QuotaBytes, c.Retention.All = 100_000, true })
 		for range 10 {
-			spacePut(t, s, "k", tenKB, 0)
+			nodetest.FlatPut(t, s, "k", tenKB, 0)
 		}
 		expectNoSpace(t, s)
 		if _, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: s.Header().Revision}); err != nil {
 			t.Fatal(err)
 		}
-		spacePut(t, s, "k", "v", 0)
+		nodetest.FlatPut(t, s, "k", "v", 0)
 	})
 }
 
@@ -110,13 +111,13 @@ func TestActivatedAlarmLastsUntilItIsDeactivated(t *testing.T) {
 		alarmsOf(t, s, alarm)
 		c.Stop(0)
 		c.Restart(0)
-		s = spaceOf(t, c.Nodes[0])
+		s = nodetest.Space(t, c.Nodes[0])
 		expectNoSpace(t, s)
 		alarm.Action = pb.AlarmRequest_DEACTIVATE
 		if first, second := alarmsOf(t, s, alarm), alarmsOf(t, s, alarm); len(first) != 1 || first[0].MemberID != 7 || len(second) > 0 {
 			t.Errorf("deactivated %v, and then %v", first, second)
 		}
-		spacePut(t, s, "k", "v", 0)
+		nodetest.FlatPut(t, s, "k", "v", 0)
 	})
 }
 
@@ -125,32 +126,32 @@ func TestRetentionKeepsItsRevisionsHoweverOld(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		_, s := startSpace(t, func(c *cluster.Config) { c.Retention = cluster.Retention{Age: time.Millisecond, Revisions: 5} })
 		for range 19 {
-			spacePut(t, s, "k", "v", 0)
+			nodetest.FlatPut(t, s, "k", "v", 0)
 		}
-		poll.Until(t, "old revisions are compacted", func() bool { return isCompacted(t, s, 14) })
-		if isCompacted(t, s, 15) {
+		poll.Until(t, "old revisions are compacted", func() bool { return nodetest.IsCompacted(t, s, 14) })
+		if nodetest.IsCompacted(t, s, 15) {
 			t.Error("a revision is compacted that the retention keeps")
 		}
 	})
 }
 
 // startThree starts three members with other settings, and returns their logs.
-func startThree(t *testing.T, change func(i int, c *cluster.Config)) (c *clustertest.Cluster, logs []*lines) {
+func startThree(t *testing.T, change func(i int, c *cluster.Config)) (c *clustertest.Cluster, logs []*nodetest.Log) {
 	t.Helper()
 	c = clustertest.Prepare(t, clustertest.Options{Members: 3, SnapshotCount: 5})
 	for i := range c.Nodes {
 		change(i, c.Config(i))
-		logs = append(logs, keepLog(c, i))
+		logs = append(logs, nodetest.KeepLog(c, i))
 	}
 	c.Restart(0, 1, 2)
-	awaitVersion(t, c, formats.Cluster)
+	nodetest.AwaitVersion(t, c, formats.Cluster)
 	return c, logs
 }
 
 // flatFollower returns a member that does not lead the flat group.
 func flatFollower(t *testing.T, c *clustertest.Cluster) int {
 	t.Helper()
-	return slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return spaceOf(t, n).Leader() != n.Status().ID })
+	return slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return nodetest.Space(t, n).Leader() != n.Status().ID })
 }
 
 // runShortOfDisk does to a member's flat store what the member does when its disk is short.
@@ -171,12 +172,12 @@ func TestRetentionKeepsYoungRevisionsThoughAFollowerSays1970(t *testing.T) {
 		})
 		follower := flatFollower(t, c)
 		behind[follower].Store(int64(time.Since(time.Unix(0, 0))))
-		s := spaceOf(t, c.Nodes[follower])
-		spacePut(t, s, "k", "v", 0)
+		s := nodetest.Space(t, c.Nodes[follower])
+		nodetest.FlatPut(t, s, "k", "v", 0)
 		began := time.Now()
-		revision := spacePut(t, s, "k", "v", 0)
-		poll.Until(t, "the replaced revision is compacted", func() bool { return isCompacted(t, s, revision-1) })
-		if kept := time.Since(began); kept < age || isCompacted(t, s, revision) {
+		revision := nodetest.FlatPut(t, s, "k", "v", 0)
+		poll.Until(t, "the replaced revision is compacted", func() bool { return nodetest.IsCompacted(t, s, revision-1) })
+		if kept := time.Since(began); kept < age || nodetest.IsCompacted(t, s, revision) {
 			t.Errorf("it was kept for %v, or the present one is gone", kept)
 		}
 	})
@@ -191,16 +192,16 @@ func TestShortDiskOfAFollower(t *testing.T) {
 				c, logs := startThree(t, func(_ int, c *cluster.Config) { c.Retention.All = keepAll })
 				follower := c.Nodes[flatFollower(t, c)]
 				for range 7 {
-					spacePut(t, spaceOf(t, follower), "k", "v", 0)
+					nodetest.FlatPut(t, nodetest.Space(t, follower), "k", "v", 0)
 				}
-				poll.Until(t, "space is reclaimed", func() bool { return runShortOfDisk(t, spaceOf(t, follower)) == nil })
+				poll.Until(t, "space is reclaimed", func() bool { return runShortOfDisk(t, nodetest.Space(t, follower)) == nil })
 				for i, n := range c.Nodes {
-					if isCompacted(t, spaceOf(t, n), 2) == keepAll {
+					if nodetest.IsCompacted(t, nodetest.Space(t, n), 2) == keepAll {
 						t.Errorf("member %d: compacted is %v", i, keepAll)
 					}
 					for _, revision := range []int{5, 7, 8} { // each halves the history
 						poll.Until(t, "the compaction is logged", func() bool {
-							return keepAll || len(logs[i].with("compacted early", `"reason":"disk"`,
+							return keepAll || len(logs[i].With("compacted early", `"reason":"disk"`,
 								fmt.Sprintf(`"askedBy":"%x"`, follower.Status().ID), fmt.Sprint(`"oldestRevision":`, revision))) > 0
 						})
 					}
@@ -216,18 +217,18 @@ func TestQuietWatchOutlivesOwnCompaction(t *testing.T) {
 	simtest.Run(t, func(t *testing.T) {
 		c, _ := startThree(t, func(_ int, c *cluster.Config) { c.Retention.Age = time.Millisecond })
 		c.Stop(2)
-		s := spaceOf(t, c.Nodes[0])
-		start := spacePut(t, s, "leader", "v", 0)
+		s := nodetest.Space(t, c.Nodes[0])
+		start := nodetest.FlatPut(t, s, "leader", "v", 0)
 		var last int64
 		for range 30 {
-			last = spacePut(t, s, "k", "v", 0)
+			last = nodetest.FlatPut(t, s, "k", "v", 0)
 		}
-		poll.Until(t, "the history is compacted", func() bool { return isCompacted(t, s, last-1) })
+		poll.Until(t, "the history is compacted", func() bool { return nodetest.IsCompacted(t, s, last-1) })
 		c.Stop(0)
 		c.Restart(0, 2)
 		watch := func(member int, key string) (flatapi.Watcher, error) {
-			s := spaceOf(t, c.Nodes[member])
-			spaceGet(t, s, key) // waits until the member has caught up
+			s := nodetest.Space(t, c.Nodes[member])
+			nodetest.FlatGet(t, s, key) // waits until the member has caught up
 			return s.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: start})
 		}
 		for i := range c.Nodes {
