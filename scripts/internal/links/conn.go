@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -103,7 +104,17 @@ func (c *conn) connect() (*socket, error) {
 	if s := c.upstream(); s != nil {
 		return s, nil
 	}
-	s, err := net.DialTimeout("tcp", c.target, 2*time.Second)
+	// Only a reset ends the dial. With a time-out, a stall of the machine would break a link that no rule breaks.
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() {
+		select {
+		case <-c.gone:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	s, err := new(net.Dialer).DialContext(ctx, "tcp", c.target)
 	if err != nil {
 		return nil, err
 	}
