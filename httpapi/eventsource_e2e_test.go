@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -69,15 +70,9 @@ func startBrowser(t *testing.T, chromium, url string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	browser := exec.CommandContext(t.Context(), chromium, "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
+	t.Cleanup(func() { _ = os.RemoveAll(profile) })
+	browser := exec.Command(chromium, "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
 		"--disable-background-networking", "--no-proxy-server", "--remote-debugging-port=0", "--user-data-dir="+profile, url)
 	browser.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	browser.Cancel = func() error { return syscall.Kill(-browser.Process.Pid, syscall.SIGKILL) }
-	if err := browser.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = browser.Wait()
-		_ = os.RemoveAll(profile)
-	})
+	launch.ForTest(t, browser)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/witan-kv/witan/httpapi/internal/apitest"
 	"github.com/witan-kv/witan/httpapi/internal/v3api/v3lockpb"
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -43,17 +44,15 @@ func startHAProxy(t *testing.T, program, server string) string {
 		" timeout connect 1m\n timeout client 1m\n timeout server 1m\n option abortonclose\n http-reuse always\n server s %s\n", server), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, "-db", "-f", config)
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{socket}, os.Stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() })
+	cmd := exec.Command(program, "-db", "-f", config)
+	cmd.ExtraFiles = []*os.File{socket}
+	launch.ForTest(t, cmd)
 	return l.Addr().String()
 }
 
 // TestE2EHAProxy sends gRPC and JSON through HAProxy, in each way in which that can speak to a server.
 func TestE2EHAProxy(t *testing.T) {
+	launch.KeepInShort(t)
 	haproxy := witantest.Program(t, "haproxy")
 	ca := tlstest.NewCA(t)
 	member := apitest.RunOn(t, httpapi.NewServer(apitest.FlatNode(t), httpapi.Config{}), apitest.ListenTLS(t, ca))

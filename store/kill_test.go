@@ -2,7 +2,6 @@ package store_test
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/store"
 )
 
@@ -77,6 +77,7 @@ func runChild(dir string) {
 // TestKill repeatedly kills a process that applies a log. The store must reopen between the last
 // durable and the last applied position, in exactly the state of that position.
 func TestKill(t *testing.T) {
+	launch.KeepInShort(t)
 	dir := t.TempDir()
 	reference := newReplica(t, t.TempDir(), killOptions(""))
 	defer reference.close()
@@ -107,17 +108,10 @@ func TestKill(t *testing.T) {
 // killOnce runs a child, kills it after some lines of output, and returns its last positions.
 func killOnce(t *testing.T, dir string, lines int) (applied, flushed uint64) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, os.Args[0])
+	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childDir+"="+dir)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	child, out := launch.Piped(t, cmd)
+	var err error
 	in := bufio.NewScanner(out)
 	for n := 0; in.Scan(); n++ {
 		first, second, _ := strings.Cut(in.Text(), " ")
@@ -128,12 +122,12 @@ func killOnce(t *testing.T, dir string, lines int) (applied, flushed uint64) {
 			t.Fatal(in.Text())
 		}
 		if n == lines {
-			if err := cmd.Process.Kill(); err != nil {
-				t.Fatal(err)
-			}
+			child.Kill()
 		}
 	}
-	_ = cmd.Wait() // it was killed
+	if err := in.Err(); err != nil {
+		t.Fatal(err)
+	}
 	// The child may have applied one more entry than it printed.
 	return applied + 1, flushed
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/witan-kv/witan/httpapi/tlsconn/tlstest"
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
@@ -235,19 +235,19 @@ func (s *storyV3) leader() (name string) {
 	return name
 }
 
-func (s *storyV3) command(ctx context.Context, line string) *exec.Cmd {
+func (s *storyV3) command(line string) *exec.Cmd {
 	var urls []string
 	for _, name := range s.asked {
 		urls = append(urls, s.node(name).client)
 	}
-	cmd := exec.CommandContext(ctx, "etcdctl", append([]string{"--endpoints", strings.Join(urls, ",")}, strings.Fields(line)...)...)
+	cmd := exec.CommandContext(s.t.Context(), "etcdctl", append([]string{"--endpoints", strings.Join(urls, ",")}, strings.Fields(line)...)...)
 	cmd.Env = s.clientEnv
 	return cmd
 }
 
 // run returns what etcdctl prints. That includes its error, so the exit status says nothing more.
 func (s *storyV3) run(input, line string) string {
-	cmd := s.command(s.t.Context(), line)
+	cmd := s.command(line)
 	cmd.Stdin = strings.NewReader(input)
 	out, _ := cmd.CombinedOutput()
 	return strings.TrimSpace(string(out))
@@ -286,33 +286,21 @@ func (s *storyV3) until(line, want string) (got string) {
 // followed is an etcdctl that goes on running.
 type followed struct {
 	t     *testing.T
-	cmd   *exec.Cmd
+	child *launch.Child
 	lines *bufio.Scanner
 }
 
 func (s *storyV3) follow(line string) followed {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 3*testTimeout)
-	cmd := s.command(ctx, line)
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	s.t.Cleanup(func() {
-		cancel()
-		_ = cmd.Wait() // it was interrupted or killed
-	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return followed{s.t, cmd, bufio.NewScanner(out)}
+	child, out := launch.Piped(s.t, s.command(line))
+	return followed{s.t, child, bufio.NewScanner(out)}
 }
 
 func (f followed) expect(lines ...string) {
 	f.t.Helper()
 	for _, want := range lines {
 		if !f.lines.Scan() || !matchesLines(want, f.lines.Text()) {
-			f.t.Fatalf("%s printed %q, want %q", f.cmd, f.lines.Text(), want)
+			f.t.Fatalf("%s printed %q, want %q", f.child.Cmd, f.lines.Text(), want)
 		}
 	}
 }
@@ -320,8 +308,5 @@ func (f followed) expect(lines ...string) {
 // interrupt presses Ctrl-C, which gives up a lock or a leadership.
 func (f followed) interrupt() {
 	f.t.Helper()
-	if err := f.cmd.Process.Signal(os.Interrupt); err != nil {
-		f.t.Fatal(err)
-	}
-	_ = f.cmd.Wait() // some commands end by the signal
+	f.child.Stop(f.t, os.Interrupt) // some commands end by the signal
 }

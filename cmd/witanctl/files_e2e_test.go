@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -82,19 +83,12 @@ func TestE2ELoadObeysSIGTERM(t *testing.T) {
 		fmt.Fprintf(&document, "name%d: value\n", i)
 	}
 	cmd.Env, cmd.Stdin = testEnv(witantest.Start(t).URL), strings.NewReader(document.String())
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	load, out := launch.Piped(t, cmd)
 	// The changes do not fit into the pipe, so it cannot get past printing them.
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Error(err)
 	}
-	_ = cmd.Process.Signal(syscall.SIGTERM)
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 130 {
-		t.Errorf("it ended with %v", err)
+	if load.Stop(t, syscall.SIGTERM).ExitStatus() != 130 {
+		t.Errorf("it ended with %v", cmd.ProcessState)
 	}
 }

@@ -1,11 +1,13 @@
 package launch
 
 import (
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/witan-kv/witan/internal/poll"
 )
@@ -30,6 +32,30 @@ func ForTest(tb testing.TB, cmd *exec.Cmd) *Child {
 		}
 	})
 	return c
+}
+
+// Piped is ForTest for a test that reads the standard output as it comes. The process blocks while the pipe is full.
+// A read fails after poll.Limit; what was written can still be read after the exit.
+func Piped(tb testing.TB, cmd *exec.Cmd) (*Child, io.Reader) {
+	tb.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	defer w.Close()
+	tb.Cleanup(func() { _ = r.Close() })
+	cmd.Stdout = w
+	return ForTest(tb, cmd), limitedWait{r}
+}
+
+// limitedWait is a pipe whose reads fail after poll.Limit.
+type limitedWait struct{ pipe *os.File }
+
+func (l limitedWait) Read(p []byte) (int, error) {
+	if err := l.pipe.SetReadDeadline(time.Now().Add(poll.Limit)); err != nil {
+		return 0, err
+	}
+	return l.pipe.Read(p)
 }
 
 // Restart kills the process if it runs, and starts cmd in its place, with the same log.

@@ -19,16 +19,21 @@ type Process struct {
 	done    chan struct{}
 }
 
-// Start starts cmd, and appends its output to logFile. If cmd has a Stderr already, that passes through a pipe
-// to both, which is for a process that cannot write to files.
+// Start starts cmd, and appends its output to logFile, except where cmd has a Stdout or a Stderr already. A Stderr
+// that is no file passes through a pipe to both, which is for a process that cannot write to files.
+//
+// If cmd asks for a process group with Setpgid, the rest of the group is killed when the process exits.
 func Start(cmd *exec.Cmd, logFile string) (*Process, error) {
 	log, err := os.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if cmd.Stdout = log; cmd.Stderr == nil {
+	if cmd.Stdout == nil {
+		cmd.Stdout = log
+	}
+	if cmd.Stderr == nil {
 		cmd.Stderr = log
-	} else {
+	} else if _, isFile := cmd.Stderr.(*os.File); !isFile {
 		cmd.Stderr = io.MultiWriter(log, cmd.Stderr)
 	}
 	dieWithParent(cmd)
@@ -43,6 +48,7 @@ func Start(cmd *exec.Cmd, logFile string) (*Process, error) {
 		err := cmd.Start()
 		if started <- err; err == nil {
 			_ = cmd.Wait() // ProcessState has the result
+			killGroup(cmd)
 		}
 	}()
 	if err := <-started; err != nil {

@@ -27,6 +27,25 @@ func TestLogSpansRestarts(t *testing.T) {
 	}
 }
 
+func TestPipedOutputOutlastsTheProcess(t *testing.T) {
+	KeepInShort(t)
+	c, out := Piped(t, exec.Command("sh", "-c", "echo one; echo two >&2"))
+	c.AwaitExit(t)
+	if got, err := io.ReadAll(out); err != nil || string(got) != "one\n" || c.Log() != "two\n" {
+		t.Errorf("output %q, %v, log %q", got, err, c.Log())
+	}
+}
+
+func TestGroupEndsWithItsLeader(t *testing.T) {
+	KeepInShort(t)
+	cmd := exec.Command("sh", "-c", "sleep 600 &")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	_, out := Piped(t, cmd)
+	if _, err := io.ReadAll(out); err != nil {
+		t.Errorf("sleep still holds the pipe: %v", err)
+	}
+}
+
 // fatal records that a test would have failed.
 type fatal struct {
 	testing.TB

@@ -28,5 +28,5 @@ func inThisModule() bool {
 }
 
 // KeepInShort lets a top-level test and its subtests start processes under -short. It is for the few tests that
-// are the short run of the real binaries.
+// are the short run of the real binaries, and for those whose process is quick.
 func KeepInShort(tb testing.TB) { kept.Store(tb.Name(), true) }

@@ -20,6 +20,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -103,10 +104,7 @@ func TestE2EClusterMembers(t *testing.T) {
 	p.row(peer).see("Not started", "How to start")
 
 	start.Dir, start.Env = t.TempDir(), append(os.Environ(), "PATH="+filepath.Dir(witantest.Binary(t, "witan"))+":"+os.Getenv("PATH"))
-	if err := start.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = start.Process.Kill(), start.Wait() })
+	launch.ForTest(t, start)
 	p.within(".members").row(name).see("Ready")
 	p.waitFor(`document.querySelectorAll("svg.leaders .silent").length === 0`) // it votes in every group
 	p.shot("cluster-groups")

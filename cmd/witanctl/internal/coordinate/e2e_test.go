@@ -4,23 +4,22 @@ package coordinate
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
 // candidate is a process of witanctl elect, whose command prints its token and key.
 type candidate struct {
-	*exec.Cmd
+	*launch.Child
 	out   *bufio.Reader
 	token uint64
 	key   string
@@ -34,15 +33,10 @@ func check(t *testing.T, err error) {
 }
 
 func campaign(t *testing.T, endpoint, ttl string) *candidate {
-	witanctl := witantest.Binary(t, "witanctl")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	cmd := exec.CommandContext(ctx, witanctl, "--endpoints", endpoint, "--timeout", "1m", "--total-timeout", "1m",
+	cmd := exec.Command(witantest.Binary(t, "witanctl"), "--endpoints", endpoint, "--timeout", "1m", "--total-timeout", "1m",
 		"elect", "/"+t.Name(), "value", "--ttl", ttl, "--", "sh", "-c", "echo $WITAN_FENCING_TOKEN $WITAN_LEASE_KEY; exec sleep 120")
-	cmd.Stderr = os.Stderr
-	out, err := cmd.StdoutPipe()
-	check(t, errors.Join(err, cmd.Start()))
-	t.Cleanup(func() { cancel(); _ = cmd.Wait() })
-	return &candidate{Cmd: cmd, out: bufio.NewReader(out)}
+	child, out := launch.Piped(t, cmd)
+	return &candidate{Child: child, out: bufio.NewReader(out)}
 }
 
 func (c *candidate) awaitLeading() error {
@@ -73,7 +67,7 @@ func TestE2ETakeOverAndFencing(t *testing.T) {
 				return false
 			})
 			start := time.Now()
-			check(t, old.Process.Signal(signal))
+			check(t, old.Signal(signal))
 			check(t, next.awaitLeading())
 			t.Logf("--ttl %s: taken over after %s, token %d follows %d", ttl, time.Since(start).Round(time.Millisecond), next.token, old.token)
 
@@ -86,10 +80,11 @@ func TestE2ETakeOverAndFencing(t *testing.T) {
 				t.Errorf("the old leader is not fenced: its write returned %v", err)
 			}
 			if signal == syscall.SIGSTOP {
-				check(t, old.Process.Signal(syscall.SIGCONT))
-				_, _ = io.Copy(io.Discard, old.out) // until its command has ended too
-				if err := old.Wait(); old.ProcessState.ExitCode() != exitLost {
-					t.Errorf("the old leader ended with %v, want exit code %d", err, exitLost)
+				check(t, old.Signal(syscall.SIGCONT))
+				_, err := io.Copy(io.Discard, old.out) // until its command has ended too
+				check(t, err)
+				if old.AwaitExit(t).ExitStatus() != exitLost {
+					t.Errorf("the old leader ended with %v, want exit code %d", old.Cmd.ProcessState, exitLost)
 				}
 			}
 		})

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -37,7 +38,7 @@ func (all *scenarios) add(name string, scenario func(*session)) {
 // startAs runs a line in one of the ways in which people start witanctl. The format has the line as its argument.
 func (s *session) startAs(format, line string) {
 	if format == "" {
-		s.start(s.command("sh", "-c", line))
+		launch.ForTest(s.T, s.command("sh", "-c", line))
 	} else {
 		s.shell(fmt.Sprintf(format, line))
 	}

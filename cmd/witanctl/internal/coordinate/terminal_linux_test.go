@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/witan-kv/witan/internal/launch"
 	"github.com/witan-kv/witan/openapi/client/witantest"
 )
 
@@ -65,11 +66,6 @@ func (s *session) command(argv ...string) *exec.Cmd {
 	return cmd
 }
 
-func (s *session) start(cmd *exec.Cmd) {
-	check(s.T, cmd.Start())
-	s.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
-}
-
 // startInTerminal starts a program on a new terminal, whose output goes to the file screen.
 func (s *session) startInTerminal(argv ...string) {
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
@@ -88,7 +84,7 @@ func (s *session) startInTerminal(argv ...string) {
 	defer tty.Close()
 	cmd := s.command(argv...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setctty = tty, tty, tty, true
-	s.start(cmd)
+	launch.ForTest(s.T, cmd)
 	screen, err := os.Create(filepath.Join(s.dir, "screen"))
 	check(s.T, err)
 	go func() {

@@ -1,0 +1,8 @@
+//go:build !unix
+
+package launch
+
+import "os/exec"
+
+// killGroup does nothing: only Unix has process groups.
+func killGroup(*exec.Cmd) {}
