@@ -14,7 +14,6 @@ import (
 	"github.com/witan-kv/witan/internal/simtest"
 )
 
-// nodetest.AwaitVersion waits until all running members have a cluster version.
 // awaitWaits waits until a member says that the version waits for exactly these members and reasons.
 func awaitWaits(t *testing.T, n *cluster.Node, want ...string) {
 	t.Helper()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store/internal/badgerguard"
+	"github.com/witan-kv/witan/store/internal/sparse"
 )
 
 // bitRot is one way to damage a file. If do returns nil, the file is removed.
@@ -175,7 +176,7 @@ func TestManifestGoneAfterPowerCut(t *testing.T) {
 func copied(t *testing.T, dir string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "copy")
-	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
+	if err := sparse.CopyDir(to, dir); err != nil {
 		t.Fatal(err)
 	}
 	return to

@@ -2,10 +2,11 @@ package store
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/witan-kv/witan/store/internal/sparse"
 )
 
 // A killed process may leave a larger memtable than the next process is configured for.
@@ -23,7 +24,7 @@ func TestLessMemoryAfterACrash(t *testing.T) {
 	}
 	crashed := o
 	crashed.Dir, crashed.MemoryBytes = filepath.Join(t.TempDir(), "crashed"), 1<<20
-	if err := os.CopyFS(crashed.Dir, os.DirFS(o.Dir)); err != nil {
+	if err := sparse.CopyDir(crashed.Dir, o.Dir); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {

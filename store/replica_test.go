@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/witan-kv/witan/store"
+	"github.com/witan-kv/witan/store/internal/sparse"
 )
 
 // tester is what testing.T, testing.B and rapid.T have in common.
@@ -110,7 +111,7 @@ func (r *replica) tear(keep func() bool) {
 func copyTree(to, from string) error {
 	for {
 		before := listing(from)
-		err := copyFiles(to, from)
+		err := sparse.CopyDir(to, from)
 		if listing(from) == before {
 			return err
 		}
@@ -138,48 +139,6 @@ func listing(dir string) string {
 		return nil
 	})
 	return b.String()
-}
-
-func copyFiles(to, from string) error {
-	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		rel, err := filepath.Rel(from, path)
-		if err != nil {
-			return err
-		}
-		if d.IsDir() {
-			return os.MkdirAll(filepath.Join(to, rel), 0o700)
-		}
-		b, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		return writeSparse(filepath.Join(to, rel), b)
-	})
-}
-
-// writeSparse writes a file with holes where there are only zeros, as the
-// mapped files of Badger have them.
-func writeSparse(path string, b []byte) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	const page = 1 << 16
-	zero := make([]byte, page)
-	for at := 0; at < len(b); at += page {
-		part := b[at:min(at+page, len(b))]
-		if bytes.Equal(part, zero[:len(part)]) {
-			continue
-		}
-		if _, err := f.WriteAt(part, int64(at)); err != nil {
-			return err
-		}
-	}
-	return f.Truncate(int64(len(b)))
 }
 
 // move takes a snapshot and restores it into another, new store.

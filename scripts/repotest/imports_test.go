@@ -104,6 +104,7 @@ var layers = []struct{ pkg, imports, reason string }{
 	{"store/internal/mvcc", "badgerguard wire", "it does not know the rules of the tree"},
 	{"store/internal/badgerguard", "wire durable dirglob", "it does not know what keys mean"},
 	{"store/backup", "wire", "tools read backups without a database"},
+	{"store/internal/sparse", "", "it is only for tests"},
 	{"store/internal/wire", "", "it knows only bytes"},
 
 	{"openapi", "", "it is a document"},

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/ristretto/v2/z"
+
+	"github.com/witan-kv/witan/store/internal/sparse"
 )
 
 const commitKey = "commit"
@@ -85,7 +86,7 @@ func must(t *testing.T, err error) {
 func copied(t *testing.T, dir string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "copy")
-	must(t, os.CopyFS(to, os.DirFS(dir)))
+	must(t, sparse.CopyDir(to, dir))
 	return to
 }
 
