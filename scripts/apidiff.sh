@@ -20,17 +20,13 @@ trap 'rm -rf "$dir"' EXIT
 "$tools/apidiff" -m -w "$dir/new.api" "$module"
 
 for base in "${bases[@]}"; do
-  git cat-file -e "$base^{commit}" || fail "this clone lacks the release $base; try git fetch --unshallow"
-  old=$(mktemp -d "$dir/old.XXXXXX")
-  git archive "$base" | tar -x -C "$old"
+  old=$(scripts/release-source.sh "$base") # without scripts/, which no release ships
 
   "$tools/oasdiff" breaking "$old/openapi/openapi.yaml" openapi/openapi.yaml --fail-on ERR
 
-  # scripts/ holds the project's own test programs, which no release ships.
-  rm -r "$old/scripts"
-  (cd "$old" && "$tools/apidiff" -m -w old.api "$module")
-  grep -aq "$module/openapi/client" "$old/old.api" || fail "found no Go packages in $base"
-  "$tools/apidiff" -m -incompatible "$old/old.api" "$dir/new.api" 2>"$old/notes" >"$old/breaks" || fail "$(cat "$old/notes")"
-  [ ! -s "$old/breaks" ] || fail "Go programs written against $base would break:"$'\n'"$(cat "$old/breaks")"
+  (cd "$old" && "$tools/apidiff" -m -w "$dir/old.api" "$module")
+  grep -aq "$module/openapi/client" "$dir/old.api" || fail "found no Go packages in $base"
+  "$tools/apidiff" -m -incompatible "$dir/old.api" "$dir/new.api" 2>"$dir/notes" >"$dir/breaks" || fail "$(cat "$dir/notes")"
+  [ ! -s "$dir/breaks" ] || fail "Go programs written against $base would break:"$'\n'"$(cat "$dir/breaks")"
   echo "apidiff: compatible with $base"
 done

@@ -49,13 +49,12 @@ func (r release) build(t *testing.T) string {
 			return filepath.Join(dir, r.commit)
 		}
 	}
-	dir := t.TempDir()
-	archive := filepath.Join(dir, "source.tar")
-	run(t, "git", "-C", "../..", "archive", "--output", archive, r.commit)
-	run(t, "tar", "-xf", archive, "-C", dir)
+	source, _ := run(t, "../release-source.sh", r.commit)
+	bin := t.TempDir()
 	// With the flags of make test, its libraries are compiled already.
-	run(t, "env", "CGO_ENABLED=0", "go", "-C", dir, "build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l", "-o", "bin/", "./cmd/...")
-	return filepath.Join(dir, "bin")
+	run(t, "env", "CGO_ENABLED=0", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l", "-ldflags=-w",
+		"-o", bin, "./cmd/...")
+	return bin
 }
 
 func must(t *testing.T, err error) {
