@@ -76,11 +76,11 @@ build: ## build static binaries into bin/
 REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
 
 # make test keeps its files in memory if there is room, which spares it the fsyncs. make race uses the disk.
-IN_MEMORY = $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm" }'))
+IN_MEMORY = $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm"; exit }'))
 
-# make test leaves the tests of the other programs under scripts to make race.
-SHORT_PKG := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/repotest ./scripts/torture/simulation
-test compile: PKG := $(SHORT_PKG)
+# The tests of the product. Those of the programs under scripts are left to make test-scripts.
+PRODUCT := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/torture/simulation
+test compile: PKG := $(PRODUCT) ./scripts/repotest
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
 # the largest inputs and most tests with real processes; make race runs it all.
@@ -93,17 +93,23 @@ test: compile ## run the units, the simulated clusters and a short run of the bi
 compile:
 	$(QUICK) $(REUSE_MEMORY) go list -export $(PKG) >/dev/null
 
-RACE := -race -gcflags=all=-dwarf=false
+# The race detector needs cgo. With that Pebble compiles zstd, which it never uses here, so C is not optimised.
+RACE_ENV := $(REUSE_MEMORY) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0
+RACE     := -race -gcflags=all=-dwarf=false
 
 # The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
-race: PKG := ./cluster ./store ./...
-race: bin/test/etcd-3.7 ## run all tests with the race detector
-	$(REUSE_MEMORY) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+race: PKG := ./cluster ./store $(PRODUCT)
+race: bin/test/etcd-3.7 ## run all tests of the product with the race detector
+	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
 
 .PHONY: compile-race
 compile-race:
-	$(REUSE_MEMORY) go list $(RACE) -export -test -deps ./... >/dev/null
+	$(RACE_ENV) go list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
+
+.PHONY: test-scripts
+test-scripts: bin/test/etcd-3.7 ## run the tests of the programs under scripts, and open the samples of each release
+	$(QUICK) $(REUSE_MEMORY) go test -vet=off $$(go list ./scripts/... | grep -v /torture/simulation) $(ARGS)
 
 # The arguments of go test for the tests with the tag e2e whose names begin with $(1).
 TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
@@ -143,14 +149,14 @@ check-source: fmt shellcheck console lint lint-modules spec compile-race
 # The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
 .PHONY: check-processes
 check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
-check-processes: e2e conformance v3test torture
+check-processes: e2e test-scripts conformance v3test torture
 
 .PHONY: long
 long: kubernetes deploytest simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
 
 .PHONY: fmt
 fmt: ## list files that are not formatted (make format repairs them)
-	@unformatted=$$(gofmt -l .); if [ -n "$$unformatted" ]; then echo "not formatted:" $$unformatted; exit 1; fi
+	@unformatted=$$(gofmt -l $(filter-out bin/,$(wildcard */))); if [ -n "$$unformatted" ]; then echo "not formatted:" $$unformatted; exit 1; fi
 
 .PHONY: format
 format: $(LINT) ## format all files
@@ -162,7 +168,7 @@ vet: ## run go vet, which make lint includes
 
 .PHONY: lint
 lint: $(LINT) ## run golangci-lint
-	$(QUICK) $(LINT) run
+	$(QUICK) $(REUSE_MEMORY) $(LINT) run
 
 .PHONY: shellcheck
 shellcheck: ## check the shell scripts of the examples

@@ -40,6 +40,7 @@ release: bin/tools/goreleaser bin/tools/cyclonedx-gomod ## build all files of a 
 	PATH="$(CURDIR)/bin/tools:$$PATH" PROFILE=$(PROFILE) goreleaser release --config deployments/goreleaser.yml --clean --snapshot $(ARGS)
 
 .PHONY: deploytest
+deploytest: PKG := ./scripts/deploytest
 deploytest: ## run the packages, the Compose demo and the pods of the StatefulSet; it needs root and Docker
 	CGO_ENABLED=0 go test $(QUICK_GCFLAGS) -timeout 1h $(call TAGGED,TestLong)
 
