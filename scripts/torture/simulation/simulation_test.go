@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,7 +80,8 @@ func simulate(t *testing.T, seed uint64, dir string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = logs.Close() })
-	n := &nemesis{servers: startServers(t, run, logs), run: run, rng: rng}
+	replace := slices.IndexFunc(faults, func(f fault) bool { return f.name == "replace" })
+	n := &nemesis{servers: startServers(t, run, logs), run: run, rng: rng, deck: []int{replace}} // so the shortest run changes members too
 
 	for number := 0; (number < 2 || run.Now() < *length) && len(total.Violations) == 0; number++ {
 		if number%2 == 0 {
