@@ -5,10 +5,10 @@ run:
   build-tags: [e2e]
 
 formatters:
-  enable: [gofmt, goimports]
+  enable: [gofmt, gci] # not goimports, which starts the go command for each file
   settings:
-    goimports:
-      local-prefixes: [github.com/witan-kv/witan]
+    gci:
+      sections: [standard, default, prefix(github.com/witan-kv/witan)]
 
 linters:
   default: none
@@ -62,10 +62,10 @@ linters:
       require-explanation: true
       require-specific: true
     revive:
+      # Its rules that need types check each package once more. staticcheck has them as SA1029, ST1011 and ST1023.
       rules:
         - name: blank-imports
         - name: context-as-argument
-        - name: context-keys-type
         - name: dot-imports
         - name: error-naming
         - name: error-return
@@ -79,9 +79,7 @@ linters:
         - name: range
         - name: receiver-naming
         - name: superfluous-else
-        - name: time-naming
         - name: unreachable-code
-        - name: var-declaration
         - name: var-naming
 
     staticcheck:
