@@ -12,12 +12,21 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 PROFILE := cmd/witan/load.pgo
 
 BUILD_FLAGS ?= -trimpath -pgo=$(PROFILE)
-GO_BUILD = CGO_ENABLED=0 go build $(BUILD_FLAGS) -ldflags '$(LDFLAGS)'
+GO_BUILD = CGO_ENABLED=0 $(REUSE_MEMORY) go build $(BUILD_FLAGS) -ldflags '$(LDFLAGS)'
 
-# Half of a first run of the checks is compiling, which is faster without cgo, debug information and inlining.
-# All that is neither shipped nor measured is compiled this way, and so only once.
-QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l'
+# A third of a first run of the checks is compiling, which is faster without cgo, debug information and inlining,
+# and with one thread for each package. All that is neither shipped nor measured is compiled this way, and so only once.
+QUICK_GCFLAGS := '-gcflags=all=-dwarf=false -l -c=1'
 QUICK := CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS)"
+
+# Tests open thousands of databases, and the compiler starts thousands of times. These settings let them reuse
+# memory with fewer collections and page faults.
+REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
+
+# Temporary files stay in memory if there is room, which spares the fsyncs. Real disks are left to make check-processes.
+IN_MEMORY := $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm"; exit }'))
+
+LEAN := $(REUSE_MEMORY) $(IN_MEMORY)
 
 GENERATED := openapi/client/api/api.gen.go openapi/client/v3keys/v3keys.gen.go docs/api.md docs/cli.md docs/configuration.md
 
@@ -72,44 +81,49 @@ endif
 build: ## build static binaries into bin/
 	$(GO_BUILD) -o bin/ ./cmd/...
 
-# Tests open thousands of databases. These settings let them reuse that memory with fewer collections and page faults.
-REUSE_MEMORY := GOGC=200 GODEBUG=madvdontneed=0
-
-# make test keeps its files in memory if there is room, which spares it the fsyncs. make race uses the disk.
-IN_MEMORY = $(if $(TMPDIR),,$(shell findmnt -bno AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 4e9 && $$2 ~ /^rw/ && !/noexec/ { print "TMPDIR=/dev/shm"; exit }'))
-
-# The tests of the product. Those of the programs under scripts are left to make test-scripts.
-PRODUCT := $(addsuffix /...,./cluster ./httpapi ./cmd ./store ./watch ./openapi ./internal) ./scripts/torture/simulation
+# The tests of the product. Those of the programs under scripts are left to make test-large.
+PRODUCT := $(addsuffix /...,./cluster ./cmd ./httpapi ./store ./watch ./openapi ./internal) ./scripts/torture/simulation
 test compile: PKG := $(PRODUCT) ./scripts/repotest
 
 # Some tests wait, so more run at once than there are cores. -short draws fewer random cases, and skips
-# the largest inputs and most tests with real processes; make race runs it all.
+# the largest inputs and most tests with real processes; make check runs it all.
 .PHONY: test
 test: compile ## run the units, the simulated clusters and a short run of the binaries (PKG=./store for one package)
-	$(QUICK) $(REUSE_MEMORY) $(IN_MEMORY) go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
+	$(QUICK) $(LEAN) go test -timeout 10m -short -p 4 -parallel 4 -vet=off $(PKG) $(ARGS)
 
 # This is a step of its own, because the compiler is slower with more processes than cores.
 .PHONY: compile
 compile:
-	$(QUICK) $(REUSE_MEMORY) go list -export $(PKG) >/dev/null
+	$(QUICK) $(LEAN) go list -export $(PKG) >/dev/null
 
 # The race detector needs cgo. With that Pebble compiles zstd, which it never uses here, so C is not optimised.
-RACE_ENV := $(REUSE_MEMORY) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0
-RACE     := -race -gcflags=all=-dwarf=false
+RACE_GO := $(LEAN) CGO_CFLAGS=-O0 GORACE=atexit_sleep_ms=0 go
+RACE    := -race '-gcflags=all=-dwarf=false -c=1'
+
+# Without -short these packages mostly repeat their work on more data, which takes four times as long under the
+# race detector. So make race-short runs their short form with it, and make test-large their whole form without.
+LARGE := ./store/... ./cmd/witanctl/internal/plan
+
+# The packages of $(1) that are not in $(2).
+EXCEPT = $$(go list $(1) | grep -vxF "$$(go list $(2))")
 
 # The slowest packages start first, or one of them would run alone at the end.
 .PHONY: race
-race: PKG := ./cluster ./store $(PRODUCT)
-race: bin/test/etcd-3.7 ## run all tests of the product with the race detector
-	$(RACE_ENV) go test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+race: PKG = $(call EXCEPT,./cluster ./cmd/witan ./httpapi $(PRODUCT),$(LARGE))
+race: bin/test/etcd-3.7 ## run the tests of the product with the race detector; those of the store only with PKG=./store/...
+	$(RACE_GO) test $(RACE) -vet=off -p 3 -timeout 25m $(PKG) $(ARGS)
+
+.PHONY: race-short
+race-short: ## run the short tests of the store with the race detector
+	$(RACE_GO) test $(RACE) -vet=off -p 3 -short $(LARGE) $(ARGS)
 
 .PHONY: compile-race
 compile-race:
-	$(RACE_ENV) go list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
+	$(RACE_GO) list $(RACE) -export -test -deps $(PRODUCT) >/dev/null
 
-.PHONY: test-scripts
-test-scripts: bin/test/etcd-3.7 ## run the tests of the programs under scripts, and open the samples of each release
-	$(QUICK) $(REUSE_MEMORY) go test -vet=off $$(go list ./scripts/... | grep -v /torture/simulation) $(ARGS)
+.PHONY: test-large
+test-large: bin/test/etcd-3.7 ## run all tests of the store and of the programs under scripts, which open each release's samples
+	$(QUICK) $(REUSE_MEMORY) go test -vet=off $(call EXCEPT,$(LARGE) ./scripts/...,./scripts/torture/simulation) $(ARGS)
 
 # The arguments of go test for the tests with the tag e2e whose names begin with $(1).
 TAGGED = -tags e2e -vet=off -p 1 -v -run '^$(1)' \
@@ -140,7 +154,7 @@ fuzz: ## run each fuzz target in turn (FUZZTIME=1m)
 	tar -czf $(CORPUS) -C "$(FUZZCACHE)" .
 
 .PHONY: check
-check: generated check-source check-processes race ## run all checks that a change must pass, beside make test
+check: generated check-source check-processes race-short race ## run all checks that a change must pass, beside make test
 
 # These have no time-outs, so .ci/run lets them use the CPU that check-processes leaves.
 .PHONY: check-source
@@ -149,7 +163,7 @@ check-source: fmt shellcheck console lint lint-modules spec compile-race
 # The binaries are compiled like the tests, which saves compiling everything once more. make long builds the shipped ones.
 .PHONY: check-processes
 check-processes: export BUILD_FLAGS := $(QUICK_GCFLAGS)
-check-processes: e2e test-scripts conformance v3test torture
+check-processes: e2e test-large conformance v3test torture
 
 .PHONY: long
 long: kubernetes deploytest simulate mutants soak fuzz ## run the suites that are too long for CI; each is a target too
@@ -168,7 +182,7 @@ vet: ## run go vet, which make lint includes
 
 .PHONY: lint
 lint: $(LINT) ## run golangci-lint
-	$(QUICK) $(REUSE_MEMORY) $(LINT) run
+	$(QUICK) $(LEAN) $(LINT) run
 
 .PHONY: shellcheck
 shellcheck: ## check the shell scripts of the examples
@@ -187,11 +201,11 @@ imports: ## check which package imports which, and what comments and pages cite
 .PHONY: spec
 spec: bin/tools/oasdiff bin/tools/apidiff ## validate the OpenAPI document, and fail if it or a Go name breaks users of a release (BASE=commit for another)
 	$(QUICK) go test -count=1 -vet=off -run '^TestDocument' ./httpapi
-	$(QUICK) scripts/apidiff.sh $(BASE)
+	$(QUICK) $(LEAN) scripts/apidiff.sh $(BASE)
 
 .PHONY: generated
 generated: ## regenerate the Go client, docs/api.md, docs/cli.md and the table of flags, and fail if that changes them
-	@before=$$(cksum $(GENERATED)); $(QUICK) go generate ./...; \
+	@before=$$(cksum $(GENERATED)); $(QUICK) $(LEAN) go generate ./...; \
 	diff <(echo "$$before") <(cksum $(GENERATED)) || { echo "these files were out of date; commit the new ones"; exit 1; }
 
 .PHONY: protos
@@ -212,7 +226,7 @@ conformance-v3: build bin/conformance bin/test/etcd-3.7 ## the v3 API with etcd 
 	bin/conformance --api v3 -j 4 --seeds $(SEEDS) --requests $(REQUESTS) $(ARGS)
 
 # scripts/v3test is a module of its own. Most of its time goes into compiling Kubernetes, which is faster without optimisation.
-V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -N'"
+V3TEST := cd scripts/v3test && CGO_ENABLED=0 GOFLAGS="$$(go env GOFLAGS) $(QUICK_GCFLAGS) '-gcflags=k8s.io/...=-dwarf=false -l -c=1 -N'"
 
 .PHONY: v3test
 v3test: build ## run etcd's Go client against witan
@@ -223,11 +237,11 @@ kubernetes: build manifests $(LINT) ## run Kubernetes' storage tests against wit
 	$(V3TEST) go test -count=1 -vet=off -parallel 4 -timeout 15m ./kubernetes $(ARGS)
 	$(V3TEST) $(CURDIR)/$(LINT) run ./kubernetes
 
-# The linter has to compile Kubernetes for the package kubernetes, so it skips that if it is as in the last release.
+# The linter has to compile Kubernetes and the compiler of protocols for two packages, so it skips each if it is as in the last release.
 .PHONY: lint-modules
 lint-modules: $(LINT) ## run golangci-lint on the modules scripts/v3test and scripts/protogen
-	$(V3TEST) $(CURDIR)/$(LINT) run . $$(printf './%s... ' */ | if git diff --quiet $(RELEASE) -- kubernetes; then sed 's,./kubernetes/...,,'; else cat; fi)
-	cd scripts/protogen && $(QUICK) $(CURDIR)/$(LINT) run
+	$(V3TEST) $(LEAN) $(CURDIR)/$(LINT) run . $$(printf './%s... ' */ | if git diff --quiet $(RELEASE) -- kubernetes; then sed 's,./kubernetes/...,,'; else cat; fi)
+	cd scripts/protogen && { git diff --quiet $(RELEASE) -- . || $(QUICK) $(LEAN) $(CURDIR)/$(LINT) run; }
 
 .PHONY: torture
 torture: build bin/torture bin/witan-torture ## a quick round of clusters under load and faults
@@ -277,7 +291,7 @@ clean: ## remove bin/ and the data of make run and make cluster
 # Programs under scripts are built each time; the go command knows what changed.
 .PHONY: bin/conformance bin/torture bin/bench
 bin/conformance bin/torture: bin/%:
-	$(QUICK) go build -o $@ ./scripts/$*
+	$(QUICK) $(LEAN) go build -o $@ ./scripts/$*
 
 bin/bench:
 	CGO_ENABLED=0 go build -trimpath -o $@ ./scripts/bench
@@ -288,7 +302,7 @@ bin/etcd-3.7: scripts/v3test/go.mod
 
 # The same for the checks, with the flags under which its libraries are compiled already.
 bin/test/etcd-3.7: scripts/v3test/go.mod
-	$(V3TEST) go build -o $(CURDIR)/$@ ./etcd
+	$(V3TEST) $(LEAN) go build -o $(CURDIR)/$@ ./etcd
 
 # Releases contain none of the code that -tags torture adds (docs/internals/design.md §9).
 .PHONY: bin/witan-torture
@@ -302,10 +316,10 @@ bin/witan-$(RELEASE):
 	cp "$$old/bin/witan" $@
 
 bin/tools/oasdiff:
-	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
+	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install github.com/oasdiff/oasdiff@v1.28.0
 
 bin/tools/apidiff:
-	$(QUICK) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+	$(QUICK) $(LEAN) GOBIN="$(CURDIR)/$(@D)" go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
 $(LINT):
 	@mkdir -p $(@D)
@@ -313,5 +327,5 @@ $(LINT):
 	if [ -n "$$found" ] && "$$found" version | grep -qF "version $(LINT_VERSION) "; then \
 	  ln -sf "$$found" $@; \
 	else \
-	  $(QUICK) GOBIN=$(CURDIR)/$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION); \
+	  $(QUICK) $(LEAN) GOBIN=$(CURDIR)/$(@D) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION); \
 	fi

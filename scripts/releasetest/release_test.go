@@ -52,8 +52,8 @@ func (r release) build(t *testing.T) string {
 	source, _ := run(t, "../release-source.sh", r.commit)
 	bin := t.TempDir()
 	// With the flags of make test, its libraries are compiled already.
-	run(t, "env", "CGO_ENABLED=0", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false", "-gcflags=all=-dwarf=false -l", "-ldflags=-w",
-		"-o", bin, "./cmd/...")
+	run(t, "env", "CGO_ENABLED=0", "GOGC=200", "go", "-C", strings.TrimSpace(source), "build", "-buildvcs=false",
+		"-gcflags=all=-dwarf=false -l -c=1", "-ldflags=-w", "-o", bin, "./cmd/...")
 	return bin
 }
 
