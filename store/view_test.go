@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/witan-kv/witan/internal/poll"
 	"github.com/witan-kv/witan/store/internal/mvcc"
 	"github.com/witan-kv/witan/store/internal/treekey"
 )
@@ -125,9 +126,10 @@ func TestViewOfReplacedDatabase(t *testing.T) {
 		t.Errorf("the view sees what came after: %v", err)
 	}
 	v.Release()
-	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the replaced database is still there: %v", err)
-	}
+	poll.Until(t, "the replaced database is gone", func() bool { // the compactor or the monitor may be the last to hold it
+		_, err := os.Stat(dir)
+		return errors.Is(err, os.ErrNotExist)
+	})
 }
 
 // TestOldViews reads through views of all ages, between flushes, power cuts and compactions.
